@@ -78,10 +78,11 @@ internal sealed class TappedTransport(SimulatedWorld world, Participant owner, I
 
     public bool Handles(RawJson offer) => inner.Handles(offer);
 
-    public ILinkAttempt Offer(LinkHandshake handshake, ILinkAttemptObserver observer) => inner.Offer(handshake, new Observer(this, observer));
+    public ILinkAttempt Offer(LinkHandshake handshake, ILinkAttemptObserver observer) =>
+        new Attempt(this, observer, attempt => inner.Offer(handshake, attempt));
 
     public ILinkAttempt Answer(LinkHandshake handshake, RawJson offer, ILinkAttemptObserver observer) =>
-        inner.Answer(handshake, offer, new Observer(this, observer));
+        new Attempt(this, observer, attempt => inner.Answer(handshake, offer, attempt));
 
     public ValueTask DisposeAsync() => inner.DisposeAsync();
 
@@ -92,12 +93,32 @@ internal sealed class TappedTransport(SimulatedWorld world, Participant owner, I
         return tapped;
     }
 
-    private sealed class Observer(TappedTransport transport, ILinkAttemptObserver observer) : ILinkAttemptObserver
+    private sealed class Attempt : ILinkAttempt, ILinkAttemptObserver
     {
-        public void OnEmit(SignalKind kind, RawJson data) => observer.OnEmit(kind, data);
+        private readonly TappedTransport _transport;
+        private readonly ILinkAttemptObserver _observer;
+        private readonly ILinkAttempt _inner;
+        private TappedLink? _opened;
 
-        public void OnOpened(ILink link) => observer.OnOpened(transport.Tap(link));
+        public Attempt(TappedTransport transport, ILinkAttemptObserver observer, Func<ILinkAttemptObserver, ILinkAttempt> begin)
+        {
+            (_transport, _observer) = (transport, observer);
+            _inner = begin(this);
+        }
 
-        public void OnFailed(string reason) => observer.OnFailed(reason);
+        public void OnSignal(SignalKind kind, RawJson data) => _inner.OnSignal(kind, data);
+
+        // This closes a link that has opened, beneath the tap. A link that nobody started reports no end.
+        public void Dispose()
+        {
+            _opened?.Owner.LinkClosed(_opened);
+            _inner.Dispose();
+        }
+
+        public void OnEmit(SignalKind kind, RawJson data) => _observer.OnEmit(kind, data);
+
+        public void OnOpened(ILink link) => _observer.OnOpened(_opened = _transport.Tap(link));
+
+        public void OnFailed(string reason) => _observer.OnFailed(reason);
     }
 }

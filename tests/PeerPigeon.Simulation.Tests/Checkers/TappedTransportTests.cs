@@ -1,0 +1,45 @@
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Simulation.Tests;
+
+/// <summary>Checkers judge by the links that the taps know, so a tap has to see every end of one.</summary>
+public sealed class TappedTransportTests : CheckerBench
+{
+    [Fact]
+    public void A_link_that_opens_as_its_handshake_is_given_up_is_no_link()
+    {
+        SimulatedPeer one = Peer("gaming", strict: true), other = Peer("work", strict: true);
+        Story.Pass(TimeSpan.FromSeconds(1));
+        Deaf offerer = new(), answerer = new();
+        ILinkAttempt offer = Tap(one).Offer(new(one.Id, other.Id, one.Home), offerer);
+        World.Settle();
+        ILinkAttempt answer = Tap(other).Answer(new(other.Id, one.Id, one.Home), offerer.Emitted, answerer);
+        World.Settle();
+        offer.OnSignal(SignalKind.Answer, answerer.Emitted);
+        Story.Pass(TimeSpan.FromSeconds(1));
+        Assert.Equal((1, 1), (one.Links.Count, other.Links.Count));
+
+        offer.Dispose();
+        answer.Dispose();
+
+        Assert.Empty(one.Links);
+        Assert.Empty(other.Links);
+    }
+
+    private TappedTransport Tap(SimulatedPeer peer) => new(World, peer, World.Links.CreateTransport(peer.Id));
+
+    // As an actor that stops before it reads that its link has opened.
+    private sealed class Deaf : ILinkAttemptObserver
+    {
+        public RawJson Emitted { get; private set; }
+
+        public void OnEmit(SignalKind kind, RawJson data) => Emitted = data;
+
+        public void OnOpened(ILink link)
+        {
+        }
+
+        public void OnFailed(string reason) => Assert.Fail(reason);
+    }
+}
