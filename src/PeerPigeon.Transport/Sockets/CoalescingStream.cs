@@ -15,11 +15,13 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 {
     private const int ReadBufferBytes = 16 * 1024;
     private const int WriteBufferBytes = 64 * 1024;
+    private const int BytesPerTurn = 64 * 1024;
 
     private readonly byte[] _read = GC.AllocateUninitializedArray<byte>(ReadBufferBytes);
     private byte[]? _write;
     private int _readStart;
     private int _readEnd;
+    private int _readInTurn;
     private int _held;
     private volatile bool _holdBack;
     private volatile bool _isOver;
@@ -67,7 +69,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     {
         if (_readEnd > _readStart)
             return new(TakeBuffered(buffer));
-        return buffer.Length >= ReadBufferBytes ? inner.ReadAsync(buffer, cancellationToken) : FillAsync(buffer, cancellationToken);
+        return buffer.Length >= ReadBufferBytes ? ReadInTurnAsync(buffer, cancellationToken) : FillAsync(buffer, cancellationToken);
     }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
@@ -116,9 +118,24 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 
     private async ValueTask<int> FillAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        _readStart = 0;
-        _readEnd = await inner.ReadAsync(_read, cancellationToken);
+        (_readStart, _readEnd) = (0, 0);
+        _readEnd = await ReadInTurnAsync(_read, cancellationToken);
         return TakeBuffered(buffer);
+    }
+
+    // A busy socket completes at once for ever, and its thread may be the one that reads other sockets too. Bytes are counted, not messages: the
+    // WebSocket reads pongs and empty fragments without end and shows none of them.
+    private async ValueTask<int> ReadInTurnAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        if (_readInTurn >= BytesPerTurn)
+        {
+            _readInTurn = 0;
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        }
+
+        int count = await inner.ReadAsync(buffer, cancellationToken);
+        _readInTurn += count;
+        return count;
     }
 
     private async ValueTask WriteThroughAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)

@@ -13,9 +13,6 @@ namespace PeerPigeon.Transport;
 /// </remarks>
 internal sealed class SocketChannel : IThreadPoolWorkItem
 {
-    // A busy socket completes synchronously for ever; now and then somebody else gets the thread.
-    private const int MessagesPerTurn = 512;
-
     /// <summary>Message too big (RFC 6455 §7.4.1).</summary>
     public const int TooLargeCode = 1009;
 
@@ -239,11 +236,9 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
     private async Task<(int? Code, string Reason)> ReadAllAsync(ISocketReceiver receiver)
     {
-        for (var turn = 1; ; turn++)
+        while (true)
         {
             await WindowAsync();
-            if (turn % MessagesPerTurn == 0)
-                await Task.Yield();
             MessageKind kind = await _reader.ReadAsync();
             switch (kind)
             {

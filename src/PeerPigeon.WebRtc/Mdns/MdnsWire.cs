@@ -142,6 +142,8 @@ internal sealed class MdnsWire : IMdnsWire
             try
             {
                 SocketReceiveFromResult got = await socket.ReceiveFromAsync(buffer, SocketFlags.None, anyone);
+                // The thread that this woke may read other sockets too, and anybody nearby can keep this one busy.
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 taken((IPEndPoint)got.RemoteEndPoint, buffer.AsMemory(0, got.ReceivedBytes));
                 faults = 0;
             }
