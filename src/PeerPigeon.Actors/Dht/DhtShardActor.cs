@@ -166,10 +166,11 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             return;
         }
 
-        foreach (ProvenRecord expired in Store.Records().Where(record => record.Record.Expires <= now.ToUnixTimeMilliseconds()))
-            _replication.Remove(expired.Record.StoredKey);
-        Store.Sweep(now);
         IReadOnlyList<ProvenRecord> records = Store.Records();
+        foreach (ProvenRecord expired in records.Where(record => record.Record.Expires <= now.ToUnixTimeMilliseconds()))
+            _replication.Remove(expired.Record.StoredKey);
+        if (Store.Sweep(now) > 0)
+            records = Store.Records();
         Replicate(records, look.Holders, now);
         foreach (ProvenRecord due in records.Where(record => IsDueAgain(record, now)))
             Context.Parent.Tell(new IsDue(due));

@@ -111,7 +111,7 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
         OnHeldBy(peer, new ProvenRecord(record, record.Signature is null ? RecordProof.Unsigned : new(ProofLevel.Verified, record.Publisher)));
 
     /// <summary>A member took a record that is held here.</summary>
-    public void OnHeldBy(PeerId peer, ProvenRecord held) => OnHeldBy(peer, [VersionOf(held)]);
+    public void OnHeldBy(PeerId peer, ProvenRecord held) => Find(held.Record.Key.Position)?.Tell(new HeldBy(peer, [VersionOf(held)]));
 
     /// <summary>A member holds these versions, or newer ones.</summary>
     public void OnHeldBy(PeerId peer, ImmutableArray<RecordVersion> versions)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
@@ -14,8 +15,7 @@ public sealed class Lookup
     private readonly LookupRules _rules;
     private readonly PeerId _self;
     private readonly Func<PeerId, bool> _isLeftOut;
-    private readonly SortedDictionary<RingPosition, Candidate> _candidates;
-    private readonly SortedDictionary<PeerId, RingPosition> _positions = [];
+    private readonly List<Candidate> _candidates = [];      // the nearest first
     private int _asked;
 
     /// <summary>Starts from whom we know.</summary>
@@ -32,7 +32,6 @@ public sealed class Lookup
         Target = target;
         _self = self;
         _rules = rules;
-        _candidates = new(Comparer<RingPosition>.Create(target.Nearer));
         foreach (PeerId peer in known)
             Add(peer, hops: 1);
     }
@@ -50,20 +49,20 @@ public sealed class Lookup
     public bool IsDone { get; private set; }
 
     /// <summary>Whether somebody among the nearest never answered, so that what it holds was not seen.</summary>
-    public bool MissedSomebody => _candidates.Values.Take(_rules.Width).Any(candidate => candidate is { State: State.Failed, IsLeftOut: false });
+    public bool MissedSomebody => _candidates.Take(_rules.Width).Any(candidate => candidate is { State: State.Failed, IsLeftOut: false });
 
     /// <summary>Those among the nearest who were left out, the nearest first.</summary>
     public ImmutableArray<PeerId> LeftOut =>
-        [.. _candidates.Values.Take(_rules.Width).Where(candidate => candidate.IsLeftOut).Select(candidate => candidate.Peer)];
+        [.. _candidates.Take(_rules.Width).Where(candidate => candidate.IsLeftOut).Select(candidate => candidate.Peer)];
 
     /// <summary>Whom to ask now; each counts as asked from here on.</summary>
     public ImmutableArray<PeerId> Next()
     {
         if (IsDone)
             return [];
-        ImmutableArray<PeerId>.Builder next = ImmutableArray.CreateBuilder<PeerId>();
-        int waiting = Nearest().Count(candidate => candidate.State == State.Asked), nearest = 0;
-        foreach ((RingPosition position, Candidate candidate) in _candidates.ToArray())
+        ImmutableArray<PeerId> next = [];
+        int waiting = CountNearest(State.Asked), nearest = 0;
+        foreach (Candidate candidate in _candidates)
         {
             // Who is slow may not be there at all: what it holds is waited for, but whoever comes next is asked meanwhile.
             if (candidate.State is State.Failed or State.Slow)
@@ -72,21 +71,20 @@ public sealed class Lookup
                 break;
             if (candidate.State != State.Known)
                 continue;
-            _candidates[position] = candidate with { State = State.Asked };
-            next.Add(candidate.Peer);
+            candidate.State = State.Asked;
+            next = next.Add(candidate.Peer);
             waiting++;
             _asked++;
         }
 
-        IsDone = next.Count == 0
-            && Nearest().All(candidate => candidate.State == State.Answered || (candidate.State == State.Known && _asked >= _rules.MostAsked));
-        return next.DrainToImmutable();
+        IsDone = next.IsEmpty && waiting == 0 && CountNearest(State.Slow) == 0 && (_asked >= _rules.MostAsked || CountNearest(State.Known) == 0);
+        return next;
     }
 
     /// <summary>A member answered and named others.</summary>
     public void Answered(PeerId peer, ImmutableArray<PeerId> nearer)
     {
-        if (!TryMove(peer, State.Answered, out Candidate? candidate))
+        if (Move(peer, State.Answered) is not { } candidate)
             return;
         Hops = Math.Max(Hops, candidate.Hops);
         foreach (PeerId named in nearer)
@@ -94,38 +92,56 @@ public sealed class Lookup
     }
 
     /// <summary>A member takes its time; another may be asked meanwhile.</summary>
-    public void Slowed(PeerId peer) => TryMove(peer, State.Slow, out _);
+    public void Slowed(PeerId peer) => Move(peer, State.Slow);
 
     /// <summary>A member did not answer, and is not waited for.</summary>
-    public void Failed(PeerId peer) => TryMove(peer, State.Failed, out _);
+    public void Failed(PeerId peer) => Move(peer, State.Failed);
 
     /// <summary>Goes no further.</summary>
     public void End() => IsDone = true;
 
     /// <summary>Those who answered, the nearest first.</summary>
     public ImmutableArray<PeerId> Nearest(int most) =>
-        [.. _candidates.Values.Where(candidate => candidate.State == State.Answered).Take(most).Select(candidate => candidate.Peer)];
+        [.. _candidates.Where(candidate => candidate.State == State.Answered).Take(most).Select(candidate => candidate.Peer)];
 
-    private IEnumerable<Candidate> Nearest() => _candidates.Values.Where(candidate => candidate.State != State.Failed).Take(_rules.Width);
+    // Who has failed is not among the nearest.
+    private int CountNearest(State state)
+    {
+        int nearest = 0, count = 0;
+        foreach (Candidate candidate in _candidates)
+        {
+            if (candidate.State != State.Failed && ++nearest > _rules.Width)
+                break;
+            count += candidate.State == state ? 1 : 0;
+        }
+
+        return count;
+    }
 
     private void Add(PeerId peer, int hops)
     {
-        if (peer.SameBytes(_self) || _positions.ContainsKey(peer))
+        if (peer.SameBytes(_self))
             return;
         RingPosition position = RingPosition.OfPeer(peer);
+        int index = IndexOf(position);
+        if (index >= 0)
+            return;
         bool isLeftOut = _isLeftOut(peer);
-        if (_candidates.TryAdd(position, new(peer, isLeftOut ? State.Failed : State.Known, hops, isLeftOut)))
-            _positions.Add(peer, position);
+        _candidates.Insert(~index, new(peer, position, hops, isLeftOut) { State = isLeftOut ? State.Failed : State.Known });
     }
 
-    private bool TryMove(PeerId peer, State state, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out Candidate? candidate)
+    // Null: it is not waited for. Another spelling of an id has the same position, and is another peer.
+    private Candidate? Move(PeerId peer, State state)
     {
-        candidate = null;
-        if (!_positions.TryGetValue(peer, out RingPosition position) || _candidates[position] is not { State: State.Asked or State.Slow } found)
-            return false;
-        _candidates[position] = candidate = found with { State = state };
-        return true;
+        int index = IndexOf(RingPosition.OfPeer(peer));
+        if (index < 0 || _candidates[index] is not { State: State.Asked or State.Slow } candidate || candidate.Peer != peer)
+            return null;
+        candidate.State = state;
+        return candidate;
     }
+
+    // Negative: nobody is there, and it is the complement of the index where that one belongs.
+    private int IndexOf(RingPosition position) => CollectionsMarshal.AsSpan(_candidates).BinarySearch(new Distance(Target, position));
 
     private enum State
     {
@@ -136,7 +152,15 @@ public sealed class Lookup
         Failed,
     }
 
-    private sealed record Candidate(PeerId Peer, State State, int Hops, bool IsLeftOut);
+    private sealed record Candidate(PeerId Peer, RingPosition Position, int Hops, bool IsLeftOut)
+    {
+        public State State { get; set; }
+    }
+
+    private readonly struct Distance(RingPosition target, RingPosition position) : IComparable<Candidate>
+    {
+        public int CompareTo(Candidate? other) => target.Nearer(position, other!.Position);
+    }
 }
 
 /// <summary>The bounds of a walk.</summary>

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Records in memory, in ring order; they are gone with the process.</summary>
+/// <summary>Records in memory; they are gone with the process.</summary>
 /// <remarks>
 /// A full store refuses new keys (<see cref="RecordVerdict.Full"/>) and drops none, since what it holds may have been acknowledged.
 /// </remarks>
@@ -11,8 +11,12 @@ namespace PeerPigeon.Core;
 /// <param name="changed">Told of each key whose record is another now, with the new one or null; for whoever writes them down.</param>
 public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Action<DhtKey, ProvenRecord?>? changed = null) : IRecordStore
 {
-    private readonly SortedDictionary<RingPosition, ProvenRecord> _records = [];
-    private readonly SortedSet<(long Expires, RingPosition Position)> _expiries = [];
+    private static readonly Comparer<ProvenRecord> ByExpiry = Comparer<ProvenRecord>.Create(static (left, right) =>
+        left.Record.Expires != right.Record.Expires ? left.Record.Expires.CompareTo(right.Record.Expires) : InRingOrder(left, right));
+
+    // By the key's text, which .NET hashes with a secret seed once somebody makes keys collide.
+    private readonly Dictionary<string, ProvenRecord> _records = new(StringComparer.Ordinal);
+    private readonly SortedSet<ProvenRecord> _expiries = new(ByExpiry);
 
     /// <inheritdoc />
     public int Count => _records.Count;
@@ -67,16 +71,20 @@ public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Act
     }
 
     /// <inheritdoc />
-    public IReadOnlyList<ProvenRecord> Records() => [.. _records.Values];
+    public IReadOnlyList<ProvenRecord> Records()
+    {
+        List<ProvenRecord> records = [.. _records.Values];
+        records.Sort(InRingOrder);
+        return records;
+    }
 
     /// <inheritdoc />
     public int Sweep(DateTimeOffset now)
     {
         long clock = now.ToUnixTimeMilliseconds();
         var swept = 0;
-        for (; _expiries.Count > 0 && _expiries.Min is var (expires, position) && expires <= clock; swept++)
+        for (; _expiries.Min is { } old && old.Record.Expires <= clock; swept++)
         {
-            ProvenRecord old = _records[position];
             Drop(old);
             changed?.Invoke(old.Record.Key, null);
         }
@@ -87,27 +95,27 @@ public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Act
     /// <inheritdoc />
     public ValueTask<string?> CommitAsync() => new((string?)null);
 
+    private static int InRingOrder(ProvenRecord left, ProvenRecord right) => left.Record.Key.Position.CompareTo(right.Record.Key.Position);
+
     private static long SizeOf(ProvenRecord record) =>
         record.Record.Value.Utf8.Length + System.Text.Encoding.UTF8.GetByteCount(record.Record.StoredKey) + StoreBounds.PerRecord;
 
-    private ProvenRecord? Held(DhtKey key) => _records.GetValueOrDefault(key.Position);
+    private ProvenRecord? Held(DhtKey key) => _records.GetValueOrDefault(key.Stored);
 
     private bool HasRoom(ProvenRecord incoming, ProvenRecord? held) =>
         Count + (held is null ? 1 : 0) <= bounds.MaxRecords && Bytes + SizeOf(incoming) - (held is null ? 0 : SizeOf(held)) <= bounds.MaxBytes;
 
     private void Keep(ProvenRecord record)
     {
-        RingPosition position = record.Record.Key.Position;
-        _records.Add(position, record);
-        _expiries.Add((record.Record.Expires, position));
+        _records.Add(record.Record.StoredKey, record);
+        _expiries.Add(record);
         Bytes += SizeOf(record);
     }
 
     private void Drop(ProvenRecord record)
     {
-        RingPosition position = record.Record.Key.Position;
-        _records.Remove(position);
-        _expiries.Remove((record.Record.Expires, position));
+        _records.Remove(record.Record.StoredKey);
+        _expiries.Remove(record);
         Bytes -= SizeOf(record);
     }
 }

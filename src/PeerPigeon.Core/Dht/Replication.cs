@@ -26,7 +26,7 @@ public sealed class Replication
 {
     private readonly int _replicas;
     private readonly TimeSpan _believed;
-    private readonly SortedDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
 
     /// <summary>Knows nothing.</summary>
     /// <param name="replicas">Responsible members of a key.</param>
@@ -73,13 +73,13 @@ public sealed class Replication
     }
 
     /// <summary>A member said, or showed, that it holds this version, or a newer one.</summary>
-    public void Held(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Acknowledged[peer] = now;
+    public void Held(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now);
 
     /// <summary>A member begins anew: it may hold nothing of what it held.</summary>
     public void Forget(PeerId peer)
     {
         foreach (Entry entry in _entries.Values)
-            entry.Acknowledged.Remove(peer);
+            entry.Remove(peer);
     }
 
     /// <summary>The record is no longer here.</summary>
@@ -92,17 +92,39 @@ public sealed class Replication
         return entry;
     }
 
-    private sealed record Entry(UInt128 Mark)
+    // There is one for each record, and it knows a handful of members: a list is the smallest and the fastest.
+    private sealed class Entry(UInt128 mark)
     {
-        public SortedDictionary<PeerId, DateTimeOffset> Acknowledged { get; } = [];
+        private readonly List<(PeerId Peer, DateTimeOffset At)> _acknowledged = [];
 
-        public bool IsHeldBy(PeerId peer, DateTimeOffset since) => Acknowledged.TryGetValue(peer, out DateTimeOffset at) && at >= since;
+        public UInt128 Mark => mark;
+
+        public bool IsHeldBy(PeerId peer, DateTimeOffset since) => IndexOf(peer) is >= 0 and var index && _acknowledged[index].At >= since;
+
+        public void Add(PeerId peer, DateTimeOffset now)
+        {
+            Remove(peer);
+            _acknowledged.Add((peer, now));
+        }
+
+        public void Remove(PeerId peer)
+        {
+            if (IndexOf(peer) is >= 0 and var index)
+                _acknowledged.RemoveAt(index);
+        }
 
         // What is remembered of a record is bounded by those who are responsible for it.
-        public void Keep(ImmutableArray<PeerId> responsible)
+        public void Keep(ImmutableArray<PeerId> responsible) => _acknowledged.RemoveAll(holder => !responsible.Contains(holder.Peer));
+
+        private int IndexOf(PeerId peer)
         {
-            foreach (PeerId peer in Acknowledged.Keys.Where(peer => !responsible.Contains(peer)).ToArray())
-                Acknowledged.Remove(peer);
+            for (var i = 0; i < _acknowledged.Count; i++)
+            {
+                if (_acknowledged[i].Peer == peer)
+                    return i;
+            }
+
+            return -1;
         }
     }
 }

@@ -12,9 +12,9 @@ public sealed partial class DhtRecord
     public UInt128 Fingerprint => BinaryPrimitives.ReadUInt128BigEndian(Hash);
 
     /// <summary>Names the value: half of its SHA-256, in canonical form where it has one; 0 of a tombstone.</summary>
-    public UInt128 ValueHash => IsTombstone ? UInt128.Zero : BinaryPrimitives.ReadUInt128BigEndian(SignedBytes().AsSpan()[^SHA256.HashSizeInBytes..]);
+    public UInt128 ValueHash => IsTombstone ? UInt128.Zero : BinaryPrimitives.ReadUInt128BigEndian(Signed().WrittenSpan[^SHA256.HashSizeInBytes..]);
 
-    private byte[] Hash => _hash ??= SHA256.HashData(SignedBytes());
+    private byte[] Hash => _hash ?? Remember(Signed().WrittenSpan);
 
     /// <summary>What a signature covers. The same for every re-serialisation of the record, different for any other record.</summary>
     /// <remarks>
@@ -25,6 +25,16 @@ public sealed partial class DhtRecord
     /// <c>canonical</c> or <c>raw</c> as in <see cref="GossipFrame.SignedBytes"/>; or <c>tombstone</c>, and then the hash is empty.
     /// </remarks>
     public byte[] SignedBytes()
+    {
+        // Whoever signs or checks a record wants its fingerprint next, and these bytes cost more than their hash.
+        ReadOnlySpan<byte> signed = Signed().WrittenSpan;
+        Remember(signed);
+        return signed.ToArray();
+    }
+
+    private byte[] Remember(ReadOnlySpan<byte> signed) => _hash ??= SHA256.HashData(signed);
+
+    private ArrayBufferWriter<byte> Signed()
     {
         var output = new ArrayBufferWriter<byte>(384);
         SignedFields.Append(output, "peerpigeon-record/1"u8);
@@ -43,6 +53,6 @@ public sealed partial class DhtRecord
             SignedFields.AppendHash(output, Value);
         }
 
-        return output.WrittenSpan.ToArray();
+        return output;
     }
 }
