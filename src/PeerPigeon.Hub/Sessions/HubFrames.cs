@@ -49,7 +49,7 @@ internal static class HubFrames
     });
 
     private static byte[] Encode(SignalKind kind, RawJson data, long now, NetworkName? network = null, PeerId? target = null) =>
-        SignalCodec.Encode(SignalMessage.Create(kind, data) with { FromSystem = true, Network = network, Target = target, Timestamp = now });
+        SignalCodec.Encode(SignalMessage.Create(kind, data, fromSystem: true, target: target, network: network, timestamp: now));
 
     private static RawJson Json(string text) =>
         RawJson.TryParse(System.Text.Encoding.UTF8.GetBytes(text), ProtocolLimits.Default, out RawJson json, out Rejection rejection)

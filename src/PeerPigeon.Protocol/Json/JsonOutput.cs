@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Runtime.CompilerServices;
 using System.Text.Unicode;
 
 namespace PeerPigeon.Protocol;
@@ -31,10 +32,11 @@ internal ref partial struct JsonOutput(int capacity)
     public void Name(ReadOnlySpan<byte> name)
     {
         Separate();
-        Add((byte)'"');
-        Raw(name);
-        Add((byte)'"');
-        Add((byte)':');
+        Span<byte> room = Reserve(name.Length + 3);
+        room[0] = room[name.Length + 1] = (byte)'"';
+        name.CopyTo(room[1..]);
+        room[name.Length + 2] = (byte)':';
+        _length += name.Length + 3;
     }
 
     public void Name(string name)
@@ -147,22 +149,27 @@ internal ref partial struct JsonOutput(int capacity)
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Add(byte b)
     {
-        Reserve(1)[0] = b;
-        _length++;
+        if (_length == _buffer.Length)
+            Grow(1);
+        _buffer[_length++] = b;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Reserve(int count)
     {
         if (_buffer.Length - _length < count)
-        {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(_buffer.Length * 2, _length + count));
-            Written.CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_buffer);
-            _buffer = larger;
-        }
-
+            Grow(count);
         return _buffer.AsSpan(_length);
+    }
+
+    private void Grow(int count)
+    {
+        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(_buffer.Length * 2, _length + count));
+        Written.CopyTo(larger);
+        ArrayPool<byte>.Shared.Return(_buffer);
+        _buffer = larger;
     }
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace PeerPigeon.Protocol;
 
 /// <summary>Walks RFC 8259 text that is known to be UTF-8: no recursion, no allocation, no exception.</summary>
@@ -192,7 +194,15 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
         return true;
     }
 
+    // Programs write no white space, so one comparison is mostly all of it.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void SkipWhite()
+    {
+        if ((uint)_position < (uint)_utf8.Length && _utf8[_position] <= (byte)' ')
+            SkipAllWhite();
+    }
+
+    private void SkipAllWhite()
     {
         while (_position < _utf8.Length && _utf8[_position] is (byte)' ' or (byte)'\n' or (byte)'\r' or (byte)'\t')
             _position++;
