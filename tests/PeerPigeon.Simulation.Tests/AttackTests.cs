@@ -17,6 +17,7 @@ public sealed class AttackTests
     [InlineData("route-poison", 60)]
     [InlineData("forged-ack", 60)]
     [InlineData("replay", 60)]
+    [InlineData("replay", 16)]      // some peers have links with the adversaries alone
     public void The_honest_go_on_during_an_attack(string plan, int nodes)
     {
         ScenarioResult result = Play(plan, nodes);

@@ -17,6 +17,9 @@ internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFir
     // Two windows of router.seen-window, and a little: nobody knows the ids any more.
     private static readonly TimeSpan Forgetting = TimeSpan.FromMinutes(11);
 
+    /// <summary>Whether they relay everything to the end. Nobody can tell their links from honest ones then, and some peers keep no others.</summary>
+    public bool AlwaysRelays { get; init; }
+
     /// <summary>Every plan.</summary>
     public static ImmutableArray<Attack> All { get; } =
     [
@@ -40,7 +43,7 @@ internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFir
         {
             Relays = true, ForgesAcknowledgements = true
         }), Talks: true),
-        new("replay", Replay),
+        new("replay", Replay) { AlwaysRelays = true },
     ];
 
     // They earn their links, and the trust that goes with them, and fall silent all at once.

@@ -66,12 +66,12 @@ internal static class AttackScenario
             attack.Begin(stage);
         }
 
-        (TimeSpan restored, List<Utterance> said) = Endure(story, attack, honest, direct);
+        (TimeSpan restored, List<Utterance> said) = Endure(story, attack, honest, attack.AlwaysRelays ? stage.Adversaries : [], direct);
         return Judge(story, attack, stage, honest, restored, said, direct);
     }
 
     private static (TimeSpan Restored, List<Utterance> Said) Endure(
-        Story story, Attack attack, IReadOnlyList<SimulatedPeer> honest, NoFalseAcknowledgement direct)
+        Story story, Attack attack, IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays, NoFalseAcknowledgement direct)
     {
         DateTimeOffset began = story.World.Now;
         int before = story.Ledger.All.Count;
@@ -87,7 +87,7 @@ internal static class AttackScenario
             }
 
             story.Pass(TimeSpan.FromSeconds(1));
-            if (!IsOnePiece(honest))
+            if (!IsOnePiece(honest, relays))
                 restored = story.World.Now - began;
         }
 
@@ -141,6 +141,7 @@ internal static class AttackScenario
         return story.Result([.. measures]);
     }
 
-    // Over links that both ends are honest about.
-    private static bool IsOnePiece(IReadOnlyList<SimulatedPeer> honest) => Company.ReachedFrom(honest[0], honest).Count == honest.Count;
+    // Over links that both ends are honest about, and those of adversaries who relay everything.
+    private static bool IsOnePiece(IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays) =>
+        Company.ReachedFrom(honest[0], [.. honest, .. relays]).IsSupersetOf(honest);
 }
