@@ -15,8 +15,12 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
 {
     private static readonly TimeSpan Together = TimeSpan.FromMilliseconds(50);
 
+    // Lateness is forgotten as time passes too, a second of it in so many: once a rush is over, few frames come to show that.
+    private const int SecondsToForget = 4;
+
     private readonly MissingFrames _missing = new(rules);
     private TimeSpan _lateness;      // of full frames whose ids were here before them
+    private DateTimeOffset _learnedAt;
     private DateTimeOffset _looksAt = DateTimeOffset.MaxValue;
 
     /// <summary>How long after it was named a frame may still be asked for; whoever brought much meanwhile may have had to let it go.</summary>
@@ -40,11 +44,12 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
 
     /// <summary>The frame came.</summary>
     /// <returns>What was heard of it before.</returns>
-    public MissedFrame Take(FrameId id, DateTimeOffset now)
+    public MissedFrame Take(GossipFrame frame, DateTimeOffset now)
     {
-        MissedFrame missed = _missing.Take(id, now);
-        if (!missed.From.IsEmpty && !missed.WasPulled)
-            Learn(now - missed.AcceptedAt);
+        MissedFrame missed = _missing.Take(frame.Id, now);
+        // Announcements are seconds old on idle links too: their ids wait for a round.
+        if (!missed.From.IsEmpty && !missed.WasPulled && !IdNotices.CanWait(frame.Subtype))
+            Learn(now - missed.AcceptedAt, now);
         return missed;
     }
 
@@ -54,12 +59,19 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     // Frames that are late because much is under way come all the same. To ask for each would only add to it.
     private TimeSpan Patience(TimeSpan least)
     {
-        TimeSpan usual = _lateness + _lateness < rules.LateAfter ? _lateness + _lateness : rules.LateAfter;
+        TimeSpan usual = 2 * Lateness(clock.Now);
         return usual > least ? usual : least;
     }
 
+    private TimeSpan Lateness(DateTimeOffset now) => TimeSpan.FromTicks(Math.Max(0, _lateness.Ticks - ((now - _learnedAt).Ticks / SecondsToForget)));
+
     // Up at once, down slowly.
-    private void Learn(TimeSpan late) => _lateness = late > _lateness ? late : _lateness - ((_lateness - late) / 64);
+    private void Learn(TimeSpan late, DateTimeOffset now)
+    {
+        TimeSpan before = Lateness(now), most = rules.LateAfter / 2;
+        _lateness = late > most ? most : late > before ? late : before - ((before - late) / 64);
+        _learnedAt = now;
+    }
 
     // What is due a moment later is asked for together with it.
     private void LookAt(DateTimeOffset due, DateTimeOffset now)

@@ -121,7 +121,7 @@ internal sealed class GossipRelay
     {
         DateTimeOffset now = _clock.Now;
         int slot = _neighbours.Find(via)?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
-        MissedFrame awaited = _pulls.Take(frame.Id, now);
+        MissedFrame awaited = _pulls.Take(frame, now);
         _counts.CountReceived(hops);
         if (awaited.WasPulled)
             _counts.CountRepair();

@@ -273,6 +273,33 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
+    public void Some_seconds_after_the_last_late_frame_a_missing_one_is_asked_for_as_soon_as_ever()
+    {
+        _bench.Notice(_one, new LinkControl.Have([Frame(1)], [2], [9_000]));
+        Arrive(1, _two);
+        _bench.Advance(6);
+        Forget();
+
+        _bench.Notice(_one, Have(2));
+        _bench.Advance(0.26);
+
+        Assert.Equal(1, Wants(_one));
+    }
+
+    [Fact]
+    public void An_announcement_that_comes_late_puts_off_no_question_for_a_message()
+    {
+        _bench.Notice(_two, new LinkControl.Have([Frame(1)], [2], [2_000]));
+        Announce(1);
+        Forget();
+
+        _bench.Notice(_one, Have(2));
+        _bench.Advance(0.26);
+
+        Assert.Equal(1, Wants(_one));
+    }
+
+    [Fact]
     public void What_is_kept_is_bounded_and_counted()
     {
         for (var frame = 1; frame <= 20; frame++)
