@@ -27,6 +27,7 @@ internal sealed class Coturn : IDisposable
             UseShellExecute = false, RedirectStandardError = true, RedirectStandardOutput = true, WorkingDirectory = _directory
         })!;
         WaitUntilItListens();
+        WaitUntilItAnswers();
     }
 
     public IPEndPoint Address { get; }
@@ -61,6 +62,21 @@ internal sealed class Coturn : IDisposable
                 // The next one then.
             }
         }
+    }
+
+    // It may take connections before it reads datagrams, and some tests send theirs once.
+    private void WaitUntilItAnswers()
+    {
+        byte[] bindingRequest = [0, 1, 0, 0, 0x21, 0x12, 0xA4, 0x42, .. "are you up ?"u8];
+        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
+        var wait = Stopwatch.StartNew();
+        do
+        {
+            if (wait.Elapsed > StartPatience)
+                throw new TimeoutException($"coturn did not answer at UDP {Address} within {StartPatience.TotalSeconds} s");
+            probe.SendTo(bindingRequest, Address);
+        }
+        while (!probe.Poll(TimeSpan.FromMilliseconds(50), SelectMode.SelectRead));
     }
 
     private void WaitUntilItListens()
