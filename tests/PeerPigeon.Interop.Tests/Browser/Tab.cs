@@ -45,6 +45,9 @@ internal sealed class Tab : IMember
     /// <summary>Offers that it began so far.</summary>
     public Task<int> OffersAsync() => AskAsync<int>("offers", MemberPatience.Event, "() => tab.offers()");
 
+    /// <summary>Links that it lost or gave up so far.</summary>
+    public Task<int> LostLinksAsync() => AskAsync<int>("lost links", MemberPatience.Event, "() => tab.state.gone.length");
+
     public Task<bool> IsOfferingAsync() => AskAsync<bool>("offers", MemberPatience.Event, "() => tab.isOffering()");
 
     public Task LinkedAsync(IReadOnlyCollection<string> peers, TimeSpan within) => UntilAsync<bool>(

@@ -1,10 +1,14 @@
 using System.Diagnostics;
+using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Interop.Tests.Members;
 
 /// <summary>Members who have fewer links than there are others: what one says goes through several hands.</summary>
 internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
 {
+    /// <summary>How often the broadcasts are played at most.</summary>
+    private const int Rounds = 3;
+
     /// <summary>Between two looks at all links: no process and no tab tells when the last one has settled.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -36,36 +40,25 @@ internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
     });
 
     /// <summary>So many broadcasts, each by somebody; each reaches everybody else, once.</summary>
-    public Task TalkAsync(int broadcasts) => cast.PhaseAsync($"{broadcasts} broadcasts", async () =>
+    /// <remarks>
+    /// A tab makes room before the new link is open, at any time, and repeats nothing: what it says or should pass on meanwhile is lost.
+    /// So a round in which a tab lost a link and somebody missed a message shows nothing, and is played again.
+    /// </remarks>
+    public async Task TalkAsync(int broadcasts)
     {
-        List<TimeSpan> took = [];
-        string before = string.Join(", ", (await LinksAsync()).Order());
-        for (var i = 0; i < broadcasts; i++)
-        {
-            IMember speaker = _members[_chance.Next(_members.Count)];
-            string content = $"{_said.Count} of {speaker.PeerId}";
-            long began = Stopwatch.GetTimestamp();
-            await speaker.BroadcastAsync(content);
-            _said.Add((speaker.PeerId, content));
-            took.Add(Stopwatch.GetElapsedTime(began));
-        }
+        for (var round = 1; !await TryTalkAsync(broadcasts, isLast: round == Rounds); round++)
+            await SettleAsync();
 
-        (string From, string Content)[] fresh = [.. _said.TakeLast(broadcasts)];
-        string[] missed = [.. (await Task.WhenAll(_members.Select(member => MissedAsync(member, fresh)))).OfType<string>()];
-        if (missed.Length > 0)
+        await cast.PhaseAsync("nothing twice, nothing else", async () =>
         {
-            throw new TimeoutException(
-                $"{string.Join("\n", missed)}\nthe broadcasts took {took.Sum(one => one.TotalSeconds):0.0} s, the longest {took.Max().TotalSeconds:0.0} s, the one at {took.IndexOf(took.Max())};"
-                + $" links before: {before}; links now: {string.Join(", ", (await LinksAsync()).Order())}");
-        }
-
-        foreach (IMember member in _members)
-        {
-            IReadOnlyList<HeardText> heard = await member.HeardAsync();
-            Assert.Equal(heard.Count, heard.Distinct().Count());
-            Assert.All(heard, text => Assert.Contains((text.From, text.Content), _said));
-        }
-    });
+            foreach (IMember member in _members)
+            {
+                IReadOnlyList<HeardText> heard = await member.HeardAsync();
+                Assert.Equal(heard.Count, heard.Distinct().Count());
+                Assert.All(heard, text => Assert.Contains((text.From, text.Content), _said));
+            }
+        });
+    }
 
     /// <summary>One of them vanishes; those who had a link with it notice.</summary>
     public Task VanishAsync(IMember gone) => cast.PhaseAsync($"{gone} vanishes", async () =>
@@ -74,6 +67,34 @@ internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
         await gone.VanishAsync();
         await Task.WhenAll(_members.Select(member => member.PartedAsync(gone.PeerId)));
     });
+
+    private async Task<bool> TryTalkAsync(int broadcasts, bool isLast)
+    {
+        string[] missed = [];
+        await cast.PhaseAsync($"{broadcasts} broadcasts", async () =>
+        {
+            int lostBefore = await LinksLostByTabsAsync();
+            string before = string.Join(", ", (await LinksAsync()).Order());
+            for (var i = 0; i < broadcasts; i++)
+            {
+                IMember speaker = _members[_chance.Next(_members.Count)];
+                string content = $"{_said.Count} of {speaker.PeerId}";
+                await speaker.BroadcastAsync(content);
+                _said.Add((speaker.PeerId, content));
+            }
+
+            (string From, string Content)[] fresh = [.. _said.TakeLast(broadcasts)];
+            missed = [.. (await Task.WhenAll(_members.Select(member => MissedAsync(member, fresh)))).OfType<string>()];
+            if (missed.Length > 0 && (isLast || await LinksLostByTabsAsync() == lostBefore))
+            {
+                throw new TimeoutException(
+                    $"{string.Join("\n", missed)}\nlinks before: {before}; links now: {string.Join(", ", (await LinksAsync()).Order())}");
+            }
+        });
+        return missed.Length == 0;
+    }
+
+    private async Task<int> LinksLostByTabsAsync() => (await Task.WhenAll(_members.OfType<Tab>().Select(tab => tab.LostLinksAsync()))).Sum();
 
     // Null: nothing.
     private static async Task<string?> MissedAsync(IMember member, (string From, string Content)[] said)
