@@ -67,6 +67,11 @@ public sealed class ScenarioTests
     public void Two_full_parts_of_a_network_find_each_other(string name, int nodes, ulong seed) =>
         Promises.AssertKept(Play(name, nodes, seed), name, nodes, seed);
 
+    // Two peers leave the global network a second before it is looked at, and had the only links between its parts.
+    [Fact]
+    [Trait("Category", "Long")]
+    public void Parts_find_each_other_when_those_between_them_go_home() => Promises.AssertKept(Play("soak", 30, 4509), "soak", 30, 4509);
+
     internal static ScenarioResult Play(string name, int nodes, ulong seed, int maxPeers = 3)
     {
         using var trace = new SimulationTrace();

@@ -30,6 +30,13 @@ internal static class Company
         return reached;
     }
 
+    /// <summary>The native peers of a group whom the first of them does not reach.</summary>
+    public static Participant[] Apart(Participant[] group)
+    {
+        SimulatedPeer[] native = [.. group.OfType<SimulatedPeer>()];
+        return native is [var first, ..] ? [.. native.Except(ReachedFrom(first, group))] : [];
+    }
+
     /// <summary>No native peer is without a link while others are there.</summary>
     /// <remarks>A legacy peer that once got no answer asks that peer no more for five minutes, so it may stay alone whatever ours do.</remarks>
     public static void CheckNobodyIsolated(SimulatedWorld world, Findings findings)
@@ -49,15 +56,13 @@ internal static class Company
     {
         foreach (Participant[] group in Groups(world))
         {
-            if (group.FirstOrDefault(peer => peer is SimulatedPeer) is not { } first)
+            if (Apart(group) is not [_, ..] missed)
                 continue;
-            HashSet<Participant> reached = ReachedFrom(first, group);
-            Participant[] missed = [.. group.Where(peer => peer is SimulatedPeer && !reached.Contains(peer))];
-            if (missed.Length > 0)
-                findings.Add(
-                    "OneComponent",
-                    first.Active.Value,
-                    $"{missed.Length} of the {group.Length} peers in '{first.Active}' at {first.Hub.Address}, {missed[0].Id} among them, are not reached from {first.Id}");
+            SimulatedPeer first = group.OfType<SimulatedPeer>().First();
+            findings.Add(
+                "OneComponent",
+                first.Active.Value,
+                $"{missed.Length} of the {group.Length} peers in '{first.Active}' at {first.Hub.Address}, {missed[0].Id} among them, are not reached from {first.Id}");
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class Story : IDisposable
     private const int Crowd = 300;
     private static readonly TimeSpan Deliver = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long after the last fault every network is one piece.</summary>
+    /// <summary>How long after the last fault, and after somebody left it, every network is one piece.</summary>
     public static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
 
     private readonly ScenarioArguments _arguments;
@@ -21,6 +21,7 @@ internal sealed class Story : IDisposable
     private readonly DeliveredOnce _delivered;
     private readonly CountsTruthful _counts;
     private readonly FallbackReturned _returned;
+    private readonly Departures _departures;
 
     public Story(ScenarioArguments arguments, SimulationTrace trace, Config? config = null, int shards = 0)
     {
@@ -35,6 +36,7 @@ internal sealed class Story : IDisposable
         _delivered = Watch(new DeliveredOnce(World, Findings, Ledger));
         _counts = Watch(new CountsTruthful(World, Findings));
         _returned = Watch(new FallbackReturned(World, Findings, Rules));
+        _departures = Watch(new Departures(World));
         Watch(new NoCrossNetworkLeak(World, Findings));
         Watch(new NeverBothNetworks(World, Findings, Ledger));
         Watch(new NoLossWhileSwitching(World, Findings, Ledger, Rules, settings.Router.OutboxAge));
@@ -183,6 +185,7 @@ internal sealed class Story : IDisposable
     public void Calm()
     {
         Pass(Settle);
+        PassUntil(() => !Company.Groups(World).Any(group => _departures.IsRecent(group[0], Settle) && Company.Apart(group).Length > 0), Settle);
         Company.CheckNobodyIsolated(World, Findings);
         Company.CheckOneComponent(World, Findings);
         List<Utterance> said = [];
