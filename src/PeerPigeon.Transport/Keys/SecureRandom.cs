@@ -1,19 +1,30 @@
-using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
 namespace PeerPigeon.Transport;
 
 /// <summary>The operating system's source of chance behind the type that everything takes chance from. Safe for use from any thread.</summary>
+/// <remarks>
+/// Numbers come from a stock of each thread, since a call costs more than 64 of them. Bytes never do: no key waits in memory before it is made.
+/// </remarks>
 public sealed class SecureRandom : Random
 {
-    /// <inheritdoc />
-    public override int Next() => RandomNumberGenerator.GetInt32(int.MaxValue);
+    private const int StockNumbers = 64;
+
+    [ThreadStatic]
+    private static ulong[]? _stock;
+
+    [ThreadStatic]
+    private static int _left;
 
     /// <inheritdoc />
-    public override int Next(int maxValue) => maxValue == 0 ? 0 : RandomNumberGenerator.GetInt32(maxValue);
+    public override int Next() => Next(int.MaxValue);
 
     /// <inheritdoc />
-    public override int Next(int minValue, int maxValue) => minValue == maxValue ? minValue : RandomNumberGenerator.GetInt32(minValue, maxValue);
+    public override int Next(int maxValue) => (int)NextInt64(maxValue);
+
+    /// <inheritdoc />
+    public override int Next(int minValue, int maxValue) => (int)NextInt64(minValue, maxValue);
 
     /// <inheritdoc />
     public override long NextInt64() => NextInt64(long.MaxValue);
@@ -49,8 +60,13 @@ public sealed class SecureRandom : Random
 
     private static ulong NextUInt64()
     {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        RandomNumberGenerator.Fill(bytes);
-        return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+        ulong[] stock = _stock ??= new ulong[StockNumbers];
+        if (_left == 0)
+        {
+            RandomNumberGenerator.Fill(MemoryMarshal.AsBytes(stock.AsSpan()));
+            _left = stock.Length;
+        }
+
+        return stock[--_left];
     }
 }

@@ -1,0 +1,35 @@
+namespace PeerPigeon.Transport.Tests;
+
+public sealed class SecureRandomTests
+{
+    private const int Draws = 10_000;
+
+    private readonly SecureRandom _random = new();
+
+    [Fact]
+    public async Task No_number_is_given_twice_on_any_thread()
+    {
+        long[][] drawn = await Task.WhenAll(
+            Enumerable.Range(0, 4).Select(_ => Task.Run(() => Enumerable.Range(0, Draws).Select(_ => _random.NextInt64()).ToArray())));
+
+        Assert.Equal(4 * Draws, drawn.SelectMany(numbers => numbers).Distinct().Count());
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(-3, 4)]
+    [InlineData(int.MinValue, int.MinValue + 2)]
+    [InlineData(int.MaxValue - 5, int.MaxValue)]
+    public void Every_number_within_the_bounds_comes_and_no_other(int least, int beyond) => Assert.Equal(
+        Enumerable.Range(least, beyond - least), Enumerable.Range(0, Draws).Select(_ => _random.Next(least, beyond)).Distinct().Order());
+
+    [Fact]
+    public void Bounds_are_those_of_any_random()
+    {
+        Assert.Equal(0, _random.Next(0));
+        Assert.Equal(7, _random.Next(7, 7));
+        Assert.Contains(Enumerable.Range(0, Draws), _ => _random.Next(int.MinValue, int.MaxValue) < 0);
+        Assert.Throws<ArgumentOutOfRangeException>(() => _random.Next(-1));
+        Assert.Throws<ArgumentOutOfRangeException>(() => _random.Next(2, 1));
+    }
+}
