@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using System.Runtime.CompilerServices;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
@@ -9,6 +9,8 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>One line of JSON Lines output: an object with <c>event</c>, <c>timestamp</c> and, where a local peer is concerned, <c>peer</c>.</summary>
 internal static class EventLine
 {
+    private const int UsualChars = 1024;
+
     /// <summary>Writes one.</summary>
     /// <param name="time">Gives the timestamp.</param>
     /// <param name="name">The name of the event.</param>
@@ -20,32 +22,62 @@ internal static class EventLine
     /// <summary>Writes one of a given time.</summary>
     public static string Of(DateTimeOffset at, string name, PeerId? peer, params ReadOnlySpan<(string Name, JToken? Value)> fields)
     {
-        StringBuilder line = new(512);
-        using (JsonTextWriter json = new(new StringWriter(line, CultureInfo.InvariantCulture)))
+        // Every message becomes such a line. Json.NET is slow to begin, so it gets only what is not plain.
+        DefaultInterpolatedStringHandler line = new(0, 0, CultureInfo.InvariantCulture, stackalloc char[UsualChars]);
+        line.AppendLiteral("{\"event\":");
+        Append(ref line, name);
+        line.AppendLiteral(",\"timestamp\":");
+        line.AppendFormatted(at.ToUnixTimeMilliseconds());
+        if (peer is { } id)
         {
-            json.WriteStartObject();
-            json.WritePropertyName("event");
-            json.WriteValue(name);
-            json.WritePropertyName("timestamp");
-            json.WriteValue(at.ToUnixTimeMilliseconds());
-            if (peer is { } id)
-            {
-                json.WritePropertyName("peer");
-                json.WriteValue(id.ToString());
-            }
-
-            foreach ((string field, JToken? value) in fields)
-            {
-                json.WritePropertyName(field);
-                if (value is null)
-                    json.WriteNull();
-                else
-                    value.WriteTo(json);
-            }
-
-            json.WriteEndObject();
+            line.AppendLiteral(",\"peer\":");
+            Append(ref line, id.ToString());
         }
 
-        return JsonText.Escape(line.ToString());
+        foreach ((string field, JToken? value) in fields)
+        {
+            line.AppendLiteral(",");
+            Append(ref line, field);
+            line.AppendLiteral(":");
+            Append(ref line, value);
+        }
+
+        line.AppendLiteral("}");
+        return line.ToStringAndClear();
+    }
+
+    private static void Append(ref DefaultInterpolatedStringHandler line, JToken? value)
+    {
+        switch (value)
+        {
+            case null:
+                line.AppendLiteral("null");
+                break;
+            case JValue { Type: JTokenType.String, Value: string text }:
+                Append(ref line, text);
+                break;
+            case JValue { Type: JTokenType.Integer, Value: long number }:
+                line.AppendFormatted(number);
+                break;
+            case JValue { Type: JTokenType.Boolean, Value: bool flag }:
+                line.AppendLiteral(flag ? "true" : "false");
+                break;
+            default:
+                line.AppendLiteral(JsonText.Of(value));
+                break;
+        }
+    }
+
+    private static void Append(ref DefaultInterpolatedStringHandler line, string text)
+    {
+        if (text.AsSpan().ContainsAnyExceptInRange(' ', '~') || text.AsSpan().ContainsAny('"', '\\'))
+        {
+            line.AppendLiteral(JsonText.Escape(JsonConvert.ToString(text)));
+            return;
+        }
+
+        line.AppendLiteral("\"");
+        line.AppendLiteral(text);
+        line.AppendLiteral("\"");
     }
 }
