@@ -36,6 +36,47 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
+    public void What_is_in_no_hurry_waits_also_for_work_that_is_added_later()
+    {
+        List<string> done = [];
+
+        _queue.Run(
+            done =>
+            {
+                _queue.AddLast(new Work(() =>
+                {
+                    _queue.Add(new Work(() => done.Add("after the last")));
+                    done.Add("last");
+                }));
+                _queue.Add(new Work(() => _queue.Add(new Work(() => done.Add("later")))));
+            },
+            done);
+
+        Assert.Equal(["later", "last", "after the last"], done);
+    }
+
+    [Fact]
+    public async Task What_is_in_no_hurry_goes_to_the_pool_when_the_time_is_up_or_nobody_runs()
+    {
+        Work late = new(), elsewhere = new();
+
+        await OnOwnThreadAsync(() =>
+        {
+            _queue.Run(
+                _ =>
+                {
+                    _queue.AddLast(late);
+                    _queue.Add(new Work(() => _time.Advance(LocalRunQueue.MostTime)));
+                },
+                state: 0);
+            _queue.AddLast(elsewhere);
+        });
+
+        Assert.True(await late.OnPool.WaitAsync(Hang));
+        Assert.True(await elsewhere.OnPool.WaitAsync(Hang));
+    }
+
+    [Fact]
     public async Task Work_that_is_added_elsewhere_goes_to_the_pool()
     {
         Work work = new();

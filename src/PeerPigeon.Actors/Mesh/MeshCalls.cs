@@ -1,4 +1,5 @@
 using Akka.Actor;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
@@ -13,6 +14,9 @@ internal sealed class MeshCalls(MeshView view)
     private int _inFlight;
 
     public Task<IActorRef> Actor => _actor.Task;
+
+    /// <summary>Whether those who await a broadcast go on without blocking now. Null: nobody promises it.</summary>
+    public Func<bool>? AreSendersQuick { get; set; }
 
     /// <summary>The actor runs.</summary>
     /// <param name="actor">The mesh's actor.</param>
@@ -100,7 +104,9 @@ internal sealed class MeshCalls(MeshView view)
             : view.Ending.Limit(forCompany, cancellationToken);
         try
         {
-            return await actor.Ask<object>(command, Timeout.InfiniteTimeSpan, wait.Token);
+            return await (command is MeshProtocol.SendBroadcast && AreSendersQuick is { } areQuick
+                ? PendingAnswer.AskAsync(actor, command, LocalRunQueue.Shared, areQuick, wait.Token)
+                : actor.Ask<object>(command, Timeout.InfiniteTimeSpan, wait.Token));
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

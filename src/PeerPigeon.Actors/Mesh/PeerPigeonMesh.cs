@@ -47,9 +47,12 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         view.MemberLeft += left => MemberLeft?.Invoke(this, left);
     }
 
-    /// <summary>Handlers of this mesh's events return at once whenever this is true. They need no thread of their own then.</summary>
+    /// <summary>
+    /// Whenever this is true, handlers of this mesh's events return at once, and so does what awaits a broadcast. They need no thread of their own.
+    /// </summary>
     internal void PromiseQuickHandlers(Func<bool> areQuick)
     {
+        _calls.AreSendersQuick = areQuick;
         if (_view.Handlers is HandlerQueue handlers)
             handlers.AreQuick = areQuick;
     }

@@ -67,9 +67,14 @@ internal sealed class JsonCommandLoop : IDisposable
     // Nothing more is read meanwhile. If no command ends in time, they take long by nature, and the next ones are refused at once.
     private async Task MakeRoomAsync(CancellationToken stop)
     {
-        if (_running.Count >= MaxRunning && !_isStuck)
-            await Task.WhenAny(Task.WhenAny(_running), Task.Delay(Patience, _time, stop));
         _running.RemoveWhere(task => task.IsCompleted);
+        if (_running.Count >= MaxRunning && !_isStuck)
+        {
+            await Task.WhenAny(Task.WhenAny(_running), Task.Delay(Patience, _time, stop));
+            await Task.Yield();     // a send may end on a thread that reads links, and the next command may block
+            _running.RemoveWhere(task => task.IsCompleted);
+        }
+
         _isStuck = _running.Count >= MaxRunning;
     }
 

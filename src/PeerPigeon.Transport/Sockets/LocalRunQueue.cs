@@ -34,8 +34,9 @@ public sealed class LocalRunQueue
     [SuppressMessage("ApiDesign", "RS0030", Justification = "Threads live in real time.")]
     public static LocalRunQueue Shared { get; } = new(TimeProvider.System);
 
-    /// <summary>How long a thread keeps its work, 500 µs. Raising it saves wake-ups, and leaves other cores idle for longer.</summary>
-    public static TimeSpan MostTime { get; } = TimeSpan.FromMicroseconds(500);
+    /// <summary>How long a thread keeps its work, 2 ms. Raising it saves wake-ups, and leaves other cores idle for longer.</summary>
+    /// <remarks>It includes the time in which the thread does not run: a process that it wakes on the same machine often takes its core.</remarks>
+    public static TimeSpan MostTime { get; } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>
     /// There is much to do if the last <see cref="Run{TState}"/> began so long ago at most: 200 µs. Threads are awake then, and each finds more to do
@@ -79,16 +80,31 @@ public sealed class LocalRunQueue
     public bool TryAdd(IThreadPoolWorkItem work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        if (_turn is not { } turn || turn.Queue != this)
+        if (TurnWithTimeLeft() is not { } turn)
             return false;
-        if (turn.IsOver)
-        {
-            turn.HandOver();
-            return false;
-        }
-
         turn.Added.Enqueue(work);
         return true;
+    }
+
+    /// <summary>As <see cref="Add"/>, for what is in no hurry: on this thread it waits for all other work, also for what is added later.</summary>
+    /// <param name="work">Must not throw.</param>
+    public void AddLast(IThreadPoolWorkItem work)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        if (TurnWithTimeLeft() is { } turn)
+            (turn.Last ??= new()).Enqueue(work);
+        else
+            Pool(work);
+    }
+
+    private Turn? TurnWithTimeLeft()
+    {
+        if (_turn is not { } turn || turn.Queue != this)
+            return null;
+        if (!turn.IsOver)
+            return turn;
+        turn.HandOver();
+        return null;
     }
 
     [SuppressMessage("ApiDesign", "RS0030", Justification = "This is where work of links and actors runs.")]
@@ -100,6 +116,8 @@ public sealed class LocalRunQueue
 
         public Queue<IThreadPoolWorkItem> Added { get; } = new();
 
+        public Queue<IThreadPoolWorkItem>? Last { get; set; }
+
         public bool IsOver => queue._time.GetElapsedTime(start) >= MostTime;
 
         public void Run<TState>(Action<TState> work, TState state)
@@ -108,7 +126,7 @@ public sealed class LocalRunQueue
             try
             {
                 work(state);
-                while (Added.TryDequeue(out IThreadPoolWorkItem? next))
+                while (TakeNext() is { } next)
                     RunAdded(next);
             }
             finally
@@ -120,9 +138,12 @@ public sealed class LocalRunQueue
 
         public void HandOver()
         {
-            while (Added.TryDequeue(out IThreadPoolWorkItem? rest))
+            while (TakeNext() is { } rest)
                 Pool(rest);
         }
+
+        private IThreadPoolWorkItem? TakeNext() =>
+            Added.TryDequeue(out IThreadPoolWorkItem? next) || Last?.TryDequeue(out next) == true ? next : null;
 
         private void RunAdded(IThreadPoolWorkItem work)
         {

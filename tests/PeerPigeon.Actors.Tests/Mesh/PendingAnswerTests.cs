@@ -1,0 +1,118 @@
+using Akka.Actor;
+using Akka.Configuration;
+using PeerPigeon.Transport;
+using PeerPigeon.Transport.Tests;
+using static PeerPigeon.Actors.Tests.HostedNetwork;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>How a call to an actor ends, and where its caller goes on.</summary>
+public sealed class PendingAnswerTests : IDisposable
+{
+    private readonly ActorSystem _system = ActorSystem.Create("answers", ConfigurationFactory.ParseString("akka.loglevel = OFF"));
+    private readonly VirtualTime _time = new();
+    private readonly LocalRunQueue _queue;
+    private readonly Addressee _actor;
+    private bool _isQuick = true;
+
+    public PendingAnswerTests()
+    {
+        _queue = new(_time);
+        _time.Advance(LocalRunQueue.Rush);
+        _actor = new(((ExtendedActorSystem)_system).Provider);
+    }
+
+    public void Dispose() => _system.Dispose();
+
+    [Fact]
+    public async Task The_first_answer_counts_and_a_cancellation_after_it_does_not()
+    {
+        using CancellationTokenSource stop = new();
+        Task<object> call = AskAsync(stop.Token);
+
+        _actor.Asker.Tell("first");
+        _actor.Asker.Tell("second");
+        await stop.CancelAsync();
+
+        Assert.Equal("first", await call.WaitAsync(HangGuard));
+    }
+
+    [Fact]
+    public async Task A_cancelled_call_ends_and_its_answer_troubles_nobody()
+    {
+        using CancellationTokenSource stop = new();
+        Task<object> call = AskAsync(stop.Token);
+
+        await stop.CancelAsync();
+        _actor.Asker.Tell("late");
+
+        OperationCanceledException ended = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call.WaitAsync(HangGuard));
+        Assert.Equal(stop.Token, ended.CancellationToken);
+    }
+
+    [Fact]
+    public Task The_caller_goes_on_where_it_was_answered_after_all_other_work() => Task.Run(() =>
+    {
+        Task<object> call = AskAsync(CancellationToken.None);
+        bool? wasOver = null;
+
+        _queue.Run(
+            asker =>
+            {
+                asker.Tell("answer");
+                _queue.Add(new Work(() => wasOver = call.IsCompleted));
+            },
+            _actor.Asker);
+
+        Assert.False(wasOver);
+        Assert.True(call.IsCompletedSuccessfully);
+    });
+
+    [Fact]
+    public Task A_caller_that_may_block_by_now_does_not_hold_up_who_answers() => Task.Run(async () =>
+    {
+        using ManualResetEventSlim answered = new();
+        async Task<bool> CallAndBlockAsync()
+        {
+            await AskAsync(CancellationToken.None);
+            return answered.Wait(HangGuard);
+        }
+
+        Task<bool> caller = CallAndBlockAsync();
+        _isQuick = false;
+        _queue.Run(asker => asker.Tell("answer"), _actor.Asker);
+        answered.Set();
+
+        Assert.True(await caller);
+    });
+
+    [Fact]
+    public void Each_call_is_a_sender_of_its_own()
+    {
+        _ = AskAsync(CancellationToken.None);
+        IActorRef first = _actor.Asker;
+        _ = AskAsync(CancellationToken.None);
+
+        Assert.Same(first.Path, first.Path);
+        Assert.NotEqual(first, _actor.Asker);
+    }
+
+    private Task<object> AskAsync(CancellationToken stop) => PendingAnswer.AskAsync(_actor, "question", _queue, () => _isQuick, stop);
+
+    private sealed class Work(Action action) : IThreadPoolWorkItem
+    {
+        public void Execute() => action();
+    }
+
+    /// <summary>Answers nothing; the test does.</summary>
+    private sealed class Addressee(IActorRefProvider provider) : MinimalActorRef
+    {
+        public IActorRef Asker { get; private set; } = ActorRefs.Nobody;
+
+        public override ActorPath Path { get; } = provider.TempPath();
+
+        public override IActorRefProvider Provider => provider;
+
+        protected override void TellInternal(object message, IActorRef sender) => Asker = sender;
+    }
+}
