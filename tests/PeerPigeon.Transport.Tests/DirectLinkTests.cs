@@ -240,11 +240,16 @@ public sealed class DirectLinkTests
     {
         await using var pair = new DirectPair();
         await OpenAndClose();
-        int before = Directory.GetFiles("/proc/self/fd").Length;
+        int before = Sockets();
         for (var i = 0; i < 200; i++)
             await OpenAndClose();
-        await Guard.Until(() => Directory.GetFiles("/proc/self/fd").Length <= before + 20);
+        await Guard.Until(() => Sockets() <= before + 20);
         Assert.Empty(pair.TransportA.Links);
+
+        // Not all open files: each assembly that a test beside this one loads stays open.
+        static int Sockets() => Directory.GetFiles("/proc/self/fd").Count(IsSocket);
+
+        static bool IsSocket(string file) => new FileInfo(file).LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true;
 
         async Task OpenAndClose()
         {
