@@ -29,7 +29,7 @@ internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
     /// <param name="actor">An actor of this process.</param>
     /// <param name="message">What it is told.</param>
     /// <param name="queue">Where the caller goes on.</param>
-    /// <param name="isQuick">Asked when the answer comes: whether the caller would not block now. If it might, it goes on on the pool.</param>
+    /// <param name="isQuick">Asked when the answer comes: whether the caller would not block now. If it might, the pool resumes it.</param>
     /// <param name="cancellationToken">Ends the wait. The actor is told all the same.</param>
     public static async Task<object> AskAsync(
         IActorRef actor, object message, LocalRunQueue queue, Func<bool> isQuick, CancellationToken cancellationToken)
