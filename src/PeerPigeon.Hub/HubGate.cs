@@ -121,7 +121,7 @@ public sealed partial class HubGate
     /// <param name="socket">The client.</param>
     /// <param name="visit">How it counts for its address.</param>
     /// <param name="pass">With what it asks for each network; null: all are open to it.</param>
-    internal IHubSession Open(string? peerId, IHubSocket socket, Visit visit, HubPass? pass)
+    internal HubSession Open(string? peerId, IHubSocket socket, Visit visit, HubPass? pass)
     {
         HubSession session = new(socket, Settings.Limits.InboundMessages) { Number = _context.NextSession(), Visit = visit, Pass = pass };
         if (_stopping)

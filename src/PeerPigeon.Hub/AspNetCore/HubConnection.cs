@@ -15,7 +15,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
 
     private readonly TimeSpan _messageTime = gate.Settings.Limits.MessageTime < LongestTimer ? gate.Settings.Limits.MessageTime : LongestTimer;
 
-    private IHubSession _session = null!;
+    private HubSession _session = null!;
     private int? _closeCode;
     private string _closeReason = "disconnected";
     private bool _discarding;
@@ -33,6 +33,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
             {
             }
 
+            _session.OnHungUp();
             socket.Close(_closeCode ?? (int)WebSocketCloseStatus.NormalClosure, "");
         }
         catch (Exception failure) when (failure is WebSocketException or IOException or OperationCanceledException or ObjectDisposedException)

@@ -5,7 +5,8 @@ namespace PeerPigeon.Hub;
 
 /// <summary>
 /// Sockets that came with an id in use. They wait while the present session is asked for a sign of life. Whoever shows the id's key gets the
-/// id. Without a proof, a present session that lives keeps it, and a dead one is replaced.
+/// id. Without a proof, a present session that lives keeps it, and a dead one is replaced. Who has hung up neither waits nor keeps an id, even
+/// before its end is reported: else a client that comes again and again would be refused in favour of its own closed sockets.
 /// </summary>
 /// <param name="settings">How many may wait, and for how long.</param>
 /// <param name="nextNumber">Numbers the contests.</param>
@@ -46,6 +47,7 @@ internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Ac
     public bool TryHold(HubSession newcomer, HubSession present)
     {
         Contest contest = _contests.GetValueOrDefault(present.Peer) ?? new Contest(nextNumber(), present);
+        ForgetHungUp(contest);
         if (_held >= settings.Limits.HeldConnections || contest.Held.Count >= settings.Limits.HeldPerId)
             return false;
         _held++;
@@ -73,7 +75,7 @@ internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Ac
     /// <returns>Null when the contest has ended before.</returns>
     public Result? OnDue(Due due) =>
         _contests.TryGetValue(due.Peer, out Contest? contest) && contest.Number == due.Number
-            ? End(contest, contest.ShowedLife ? null : contest.Held[0])
+            ? End(contest, contest.ShowedLife && !contest.Present.HasHungUp ? null : FirstThatWaits(contest))
             : null;
 
     /// <summary>A session has gone: the present one, whose id the first that waits inherits, or one that waited.</summary>
@@ -83,15 +85,20 @@ internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Ac
         if (!_contests.TryGetValue(session.Peer, out Contest? contest))
             return null;
         if (contest.Present == session)
-            return End(contest, contest.Held[0]);
+            return End(contest, FirstThatWaits(contest));
         if (!contest.Held.Remove(session))
             return null;
         _held--;
         return contest.Held.Count == 0 ? End(contest, heir: null) : null;
     }
 
+    private static HubSession? FirstThatWaits(Contest contest) => contest.Held.Find(session => !session.HasHungUp);
+
+    private void ForgetHungUp(Contest contest) => _held -= contest.Held.RemoveAll(session => session.HasHungUp);
+
     private Result End(Contest contest, HubSession? heir)
     {
+        ForgetHungUp(contest);
         _contests.Remove(contest.Present.Peer);
         _held -= contest.Held.Count;
         return new Result(contest.Present.Peer, heir, [.. contest.Held.Where(session => session != heir)]);

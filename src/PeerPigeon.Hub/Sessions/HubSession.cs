@@ -19,6 +19,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     private bool _paused;
     private bool _finished;
     private bool _active;
+    private bool _hasHungUp;
 
     public IHubSocket Socket { get; } = socket;
 
@@ -30,6 +31,9 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
 
     /// <summary>Its actor is gone, or it never had one.</summary>
     public bool IsOver => Volatile.Read(ref _finished);
+
+    /// <summary>The client has closed its socket. Known here at once; the hub hears of it later, from the session's actor.</summary>
+    public bool HasHungUp => Volatile.Read(ref _hasHungUp);
 
     /// <summary>The id of the query; set by the hub before any actor sees the session.</summary>
     public PeerId Peer { get; set; }
@@ -61,9 +65,16 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
 
     public void OnTooSlow() => Post(SessionProtocol.TooSlow.Instance);
 
+    /// <summary>Nothing more will arrive. Called before the close is answered: a client that has the answer may come again at once.</summary>
+    public void OnHungUp()
+    {
+        Volatile.Write(ref _hasHungUp, true);
+        Visit?.End();
+    }
+
     public void OnClosed(int? code, string reason)
     {
-        Visit?.End();
+        OnHungUp();
         Post(new SessionProtocol.SocketClosed(reason));
     }
 

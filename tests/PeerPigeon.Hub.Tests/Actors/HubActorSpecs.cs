@@ -78,6 +78,21 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
+    public void Who_comes_again_before_the_hub_has_heard_of_its_closed_sockets_is_let_in()
+    {
+        using VirtualHub hub = new();
+        hub.Connect(HubClient.Name(1)).Session.OnClosed(1000, "");
+        for (var i = 0; i <= hub.Gate.Settings.Limits.HeldPerId; i++)
+            new VirtualClient(HubClient.Name(1), hub).Session.OnClosed(1000, "");
+
+        VirtualClient last = hub.Connect(HubClient.Name(1));
+
+        Assert.Null(last.Closed);
+        Assert.Single(last.Of("connected"));
+        Assert.Equal(0, hub.Gate.Counters.Of(Refusal.PeerAlreadyConnected) + hub.Gate.Counters.Of(Refusal.HeldConnections));
+    }
+
+    [Fact]
     public void A_home_that_finds_no_room_beside_the_network_in_use_is_not_counted()
     {
         using VirtualHub hub = new("limits.networks = 2");

@@ -53,6 +53,45 @@ public sealed class IdContestsTests
     }
 
     [Fact]
+    public void Who_has_hung_up_does_not_inherit_the_id_and_is_not_refused()
+    {
+        HoldBoth();
+        _first.OnHungUp();
+        AssertEnded(_second, [], _contests.OnEnded(_present));
+        Assert.Null(_contests.OnEnded(_first));
+    }
+
+    [Fact]
+    public void Who_has_hung_up_leaves_its_place_to_the_next()
+    {
+        HoldBoth();
+        _first.OnHungUp();
+        HubSession third = Session();
+        Assert.True(_contests.TryHold(third, _present));
+        Assert.Null(_contests.OnEnded(_first));
+        Assert.False(_contests.TryHold(Session(), _present));
+        AssertEnded(_second, [third], _contests.OnDue(_timers[0].Due));
+    }
+
+    [Fact]
+    public void Nobody_gets_the_id_when_all_that_waited_have_hung_up()
+    {
+        HoldBoth();
+        _first.OnHungUp();
+        _second.OnHungUp();
+        AssertEnded(null, [], _contests.OnDue(_timers[0].Due));
+    }
+
+    [Fact]
+    public void A_session_whose_last_sign_of_life_was_its_close_loses_its_id()
+    {
+        HoldBoth();
+        _contests.OnShowedLife(_present);
+        _present.OnHungUp();
+        AssertEnded(_first, [_second], _contests.OnDue(_timers[^1].Due));
+    }
+
+    [Fact]
     public void The_timer_of_an_earlier_contest_does_not_end_a_later_one()
     {
         Assert.True(_contests.TryHold(_first, _present));
