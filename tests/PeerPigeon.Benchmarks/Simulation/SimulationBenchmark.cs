@@ -4,6 +4,7 @@ using PeerPigeon.Simulation;
 namespace PeerPigeon.Benchmarks;
 
 /// <summary>How much faster than life a simulated network runs: hub, actors and codec on one thread.</summary>
+/// <remarks>A thousand peers are left to <c>pigeon sim</c>: they take minutes, and need a process with its own garbage collection.</remarks>
 internal static class SimulationBenchmark
 {
     private const ulong Seed = 1;
@@ -15,11 +16,6 @@ internal static class SimulationBenchmark
         await MeasureAsync(run, mesh, nodes: 200, rounds: 3, warmUp: false);
         Scenario soak = Scenario.All.Single(scenario => scenario.Name == "soak");
         await MeasureAsync(run, soak, nodes: 30, rounds: 3, warmUp: true);
-        if (!run.Size(full: true, small: false))
-            return;
-        await MeasureAsync(run, mesh, nodes: 1_000, rounds: 1, warmUp: false);
-        Scenario churn = Scenario.All.Single(scenario => scenario.Name == "churn");
-        await MeasureAsync(run, churn, nodes: 1_000, rounds: 1, warmUp: false);
     }
 
     private static async Task MeasureAsync(BenchmarkRun run, Scenario scenario, int nodes, int rounds, bool warmUp)
