@@ -123,7 +123,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
             return;
         }
 
-        _network.Tell(new NetworkProtocol.Relay(from, relay.Target, relay.Frame)
+        _network.Tell(new NetworkProtocol.Relay(from, [new(relay.Target, relay.Frame)])
         {
             Sent = target => ((DistantSocket)target.Socket).Process.Tell(
                 new NetworkMessages.Confirm(relay.From, relay.Target, relay.Number), process),

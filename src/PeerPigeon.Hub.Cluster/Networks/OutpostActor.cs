@@ -49,7 +49,7 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case NetworkProtocol.Relay m: OnRelay(m.From.Peer, m.Target, m.Frame); break;
+            case NetworkProtocol.Relay m: OnRelay(m); break;
             case NetworkMessages.Signal m: OnSignal(m); break;
             case NetworkMessages.Deliver m: FindSession(m.Peer)?.Send(m.Frame); break;
             case NetworkMessages.Confirm m: OnConfirm(m); break;
@@ -82,6 +82,12 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
             return;
         _members.Remove(leave.Session.Peer);
         Tell(new NetworkMessages.Leave(leave.Session.Peer, leave.Goodbye));
+    }
+
+    private void OnRelay(NetworkProtocol.Relay relay)
+    {
+        foreach (NetworkProtocol.Signal signal in relay.Signals)
+            OnRelay(relay.From.Peer, signal.Target, signal.Frame);
     }
 
     private void OnRelay(PeerId from, PeerId target, ReadOnlyMemory<byte> frame)

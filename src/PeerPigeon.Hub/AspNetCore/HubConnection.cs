@@ -10,12 +10,16 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
 {
     private const int FirstBuffer = 4 * 1_024;
 
+    // However high limits.inbound-messages is: what is gathered has not been charged to the session yet.
+    private const int MostGathered = 32;
+
     // Timers take no more than 49.7 days; limits may.
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(49);
 
     private readonly TimeSpan _messageTime = gate.Settings.Limits.MessageTime < LongestTimer ? gate.Settings.Limits.MessageTime : LongestTimer;
 
     private HubSession _session = null!;
+    private List<byte[]>? _gathered;
     private int? _closeCode;
     private string _closeReason = "disconnected";
     private bool _discarding;
@@ -29,10 +33,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         socket.Start(upgrade.Inner!);
         try
         {
-            while (await ReadMessageAsync(web))
-            {
-            }
-
+            await ReadMessagesAsync(web);
             _session.OnHungUp();
             socket.Close(_closeCode ?? (int)WebSocketCloseStatus.NormalClosure, "");
         }
@@ -45,6 +46,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
         finally
         {
+            HandOver();
             _session.OnClosed(_closeCode, _closeReason);
             if (_isBroken)
                 await HangUpAsync(upgrade.Inner!);
@@ -73,17 +75,30 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
     }
 
-    // False once the client has closed.
-    private async Task<bool> ReadMessageAsync(WebSocket web)
+    // Until the client closes.
+    private async Task ReadMessagesAsync(WebSocket web)
     {
-        ValueWebSocketReceiveResult read = await web.ReceiveAsync(Memory<byte>.Empty, CancellationToken.None);
-        if (read.MessageType == WebSocketMessageType.Close)
+        while (true)
         {
-            _closeCode = web.CloseStatus is null or WebSocketCloseStatus.Empty ? null : (int)web.CloseStatus;
-            _closeReason = string.IsNullOrEmpty(web.CloseStatusDescription) ? "disconnected" : web.CloseStatusDescription;
-            return false;
+            ValueWebSocketReceiveResult first = await Receive(web, Memory<byte>.Empty);
+            if (first.MessageType == WebSocketMessageType.Close)
+                break;
+            if (await ReadMessageAsync(web, first) is not { } message)
+                continue;
+            (_gathered ??= []).Add(message);
+            if (_gathered.Count < Math.Min(_session.Room, MostGathered))
+                continue;
+            HandOver();
+            await _session.MayReadAsync();
         }
 
+        _closeCode = web.CloseStatus is null or WebSocketCloseStatus.Empty ? null : (int)web.CloseStatus;
+        _closeReason = string.IsNullOrEmpty(web.CloseStatusDescription) ? "disconnected" : web.CloseStatusDescription;
+    }
+
+    // Null when it is thrown away.
+    private async ValueTask<byte[]?> ReadMessageAsync(WebSocket web, ValueWebSocketReceiveResult read)
+    {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(FirstBuffer);
         ITimer? late = null;
         try
@@ -93,7 +108,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
             {
                 if (length == buffer.Length)
                     buffer = Grow(buffer, length);
-                ValueTask<ValueWebSocketReceiveResult> reading = web.ReceiveAsync(buffer.AsMemory(length), CancellationToken.None);
+                ValueTask<ValueWebSocketReceiveResult> reading = Receive(web, buffer.AsMemory(length));
                 if (!reading.IsCompleted)
                     late ??= time.CreateTimer(
                         static session => ((IHubSession)session!).OnTooSlow(), _session, _messageTime, Timeout.InfiniteTimeSpan);
@@ -101,10 +116,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
                 length = Take(length + read.Count);
             }
 
-            late?.Dispose();      // it is whole; how long the hub takes with it is not the client's doing
-            if (!_discarding)
-                await _session.OnMessageAsync(buffer.AsMemory(0, length), read.MessageType == WebSocketMessageType.Binary);
-            return true;
+            return _discarding ? null : buffer.AsSpan(0, length).ToArray();
         }
         finally
         {
@@ -113,12 +125,29 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
     }
 
+    // Only what is at hand is gathered: no message waits for one that has not arrived.
+    private ValueTask<ValueWebSocketReceiveResult> Receive(WebSocket web, Memory<byte> buffer)
+    {
+        ValueTask<ValueWebSocketReceiveResult> reading = web.ReceiveAsync(buffer, CancellationToken.None);
+        if (!reading.IsCompleted)
+            HandOver();
+        return reading;
+    }
+
+    private void HandOver()
+    {
+        if (_gathered is not null)
+            _session.OnMessages(_gathered);
+        _gathered = null;
+    }
+
     // After a message that is too long the rest is read and thrown away: a socket closed over unread bytes loses its close frame.
     private int Take(int length)
     {
         if (!_discarding && length > gate.Settings.Limits.MessageBytes)
         {
             _discarding = true;
+            HandOver();
             _session.OnTooLarge();
         }
 

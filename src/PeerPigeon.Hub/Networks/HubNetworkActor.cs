@@ -111,17 +111,21 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     private void OnRelay(NetworkProtocol.Relay relay)
     {
-        if (!_members.TryGetValue(relay.From.Peer, out Member? from) || from.Session != relay.From)
-            _context.Counters.Refuse(Refusal.LeftNetwork);
-        else if (!_members.TryGetValue(relay.Target, out Member? target))
-            _context.Counters.Refuse(Refusal.UnknownTarget);      // 1.1.3 says nothing either
-        else
+        Member? from = _members.GetValueOrDefault(relay.From.Peer);
+        foreach (NetworkProtocol.Signal signal in relay.Signals)
         {
-            Acquaint(from, target);
-            from.SignalledTo(target);
-            _context.Counters.AddRelayed();
-            target.Send(relay.Frame);
-            relay.Sent?.Invoke(target.Session);
+            if (from is null || from.Session != relay.From)
+                _context.Counters.Refuse(Refusal.LeftNetwork);
+            else if (!_members.TryGetValue(signal.Target, out Member? target))
+                _context.Counters.Refuse(Refusal.UnknownTarget);      // 1.1.3 says nothing either
+            else
+            {
+                Acquaint(from, target);
+                from.SignalledTo(target);
+                _context.Counters.AddRelayed();
+                target.Send(signal.Frame);
+                relay.Sent?.Invoke(target.Session);
+            }
         }
     }
 

@@ -15,12 +15,15 @@ internal static class NetworkProtocol
     /// <param name="Goodbye">The frame that its acquaintances get first; null when it said nothing.</param>
     public sealed record Leave(HubSession Session, ReadOnlyMemory<byte>? Goodbye);
 
-    /// <param name="From">Whose frame it is.</param>
     /// <param name="Target">Whom it is for.</param>
     /// <param name="Frame">The frame as the target gets it.</param>
-    public sealed record Relay(HubSession From, PeerId Target, ReadOnlyMemory<byte> Frame)
+    public readonly record struct Signal(PeerId Target, ReadOnlyMemory<byte> Frame);
+
+    /// <param name="From">Whose signals they are.</param>
+    /// <param name="Signals">What it said in one go, in its order.</param>
+    public sealed record Relay(HubSession From, List<Signal> Signals)
     {
-        /// <summary>Called with the target when the frame was sent to it; null: nobody wants to know.</summary>
+        /// <summary>Called with a signal's target when it was sent there; null: nobody wants to know.</summary>
         public Action<HubSession>? Sent { get; init; }
     }
 }

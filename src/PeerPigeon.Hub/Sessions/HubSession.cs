@@ -46,12 +46,24 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
 
     public IActorRef Actor => _actor ?? throw new InvalidOperationException($"session of {Peer} has no actor yet");
 
+    /// <summary>How many more messages the reader may gather before it has to hand them over.</summary>
+    public int Room => Volatile.Read(ref _paused) ? 0 : unhandledLimit - Volatile.Read(ref _unhandled);
+
     public ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary)
     {
-        Interlocked.Increment(ref _unhandled);
-        Post(new SessionProtocol.Received(utf8.ToArray()));
-        return MayRead ? ValueTask.CompletedTask : new ValueTask(WaitAsync());
+        OnMessages([utf8.ToArray()]);
+        return MayReadAsync();
     }
+
+    /// <summary>Messages arrived together. The list and its arrays are the session's from now on.</summary>
+    public void OnMessages(List<byte[]> messages)
+    {
+        Interlocked.Add(ref _unhandled, messages.Count);
+        Post(new SessionProtocol.Received(messages));
+    }
+
+    /// <summary>Completes when the next message may be read.</summary>
+    public ValueTask MayReadAsync() => HasFewer(unhandledLimit) ? ValueTask.CompletedTask : new ValueTask(WaitAsync());
 
     public void OnActivity()
     {
@@ -116,10 +128,10 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         Socket.Close(code, reason);
     }
 
-    /// <summary>One message is done with: the reader may go on, unless paused.</summary>
-    public void Handled()
+    /// <summary>So many messages are done with: the reader may go on, unless paused.</summary>
+    public void Handled(int messages = 1)
     {
-        Interlocked.Decrement(ref _unhandled);
+        Interlocked.Add(ref _unhandled, -messages);
         WakeReader();
     }
 
@@ -139,8 +151,6 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         Volatile.Write(ref _finished, true);
         WakeReader();
     }
-
-    private bool MayRead => HasFewer(unhandledLimit);
 
     private bool HasFewer(int messages) =>
         Volatile.Read(ref _finished) || (!Volatile.Read(ref _paused) && Volatile.Read(ref _unhandled) < messages);

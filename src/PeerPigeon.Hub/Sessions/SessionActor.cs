@@ -27,6 +27,7 @@ internal sealed class SessionActor : UntypedActor
     private TokenBucket _bucket;
     private FloodWatch _flood;
     private Queue<byte[]>? _held;
+    private List<NetworkProtocol.Signal>? _signals;
     private Phase _phase = Phase.Waiting;
     private string? _nonce;
     private Announcement? _entering;
@@ -34,6 +35,7 @@ internal sealed class SessionActor : UntypedActor
     private NetworkName? _home;
     private IActorRef? _networkActor;
     private bool _isHub;
+    private bool _hasEnded;
     private DateTimeOffset? _resumeAt;
     private int _misses;
     private ulong _reported;
@@ -56,7 +58,7 @@ internal sealed class SessionActor : UntypedActor
     {
         switch (message)
         {
-            case SessionProtocol.Received received: OnReceived(received.Utf8); break;
+            case SessionProtocol.Received received: OnReceived(received.Messages); break;
             case SessionProtocol.Entered entered: OnEntered(entered); break;
             case SessionProtocol.EntryRefused refused: OnEntryRefused(refused); break;
             case SessionProtocol.Judged judged: OnJudged(judged); break;
@@ -93,33 +95,57 @@ internal sealed class SessionActor : UntypedActor
         _session.Send(HubFrames.Challenge(nonce, Timestamp));
     }
 
-    private void OnReceived(byte[] utf8)
+    private void OnReceived(List<byte[]> messages)
     {
-        Charge(1);
-        if (TryProve(utf8))
-            return;
-        if (_phase == Phase.Open)
-            Handle(utf8);
-        else
-            (_held ??= []).Enqueue(utf8);      // at most limits.inbound-messages: the reader waits beyond
+        DateTimeOffset now = Now;
+        Charge(now, messages.Count);
+        var handled = 0;
+        foreach (byte[] utf8 in messages)
+        {
+            if (TryProve(utf8) || TryHandle(utf8, now))
+                handled++;
+            else
+                (_held ??= []).Enqueue(utf8);      // at most limits.inbound-messages: the reader waits beyond
+            if (_hasEnded)
+                break;
+        }
+
+        PassSignalsOn();
+        _session.Handled(handled);
     }
 
     private void Open()
     {
         _phase = Phase.Open;
-        while (_phase == Phase.Open && _held is not null && _held.TryDequeue(out byte[]? utf8))
-            Handle(utf8);
+        while (_held is not null && _held.TryPeek(out byte[]? utf8) && TryHandle(utf8, Now))
+        {
+            _held.Dequeue();
+            PassSignalsOn();
+            _session.Handled();
+        }
+
         if (_held is { Count: 0 })
             _held = null;
     }
 
-    private void Handle(byte[] utf8)
+    // False when the message has to wait.
+    private bool TryHandle(byte[] utf8, DateTimeOffset now)
     {
+        if (_phase != Phase.Open)
+            return false;
         if (!SignalCodec.TryDecode(utf8, _context.Limits, out SignalMessage? message, out Rejection rejection))
             OnUnreadable(rejection);
         else
-            Obey(FrameRules.Judge(message, _session.Peer, _network, _announced, _isHub), message);
-        _session.Handled();
+            Obey(FrameRules.Judge(message, _session.Peer, _network, _announced, _isHub), message, now);
+        return true;
+    }
+
+    // One message to the network for all that came together: handing over costs as much as the work on a signal.
+    private void PassSignalsOn()
+    {
+        if (_signals is not null)
+            _networkActor!.Tell(new NetworkProtocol.Relay(_session, _signals));
+        _signals = null;
     }
 
     private void OnUnreadable(Rejection rejection)
@@ -139,19 +165,21 @@ internal sealed class SessionActor : UntypedActor
         }
     }
 
-    private void Obey(FrameVerdict verdict, SignalMessage message)
+    private void Obey(FrameVerdict verdict, SignalMessage message, DateTimeOffset now)
     {
+        if (verdict.Action != FrameAction.Relay)
+            PassSignalsOn();      // they were said before it, and to the network that it may leave
         switch (verdict.Action)
         {
             case FrameAction.Relay:
-                if (TryMakeRelayed(message, out byte[]? signal))
-                    _networkActor!.Tell(new NetworkProtocol.Relay(_session, message.Target!.Value, signal));
+                if (TryMakeRelayed(message, now, out byte[]? signal))
+                    (_signals ??= []).Add(new(message.Target!.Value, signal));
                 break;
             case FrameAction.Announce:
-                Announce(message);
+                Announce(message, now);
                 break;
             case FrameAction.Goodbye:
-                if (!TryMakeRelayed(message, out byte[]? goodbye))
+                if (!TryMakeRelayed(message, now, out byte[]? goodbye))
                     break;
                 _hub.Tell(new HubProtocol.Leave(_session, goodbye));
                 _network = null;
@@ -169,9 +197,9 @@ internal sealed class SessionActor : UntypedActor
 
     // With sender, network and time it is longer than it came, and others close a connection
     // over what breaks a bound. So whoever said too much hears of it.
-    private bool TryMakeRelayed(SignalMessage message, [NotNullWhen(true)] out byte[]? frame)
+    private bool TryMakeRelayed(SignalMessage message, DateTimeOffset now, [NotNullWhen(true)] out byte[]? frame)
     {
-        frame = HubFrames.Relay(message, _session.Peer, _network!.Value, Timestamp);
+        frame = HubFrames.Relay(message, _session.Peer, _network!.Value, now.ToUnixTimeMilliseconds());
         if (frame.Length <= Limits.MessageBytes && message.Extra.IsEmpty)
             return true;
         if (SignalCodec.TryDecode(frame, _context.Limits, out _, out Rejection rejection))
@@ -184,9 +212,9 @@ internal sealed class SessionActor : UntypedActor
     }
 
     // An announce makes the hub send up to two frames per introduction, so it costs more than a message.
-    private void Announce(SignalMessage message)
+    private void Announce(SignalMessage message, DateTimeOffset now)
     {
-        Charge(_context.Settings.Introductions.Sample - 1);
+        Charge(now, _context.Settings.Introductions.Sample - 1);
         if (!AnnounceRules.TryAccept(message, _session.Peer, _announced, _context.Settings, _context.Epoch, out _entering, out FrameVerdict refused))
         {
             Refuse(refused.Reason, refused.Error);
@@ -243,7 +271,6 @@ internal sealed class SessionActor : UntypedActor
         else
             Refuse(Refusal.BadProof, $"the proof does not show the key behind id {_session.Peer}; wait, or use another id");
         _nonce = null;      // one attempt: checking a signature costs as much as a thousand relays
-        _session.Handled();
         return true;
     }
 
@@ -263,12 +290,11 @@ internal sealed class SessionActor : UntypedActor
             _session.Socket.Ping();
     }
 
-    private void Charge(int messages)
+    private void Charge(DateTimeOffset now, int messages)
     {
-        DateTimeOffset now = Now;
         TimeSpan own = _bucket.Charge(now, messages), shared = _session.Visit?.Charge(now, messages) ?? TimeSpan.Zero;
         TimeSpan wait = own > shared ? own : shared;
-        if (wait <= TimeSpan.Zero)
+        if (wait <= TimeSpan.Zero || _hasEnded)
             return;
         if (_flood.Note(now, wait) >= _context.Settings.Bans.FloodTime && _context.Settings.Bans.Automatic)
         {
@@ -327,6 +353,7 @@ internal sealed class SessionActor : UntypedActor
 
     private void End(int code, string reason)
     {
+        _hasEnded = true;
         _endReason = reason;
         _session.Socket.Close(code, reason);
         Context.Stop(Self);

@@ -7,7 +7,8 @@ namespace PeerPigeon.Hub;
 internal static class SessionProtocol
 {
     // from the reader
-    public sealed record Received(byte[] Utf8);
+    /// <summary>Messages that arrived together, in their order.</summary>
+    public sealed record Received(List<byte[]> Messages);
 
     public sealed record SocketClosed(string Reason);
 

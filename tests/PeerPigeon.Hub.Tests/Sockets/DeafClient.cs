@@ -46,15 +46,17 @@ public sealed class DeafClient : IAsyncDisposable
 
     public Task SendTextAsync(string text) => SendFrameAsync(0x81, Encoding.UTF8.GetBytes(text));
 
+    public Task SendFrameAsync(byte first, byte[] payload) => SendBytesAsync(Frame(first, payload));
+
     /// <summary>One masked frame; the mask is zero, so the payload stays as it is.</summary>
-    public Task SendFrameAsync(byte first, byte[] payload)
+    public static byte[] Frame(byte first, ReadOnlySpan<byte> payload)
     {
         byte[] frame = new byte[14 + payload.Length];
         frame[0] = first;
         frame[1] = 0xFF;
         BinaryPrimitives.WriteUInt64BigEndian(frame.AsSpan(2), (ulong)payload.Length);
-        payload.CopyTo(frame, 14);
-        return SendBytesAsync(frame);
+        payload.CopyTo(frame.AsSpan(14));
+        return frame;
     }
 
     public Task SendBytesAsync(byte[] bytes) => _stream.WriteAsync(bytes).AsTask().WaitAsync(HangGuard);
