@@ -4,17 +4,27 @@ namespace PeerPigeon.Hub;
 /// Introductions on their way to members. In a rush every member hears of many newcomers within moments, and a write costs more than what it
 /// writes: so they go out together then.
 /// </summary>
-/// <param name="wakeAfter">Has <see cref="DeliverAll"/> called then.</param>
+/// <param name="wakeAfter">Has <see cref="OnDue"/> called then.</param>
 internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
 {
-    /// <summary>How long introductions wait at most.</summary>
+    /// <summary>So many members that wait are a crowd: its writes take the hub as long as the joins themselves.</summary>
+    public const int Crowd = 100;
+
+    /// <summary>How long introductions wait at most, unless a crowd waits.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>How long a crowd waits at most.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A crowd waits no longer once nobody has come for so long.</summary>
+    public static readonly TimeSpan Lull = TimeSpan.FromMilliseconds(10);
 
     // Within one interval; from the next one on there is a rush.
     private const int MostAtOnce = 8;
 
     private readonly List<Member> _waiting = [];
     private DateTimeOffset _intervalEnds = DateTimeOffset.MinValue;
+    private DateTimeOffset _lullEnds;
     private int _deliveries;
     private bool _isRush;
 
@@ -25,9 +35,10 @@ internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
         member.Introductions.Enqueue(frame);
     }
 
-    /// <summary>Delivers at once, or in a rush when the interval ends.</summary>
+    /// <summary>Delivers at once, or in a rush later.</summary>
     public void Deliver(DateTimeOffset now)
     {
+        _lullEnds = now + Lull;
         if (_isRush)
             return;
         if (now >= _intervalEnds)
@@ -41,9 +52,16 @@ internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
         }
     }
 
-    /// <summary>The interval has ended.</summary>
-    public void DeliverAll()
+    /// <summary>The time that was asked for is over.</summary>
+    public void OnDue(DateTimeOffset now)
     {
+        DateTimeOffset latest = _intervalEnds - Interval + LongestWait, due = _lullEnds < latest ? _lullEnds : latest;
+        if (_waiting.Count >= Crowd && now < due)
+        {
+            wakeAfter(due - now);
+            return;
+        }
+
         _isRush = false;
         SendAll();
     }

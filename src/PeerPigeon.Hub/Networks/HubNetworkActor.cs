@@ -50,7 +50,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
             case NetworkProtocol.Join m: OnJoin(m); break;
             case NetworkProtocol.Leave m: OnLeave(m); break;
             case RoundDue: OnRoundDue(); break;
-            case PostDue: _post.DeliverAll(); break;
+            case PostDue: _post.OnDue(Now); break;
             default: Unhandled(message); break;
         }
     }

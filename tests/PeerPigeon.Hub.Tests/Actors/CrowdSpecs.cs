@@ -1,0 +1,54 @@
+namespace PeerPigeon.Hub.Tests;
+
+/// <summary>Many join one network, one each millisecond. Members hear of them in few writes, and in bounded time.</summary>
+public sealed class CrowdSpecs
+{
+    private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
+
+    [Fact]
+    public void A_crowd_waits_while_more_come_but_not_beyond_the_longest_wait()
+    {
+        using VirtualHub hub = new("introductions.top-up = 0");
+        List<VirtualClient> members = Gather(hub);
+        List<int> deliveries = [];
+        for (var elapsed = 0; elapsed <= 2 * IntroductionPost.LongestWait.TotalMilliseconds + 10; elapsed++)
+        {
+            VirtualClient newcomer = hub.Join(HubClient.Name(members.Count + 1), "gaming");
+            Assert.Equal(20, newcomer.Of("peer-discovered").Count());
+            members.Add(newcomer);
+            long waiting = Waiting(hub, members);
+            hub.Time.Advance(Millisecond);
+            if (waiting > 0 && Waiting(hub, members) == 0)
+                deliveries.Add(elapsed + 1);
+        }
+
+        Assert.Equal([250, 500], deliveries);
+    }
+
+    [Fact]
+    public void A_crowd_hears_of_all_as_soon_as_nobody_comes()
+    {
+        using VirtualHub hub = new("introductions.top-up = 0");
+        List<VirtualClient> members = Gather(hub);
+        for (var i = 0; i < 2 * IntroductionPost.Interval.TotalMilliseconds; i++)
+        {
+            hub.Time.Advance(Millisecond);
+            members.Add(hub.Join(HubClient.Name(members.Count + 1), "gaming"));
+        }
+
+        Assert.NotEqual(0, Waiting(hub, members));
+        hub.Time.Advance(IntroductionPost.Lull);
+        Assert.Equal(0, Waiting(hub, members));
+    }
+
+    private static List<VirtualClient> Gather(VirtualHub hub)
+    {
+        List<VirtualClient> members = [.. Enumerable.Range(1, 2 * IntroductionPost.Crowd).Select(i => hub.Join(HubClient.Name(i), "gaming"))];
+        hub.Time.Advance(IntroductionPost.LongestWait);
+        return members;
+    }
+
+    // Each client's first frame is the hub's greeting; all others are introductions.
+    private static long Waiting(VirtualHub hub, List<VirtualClient> members) =>
+        hub.Gate.Counters.Introduced - members.Sum(member => member.Frames.Count - 1);
+}
