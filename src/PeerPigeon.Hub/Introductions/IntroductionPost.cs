@@ -7,7 +7,7 @@ namespace PeerPigeon.Hub;
 /// <param name="wakeAfter">Has <see cref="OnDue"/> called then.</param>
 internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
 {
-    /// <summary>So many members that wait are a crowd: its writes take the hub as long as the joins themselves.</summary>
+    /// <summary>A crowd is at least this many members that wait. Each costs a write, so a crowd is written to less often.</summary>
     public const int Crowd = 100;
 
     /// <summary>How long introductions wait at most, unless a crowd waits.</summary>
@@ -56,7 +56,7 @@ internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
     public void OnDue(DateTimeOffset now)
     {
         DateTimeOffset latest = _intervalEnds - Interval + LongestWait, due = _lullEnds < latest ? _lullEnds : latest;
-        if (_waiting.Count >= Crowd && now < due)
+        if (now < due && IsCrowd())
         {
             wakeAfter(due - now);
             return;
@@ -65,6 +65,9 @@ internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
         _isRush = false;
         SendAll();
     }
+
+    // A member that got its introductions early stays in the list, and may be in it again.
+    private bool IsCrowd() => _waiting.Where(member => member.Introductions.Count > 0).Distinct().Skip(Crowd - 1).Any();
 
     private void SendAll()
     {

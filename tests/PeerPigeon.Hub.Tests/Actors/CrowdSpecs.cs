@@ -41,6 +41,23 @@ public sealed class CrowdSpecs
         Assert.Equal(0, Waiting(hub, members));
     }
 
+    [Fact]
+    public void Few_members_are_no_crowd_however_often_each_has_waited()
+    {
+        using VirtualHub hub = new("introductions.top-up = 0");
+        VirtualClient[] members = [.. Enumerable.Range(1, 20).Select(i => hub.Join(HubClient.Name(i), "gaming"))];
+        hub.Time.Advance(IntroductionPost.LongestWait);
+        for (var i = 0; i < IntroductionPost.Interval.TotalMilliseconds; i++)
+        {
+            foreach (VirtualClient other in members[1..])
+                members[0].Offer(other, "gaming");      // what waits for it goes out before the offer
+            members[0].Announce("gaming");
+            hub.Time.Advance(Millisecond);
+        }
+
+        Assert.Equal(hub.Gate.Counters.Introduced, members.Sum(member => member.Of("peer-discovered").Count()));
+    }
+
     private static List<VirtualClient> Gather(VirtualHub hub)
     {
         List<VirtualClient> members = [.. Enumerable.Range(1, 2 * IntroductionPost.Crowd).Select(i => hub.Join(HubClient.Name(i), "gaming"))];
