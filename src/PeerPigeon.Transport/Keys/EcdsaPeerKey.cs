@@ -10,11 +10,11 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
 {
     // OpenSSL's key object is not to be shared between threads while it signs; signing is rare enough for a lock.
     private readonly Lock _gate = new();
-    private readonly ECDsa _key;
+    private readonly PreparedEcdsa _key;
 
     private EcdsaPeerKey(ECDsa key)
     {
-        _key = key;
+        _key = new(key);
         byte[] info = key.ExportSubjectPublicKeyInfo();
         Id = PeerId.FromPublicKey(info);
         PublicKey = Base64Url.EncodeToString(info);
@@ -27,13 +27,18 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     public string PublicKey { get; }
 
     /// <summary>A new key from the operating system's random source.</summary>
-    public static EcdsaPeerKey Create() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
+    public static EcdsaPeerKey Create()
+    {
+        ECDsa key = PreparedEcdsa.CreateKey();
+        key.GenerateKey(ECCurve.NamedCurves.nistP256);
+        return new(key);
+    }
 
     /// <summary>Reads an unencrypted PKCS#8 PrivateKeyInfo.</summary>
     /// <exception cref="CryptographicException">The bytes are not such a key, or it is not on P-256.</exception>
     public static EcdsaPeerKey Import(ReadOnlySpan<byte> pkcs8)
     {
-        var key = ECDsa.Create();
+        ECDsa key = PreparedEcdsa.CreateKey();
         try
         {
             key.ImportPkcs8PrivateKey(pkcs8, out int read);
@@ -53,14 +58,14 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     public byte[] Export()
     {
         lock (_gate)
-            return _key.ExportPkcs8PrivateKey();
+            return _key.Key.ExportPkcs8PrivateKey();
     }
 
     /// <inheritdoc />
     public byte[] Sign(ReadOnlySpan<byte> data)
     {
         lock (_gate)
-            return _key.SignData(data, HashAlgorithmName.SHA256, DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
+            return _key.Sign(data);
     }
 
     /// <inheritdoc />
@@ -82,5 +87,9 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     }
 
     /// <summary>Wipes the private key.</summary>
-    public void Dispose() => _key.Dispose();
+    public void Dispose()
+    {
+        lock (_gate)
+            _key.Dispose();
+    }
 }

@@ -21,7 +21,7 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
     // One for each origin that says much at a time; another origin in the same place costs a check more.
     private const int SharedKept = 1024;
 
-    private sealed record ParsedKey(ECDsa Key, PeerId Id);
+    private sealed record ParsedKey(PreparedEcdsa Key, PeerId Id);
 
     private sealed record Shared(string PublicKey, byte[] Data, byte[] Signature);
 
@@ -45,7 +45,7 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
         if (signature.Length != SignatureLength || !TryGet(publicKey, out ParsedKey? parsed))
             return false;
         lock (parsed)
-            return parsed.Key.VerifyData(data, signature, HashAlgorithmName.SHA256, DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
+            return parsed.Key.Verify(data, signature);
     }
 
     /// <inheritdoc />
@@ -104,13 +104,13 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
         Span<byte> info = stackalloc byte[MaxKeyText];
         if (!Base64Url.IsValid(publicKey, out int length) || !Base64Url.TryDecodeFromChars(publicKey, info, out int written) || written != length)
             return false;
-        var key = ECDsa.Create();
+        ECDsa key = PreparedEcdsa.CreateKey();
         try
         {
             key.ImportSubjectPublicKeyInfo(info[..written], out int read);
             if (read == written && IsP256(key))
             {
-                parsed = new(key, PeerId.FromPublicKey(info[..written]));
+                parsed = new(new(key), PeerId.FromPublicKey(info[..written]));
                 return true;
             }
         }
