@@ -435,7 +435,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private bool IsSound(GossipFrame frame) => frame.Subtype != Subtypes.Chat || _secrecy.IsPrivate || IsSpeech(frame.Content);
 
     private static bool IsSpeech(RawJson content) =>
-        (content.TryGetString(out string? text) && !string.IsNullOrWhiteSpace(text))
+        content.Utf8.Span is [(byte)'"', > (byte)' ' and < 0x7F and not ((byte)'"' or (byte)'\\'), ..]     // most need not be decoded to tell
+        || (content.TryGetString(out string? text) && !string.IsNullOrWhiteSpace(text))
         || (content.TryGetMember("encrypted", out RawJson encrypted) && encrypted.Kind == RawJsonKind.True);
 
     private static void Blame(PeerId neighbour, Misbehaviour kind) => Context.Parent.Tell(new ScoringProtocol.Misbehaved(neighbour, kind));

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -155,11 +156,15 @@ internal sealed class CommandFields
 
     private JToken? Parse(string name)
     {
-        if (RawText(name) is not { } raw)
+        if (!_object.TryGetProperty(name, out JsonElement value))
             return null;
+
+        // Most fields are texts without an escape, and those mean the same to every reader.
+        if (JsonMarshal.GetRawUtf8Value(value) is [(byte)'"', .. var text, _] && !text.Contains((byte)'\\'))
+            return new JValue(Encoding.UTF8.GetString(text));
         try
         {
-            return JsonText.Parse(raw);
+            return JsonText.Parse(value.GetRawText());
         }
         catch (FormatException refused)
         {

@@ -50,7 +50,7 @@ internal static class EventLine
     {
         switch (value)
         {
-            case null:
+            case null or JValue { Type: JTokenType.Null }:
                 line.AppendLiteral("null");
                 break;
             case JValue { Type: JTokenType.String, Value: string text }:
@@ -62,10 +62,31 @@ internal static class EventLine
             case JValue { Type: JTokenType.Boolean, Value: bool flag }:
                 line.AppendLiteral(flag ? "true" : "false");
                 break;
+            case JRaw { Value: string raw }:
+                line.AppendLiteral(JsonText.Escape(raw));
+                break;
+            case JObject fields:
+                Append(ref line, fields);
+                break;
             default:
                 line.AppendLiteral(JsonText.Of(value));
                 break;
         }
+    }
+
+    private static void Append(ref DefaultInterpolatedStringHandler line, JObject fields)
+    {
+        line.AppendLiteral("{");
+        for (var field = (JProperty?)fields.First; field is not null; field = (JProperty?)field.Next)
+        {
+            Append(ref line, field.Name);
+            line.AppendLiteral(":");
+            Append(ref line, field.Value);
+            if (field.Next is not null)
+                line.AppendLiteral(",");
+        }
+
+        line.AppendLiteral("}");
     }
 
     private static void Append(ref DefaultInterpolatedStringHandler line, string text)

@@ -11,7 +11,7 @@ internal sealed class MeshEventLines : IDisposable
     private readonly IPeerPigeonMesh _mesh;
     private readonly TimeProvider _time;
     private readonly StatusThrottle _status;
-    private ImmutableList<Action<string>> _takers = [];
+    private ImmutableArray<Action<string>> _takers = [];
 
     /// <param name="mesh">What it listens to.</param>
     /// <param name="time">The clock.</param>

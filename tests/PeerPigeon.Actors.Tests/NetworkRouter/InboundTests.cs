@@ -175,6 +175,8 @@ public sealed class InboundTests : IDisposable
     [Theory]
     [InlineData("42")]
     [InlineData("\"  \"")]
+    [InlineData("\"\\n\\u0020\"")]
+    [InlineData("\"\u00a0\u2003\"")]
     [InlineData("""{"text":"hello"}""")]
     public void A_chat_without_text_is_neither_delivered_nor_relayed(string content)
     {

@@ -27,6 +27,7 @@ public sealed class EventLineTests
             null, JValue.CreateNull(), (string?)null, "", "🕊", new string('x', 5000),
             true, false, 0, -1, long.MinValue, ulong.MaxValue, 1.5, 1e300,
             new JRaw("[1, 2]"), new JRaw("\"\u009b\""), JsonText.Parse("123456789012345678901234567890"), JsonText.Parse("""{"a":[null,"\u2028"]}"""),
+            new JObject(), JsonText.Parse("""{"":{},"\"\u009b":{"a":null,"b":"\n"},"c":true,"d":1.5}"""), new JObject { ["raw"] = new JRaw("[ ]") },
         ];
 
         foreach (JToken? value in values)
