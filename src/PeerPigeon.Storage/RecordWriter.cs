@@ -1,3 +1,6 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Storage;
 
 /// <summary>The thread that does all reading and writing of the file. What is asked for while it writes goes into its next transaction.</summary>
@@ -129,8 +132,15 @@ internal sealed class RecordWriter
 
     private void Write(RecordFile file, List<PendingChanges> ready)
     {
-        var taken = ready.ConvertAll(changes => (Changes: changes, Batch: changes.Take()));
-        List<RecordChange> all = [.. taken.SelectMany(store => store.Batch).Select(change => new RecordChange(change.Key, change.Value))];
+        var taken = new IReadOnlyDictionary<DhtKey, ProvenRecord?>[ready.Count];
+        List<RecordChange> all = [];
+        for (var i = 0; i < ready.Count; i++)
+        {
+            taken[i] = ready[i].Take();
+            foreach ((DhtKey key, ProvenRecord? record) in taken[i])
+                all.Add(new(key, record));
+        }
+
         string? error = null;
         try
         {
@@ -148,8 +158,8 @@ internal sealed class RecordWriter
             _fault = error = SqliteFaults.NotWritten(_path, fault);
         }
 
-        foreach ((PendingChanges changes, IReadOnlyDictionary<Protocol.DhtKey, Core.ProvenRecord?> batch) in taken)
-            changes.Finish(batch, error);
+        for (var i = 0; i < ready.Count; i++)
+            ready[i].Finish(taken[i], error);
     }
 
     private void Complete<T>(TaskCompletionSource<T> result, Func<RecordFile, T> read, RecordFile file)

@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
-    private readonly SortedDictionary<long, IActorRef> _askers = [];
+    private readonly Dictionary<long, IActorRef> _askers = [];
     private long _last;
 
     /// <summary>Why no look-up can begin now.</summary>
@@ -43,7 +43,7 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     /// <summary>Nothing will be found or written any more: whoever waits is told.</summary>
     public void End()
     {
-        foreach (IActorRef asker in _askers.Values)
+        foreach ((_, IActorRef asker) in _askers.OrderBy(pair => pair.Key))
             asker.Tell(
                 new Refused(
                     MeshErrors.NotConnected, $"the mesh left network '{network}' before the record was found or written; try again where it is now"));

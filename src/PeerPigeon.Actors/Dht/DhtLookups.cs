@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -102,7 +103,8 @@ internal sealed class DhtLookups(
         var found = answer.Message as RecordMessage.Found;
         if (found is { Record.IsAbsent: false })
             search.See(peer, found.Record, json => Judge(search.Key, json, answer.Maker));
-        search.Lookup.Answered(peer, found is null ? [] : [.. found.Nearer.Take(MostNamed)]);
+        ImmutableArray<PeerId> named = found?.Nearer ?? [];
+        search.Lookup.Answered(peer, named.Length > MostNamed ? named[..MostNamed] : named);
         Advance(search);
     }
 
@@ -120,15 +122,14 @@ internal sealed class DhtLookups(
         _searches.Remove(search);
         _inBackground -= search.IsInBackground ? 1 : 0;
         mesh.Counters.Dht.CountLookup(search.Best is not null, search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
-        Repair(search);
+        if (search.Best is { } best)
+            Repair(search, best);
         search.Done(search);
     }
 
     // Whoever is responsible and has none, or an older one, is sent the best.
-    private void Repair(DhtSearch search)
+    private void Repair(DhtSearch search, ProvenRecord best)
     {
-        if (search.Best is not { } best)
-            return;
         var near = new Holders(mesh.Self, search.Lookup.Nearest(DhtSettings.Replicas + 1));
         foreach (PeerId peer in near.Responsible(search.Key.Position, DhtSettings.Replicas, best.Record.Publisher))
         {

@@ -22,7 +22,7 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
     private const int RememberedMembers = 256;
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(20);
 
-    private readonly SortedDictionary<PeerId, Post> _posts = [];
+    private readonly SortedList<PeerId, Post> _posts = [];
     private bool _isSendingSoon;
     private bool _isHoldingBack;        // requests that could go out, for the answers of others
 
@@ -88,8 +88,7 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
         clock.Next(() =>
         {
             _isSendingSoon = false;
-            DateTimeOffset lately = clock.Now - LongestWait;
-            bool isAnybodyAwaited = _posts.Values.Any(post => post.IsAwaited && post.AskedAt > lately);
+            bool isAnybodyAwaited = IsAnybodyAwaited(askedSince: clock.Now - LongestWait);
             _isHoldingBack = false;
             foreach ((PeerId to, Post post) in _posts)
             {
@@ -104,6 +103,17 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
             if (_isHoldingBack)
                 SendInTime();
         });
+    }
+
+    private bool IsAnybodyAwaited(DateTimeOffset askedSince)
+    {
+        foreach ((_, Post post) in _posts)
+        {
+            if (post.IsAwaited && post.AskedAt > askedSince)
+                return true;
+        }
+
+        return false;
     }
 
     private void SendAll()

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Who is linked with us: native neighbours with what they understand, and legacy neighbours with the actor of their link.</summary>
 internal sealed class DhtNeighbours
 {
-    private readonly SortedDictionary<PeerId, ImmutableArray<string>> _native = [];
+    private readonly Dictionary<PeerId, ImmutableArray<string>> _native = [];
     private readonly SortedDictionary<PeerId, IActorRef> _legacy = [];
 
     /// <summary>A native neighbour came or went, or says anew what it understands.</summary>
@@ -16,6 +16,7 @@ internal sealed class DhtNeighbours
     /// <summary>A legacy neighbour went, or turned out to be a native one.</summary>
     public event Action<PeerId>? LegacyGone;
 
+    /// <summary>In no order.</summary>
     public IReadOnlyDictionary<PeerId, ImmutableArray<string>> Native => _native;
 
     /// <summary>Their links take <see cref="RemotePeerProtocol.SendFrame"/>.</summary>

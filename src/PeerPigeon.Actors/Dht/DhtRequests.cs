@@ -19,10 +19,10 @@ internal sealed class DhtRequests : IDhtWork
     private readonly IActorClock _clock;
     private readonly DhtTicks _ticks;
     private readonly RequestWindow _window;
-    private readonly SortedDictionary<long, Request> _sent = [];
+    private readonly Dictionary<long, Request> _sent = [];
     private readonly List<Request> _waiting = [];
     private readonly List<(DateTimeOffset Due, Request Request)> _putOff = [];      // to members that are busy
-    private readonly SortedDictionary<PeerId, DateTimeOffset> _unreachable = [];
+    private readonly Dictionary<PeerId, DateTimeOffset> _unreachable = [];
     private int _inTime;        // of those that were sent, the ones that nobody is late with
 
     /// <summary>Nothing is asked.</summary>
@@ -87,13 +87,13 @@ internal sealed class DhtRequests : IDhtWork
     /// <summary>The link to a member ended, and what was under way there may be lost: the member is asked again, another way.</summary>
     public void OnLinkLost(PeerId peer)
     {
-        foreach (Request request in _sent.Values.Where(request => request.Tries == 1 && request.To.SameBytes(peer)))
+        foreach ((_, Request request) in Sent(request => request.Tries == 1 && request.To.SameBytes(peer)))
             _mail.SendAlone(peer, request.Content);
     }
 
     public void Check(DateTimeOffset now)
     {
-        foreach ((long number, Request request) in _sent.Where(pair => pair.Value.Due <= now).ToArray())
+        foreach ((long number, Request request) in Sent(request => request.Due <= now))
         {
             if (request.Tries == 1)
             {
@@ -112,6 +112,9 @@ internal sealed class DhtRequests : IDhtWork
         foreach (PeerId peer in _unreachable.Where(pair => pair.Value <= now).Select(pair => pair.Key).ToArray())
             _unreachable.Remove(peer);
     }
+
+    // In the order of their numbers, so that a seed decides what happens first.
+    private KeyValuePair<long, Request>[] Sent(Predicate<Request> isMeant) => [.. _sent.Where(pair => isMeant(pair.Value)).OrderBy(pair => pair.Key)];
 
     // It is there, so it is not taken for gone; and it gets less to do.
     private void PutOff(Request request, RecordMessage.Busy busy)

@@ -12,14 +12,14 @@ namespace PeerPigeon.Actors;
 /// <param name="start">Starts the actor of a slice.</param>
 internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
 {
-    private readonly SortedDictionary<int, IActorRef> _started = [];
+    private readonly IActorRef?[] _started = new IActorRef?[slices];
 
     /// <summary>What is enough to say of a record.</summary>
     public static RecordVersion VersionOf(ProvenRecord held) =>
         new(held.Record.StoredKey, held.Record.Key.Position, held.Record.Timestamp, held.Record.Publisher, held.Mark);
 
     /// <summary>Whether nothing can be held here.</summary>
-    public bool IsEmpty => _started.Count == 0;
+    public bool IsEmpty => Array.TrueForAll(_started, static shard => shard is null);
 
     /// <summary>Starts all of them, as is needed where their records outlived an earlier process.</summary>
     public void StartAll()
@@ -32,8 +32,8 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     /// <returns>Its slice.</returns>
     public int Remove(IActorRef shard)
     {
-        int slice = _started.Single(pair => pair.Value.Equals(shard)).Key;
-        _started.Remove(slice);
+        int slice = Array.IndexOf(_started, shard);
+        _started[slice] = null;
         return slice;
     }
 
@@ -95,15 +95,15 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     /// <summary>Has all records looked through: who lacks what, what is no longer ours, what is over.</summary>
     public void LookThrough(Holders holders, bool changedOnly)
     {
-        foreach (IActorRef shard in _started.Values)
-            shard.Tell(new LookThrough(holders, changedOnly));
+        foreach (IActorRef? shard in _started)
+            shard?.Tell(new LookThrough(holders, changedOnly));
     }
 
     /// <summary>A member may hold nothing of what it held.</summary>
     public void OnBegunAnew(PeerId peer)
     {
-        foreach (IActorRef shard in _started.Values)
-            shard.Tell(new BeginsAnew(peer));
+        foreach (IActorRef? shard in _started)
+            shard?.Tell(new BeginsAnew(peer));
     }
 
     /// <summary>A member took a record of ours.</summary>
@@ -117,20 +117,12 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     public void OnHeldBy(PeerId peer, ImmutableArray<RecordVersion> versions)
     {
         foreach (IGrouping<int, RecordVersion> slice in versions.GroupBy(version => SliceOf(version.Position)))
-        {
-            if (_started.TryGetValue(slice.Key, out IActorRef? shard))
-                shard.Tell(new HeldBy(peer, [.. slice]));
-        }
+            _started[slice.Key]?.Tell(new HeldBy(peer, [.. slice]));
     }
 
     private int SliceOf(RingPosition position) => position.Slice(slices);
 
-    private IActorRef? Find(RingPosition position) => _started.GetValueOrDefault(SliceOf(position));
+    private IActorRef? Find(RingPosition position) => _started[SliceOf(position)];
 
-    private IActorRef Of(int slice)
-    {
-        if (!_started.TryGetValue(slice, out IActorRef? shard))
-            _started[slice] = shard = start(slice);
-        return shard;
-    }
+    private IActorRef Of(int slice) => _started[slice] ??= start(slice);
 }

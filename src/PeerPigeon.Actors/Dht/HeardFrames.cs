@@ -40,10 +40,10 @@ internal sealed class HeardFrames(
     private ImmutableArray<RecordMessage> Wanted(
         ImmutableArray<RecordMessage> messages, PeerId from, PeerId via, bool isVerified, double costOfFrame)
     {
-        ImmutableArray<RecordMessage> wanted = [.. messages.Where(message => !message.IsAnswer || requests.Awaits(message, from))];
+        ImmutableArray<RecordMessage> wanted = messages.RemoveAll(message => message.IsAnswer && !requests.Awaits(message, from));
         for (int unasked = messages.Length - wanted.Length; unasked > 0; unasked--)
             mesh.Counters.Drop(DropReason.DhtUnasked);
-        if (wanted.All(message => message.IsAnswer) || shares.TryTake(via, costOfFrame + wanted.Sum(CostOf), out TimeSpan wait))
+        if (wanted.All(message => message.IsAnswer) || shares.TryTake(via, costOfFrame + CostOf(wanted), out TimeSpan wait))
             return wanted;
         Refuse(wanted, from, isVerified, wait);
         return [.. wanted.Where(message => message.IsAnswer)];
@@ -85,6 +85,14 @@ internal sealed class HeardFrames(
         return true;
     }
 
+    private static double CostOf(ImmutableArray<RecordMessage> messages)
+    {
+        double cost = 0;
+        foreach (RecordMessage message in messages)
+            cost += CostOf(message);
+        return cost;
+    }
+
     // In checks of signatures, since all else is cheap beside them: one for the frame, one for each record. What has none costs a little, too.
     private static double CostOf(RecordMessage message) => message switch
     {
@@ -107,7 +115,10 @@ internal sealed class HeardFrames(
 
     private void TakeAll(ImmutableArray<RecordMessage> messages, PeerId from, PeerId? maker)
     {
-        mail.OnFrame(from, messages.Count(message => message is { IsAnswer: false, Request: > 0 }));
+        var owed = 0;
+        foreach (RecordMessage message in messages)
+            owed += message is { IsAnswer: false, Request: > 0 } ? 1 : 0;
+        mail.OnFrame(from, owed);
         foreach (RecordMessage message in messages)
         {
             if (message.IsAnswer)

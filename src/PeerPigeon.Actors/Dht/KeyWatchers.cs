@@ -37,7 +37,7 @@ internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
 
     /// <summary>Who watches a key now.</summary>
     public ImmutableArray<PeerId> Of(string key, DateTimeOffset now) =>
-        _byKey.TryGetValue(key, out SortedDictionary<PeerId, DateTimeOffset>? watchers)
+        _byKey.Count > 0 && _byKey.TryGetValue(key, out SortedDictionary<PeerId, DateTimeOffset>? watchers)
             ? [.. watchers.Where(watcher => watcher.Value > now).Select(watcher => watcher.Key)]
             : [];
 

@@ -62,14 +62,14 @@ internal sealed class MemberRequests(
         new RecordMessage.Found(
             request,
             held?.Record.Encode() ?? default,
-            [.. members.Holders.NearestOthers(key.Position, DhtLookups.MostNamed, asker).Where(requests.IsReachable)])));
+            members.Holders.NearestOthers(key.Position, DhtLookups.MostNamed, asker).RemoveAll(peer => !requests.IsReachable(peer)))));
 
     private void Store(RecordMessage.Store store, PeerId from, PeerId? maker)
     {
         int left = store.Records.Length;
-        ImmutableArray<int>.Builder kept = ImmutableArray.CreateBuilder<int>(), refused = ImmutableArray.CreateBuilder<int>();
-        ImmutableArray<RawJson>.Builder better = ImmutableArray.CreateBuilder<RawJson>();
-        ImmutableArray<string>.Builder causes = ImmutableArray.CreateBuilder<string>();
+        List<int> kept = [], refused = [];
+        List<RawJson> better = [];
+        List<string> causes = [];
         for (var i = 0; i < store.Records.Length; i++)
         {
             int index = i;
@@ -84,10 +84,8 @@ internal sealed class MemberRequests(
                 causes.Add(StoreShortfall.CauseOf(verdict));
             if (verdict.IsBeaten() && held is not null)
                 better.Add(held.Record.Encode());
-            if (--left > 0)
-                return;
-            var stored = new RecordMessage.Stored(store.Request, kept.ToImmutable(), refused.ToImmutable(), better.ToImmutable());
-            mail.Tell(from, stored with { Causes = causes.ToImmutable() });
+            if (--left == 0)
+                mail.Tell(from, new RecordMessage.Stored(store.Request, [.. kept], [.. refused], [.. better]) { Causes = [.. causes] });
         }
     }
 

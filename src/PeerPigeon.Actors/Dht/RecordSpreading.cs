@@ -12,12 +12,15 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
 
     /// <summary>Sends it to these, until enough of them hold it, or nobody is left, or somebody else's later one is known.</summary>
     public void Spread(DhtRecord record, ImmutableArray<PeerId> nearest, Action<SpreadResult> done) =>
-        Go(new(record, record.Encode(), new(nearest.Where(peer => !peer.SameBytes(record.Publisher))), done));
+        Go(new(record, record.Encode(), nearest, done));
 
     private void Go(Round round)
     {
-        while (round.Later is null && round.Held + round.Asked < DhtSettings.Replicas && round.Waiting.TryDequeue(out PeerId peer))
+        while (round.Later is null && round.Held + round.Asked < DhtSettings.Replicas && round.Next < round.Nearest.Length)
         {
+            PeerId peer = round.Nearest[round.Next++];
+            if (peer.SameBytes(round.Record.Publisher))
+                continue;
             round.Asked++;
             requests.Ask(
                 peer,
@@ -63,7 +66,8 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
                 break;
         }
 
-        received.TakeBetter(stored.Records, peer, answer.Maker);
+        if (!stored.Records.IsEmpty)
+            received.TakeBetter(stored.Records, peer, answer.Maker);
     }
 
     // What a member holds instead counts by the same rules as ours. Of our own later write, the application knows.
@@ -79,8 +83,11 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
             round.Ahead++;
     }
 
-    private sealed record Round(DhtRecord Record, RawJson Json, Queue<PeerId> Waiting, Action<SpreadResult> Done)
+    private sealed record Round(DhtRecord Record, RawJson Json, ImmutableArray<PeerId> Nearest, Action<SpreadResult> Done)
     {
+        /// <summary>The first of <see cref="Nearest"/> that was not sent it.</summary>
+        public int Next { get; set; }
+
         public int Asked { get; set; }
 
         public int Held { get; set; }

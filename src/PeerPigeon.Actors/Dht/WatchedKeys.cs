@@ -74,6 +74,8 @@ internal sealed class WatchedKeys(
     /// <summary>A key has a new record.</summary>
     public void OnChanged(ProvenRecord record)
     {
+        if (_watched.Count == 0)
+            return;
         foreach (Watched watched in _watched.Values)
         {
             if (watched.Key.Equals(record.Record.Key))

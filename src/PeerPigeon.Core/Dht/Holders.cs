@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
@@ -12,6 +13,7 @@ public sealed class Holders
 {
     private readonly ImmutableArray<Member> _members;
     private readonly ImmutableArray<Member> _others;
+    private IReadOnlyList<PeerId>? _otherIds;
 
     /// <summary>Nobody but ourselves.</summary>
     /// <param name="self">Who we are; we hold records.</param>
@@ -35,7 +37,7 @@ public sealed class Holders
     public int Count => _others.Length;
 
     /// <summary>The others.</summary>
-    public IEnumerable<PeerId> Others => _others.Select(member => member.Id);
+    public IEnumerable<PeerId> Others => _otherIds ??= [.. _others.Select(member => member.Id)];
 
     /// <summary>Who is responsible for a key, the nearest first.</summary>
     /// <param name="key">The key's position.</param>
@@ -57,13 +59,18 @@ public sealed class Holders
         {
             if (member.Id.SameBytes(except) || (best.Count == most && key.Nearer(member.Position, best[^1].Position) > 0))
                 continue;
-            int at = best.FindIndex(other => key.Nearer(member.Position, other.Position) < 0);
-            best.Insert(at < 0 ? best.Count : at, member);
+            int at = best.Count;
+            while (at > 0 && key.Nearer(member.Position, best[at - 1].Position) < 0)
+                at--;
+            best.Insert(at, member);
             if (best.Count > most)
                 best.RemoveAt(most);
         }
 
-        return [.. best.Select(member => member.Id)];
+        var ids = new PeerId[best.Count];
+        for (var i = 0; i < ids.Length; i++)
+            ids[i] = best[i].Id;
+        return ImmutableCollectionsMarshal.AsImmutableArray(ids);
     }
 
     private sealed record Member(PeerId Id, RingPosition Position);

@@ -49,11 +49,11 @@ public sealed class Lookup
     public bool IsDone { get; private set; }
 
     /// <summary>Whether somebody among the nearest never answered, so that what it holds was not seen.</summary>
-    public bool MissedSomebody => _candidates.Take(_rules.Width).Any(candidate => candidate is { State: State.Failed, IsLeftOut: false });
+    public bool MissedSomebody =>
+        !Pick(among: _rules.Width, most: 1, static candidate => candidate is { State: State.Failed, IsLeftOut: false }).IsEmpty;
 
     /// <summary>Those among the nearest who were left out, the nearest first.</summary>
-    public ImmutableArray<PeerId> LeftOut =>
-        [.. _candidates.Take(_rules.Width).Where(candidate => candidate.IsLeftOut).Select(candidate => candidate.Peer)];
+    public ImmutableArray<PeerId> LeftOut => Pick(among: _rules.Width, most: _rules.Width, static candidate => candidate.IsLeftOut);
 
     /// <summary>Whom to ask now; each counts as asked from here on.</summary>
     public ImmutableArray<PeerId> Next()
@@ -101,8 +101,19 @@ public sealed class Lookup
     public void End() => IsDone = true;
 
     /// <summary>Those who answered, the nearest first.</summary>
-    public ImmutableArray<PeerId> Nearest(int most) =>
-        [.. _candidates.Where(candidate => candidate.State == State.Answered).Take(most).Select(candidate => candidate.Peer)];
+    public ImmutableArray<PeerId> Nearest(int most) => Pick(among: _candidates.Count, most, static candidate => candidate.State == State.Answered);
+
+    private ImmutableArray<PeerId> Pick(int among, int most, Predicate<Candidate> isWanted)
+    {
+        ImmutableArray<PeerId> picked = [];
+        for (var i = 0; i < Math.Min(among, _candidates.Count) && picked.Length < most; i++)
+        {
+            if (isWanted(_candidates[i]))
+                picked = picked.Add(_candidates[i].Peer);
+        }
+
+        return picked;
+    }
 
     // Who has failed is not among the nearest.
     private int CountNearest(State state)

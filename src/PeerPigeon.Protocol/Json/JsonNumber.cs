@@ -15,8 +15,8 @@ internal static class JsonNumber
     /// <summary>Reads a number whose double is an integer from <paramref name="min"/> to <paramref name="max"/>.</summary>
     public static bool TryInteger(ReadOnlySpan<byte> text, long min, long max, out long value)
     {
-        // 15 digits are exact; anything longer, or with a fraction or an exponent, takes the way of the double.
-        if (text.Length > 15 || !Utf8Parser.TryParse(text, out value, out int read) || read != text.Length)
+        // A safe integer is exact; anything greater, or with a fraction or an exponent, takes the way of the double.
+        if (!Utf8Parser.TryParse(text, out value, out int read) || read != text.Length || value is < -MaxSafeInteger or > MaxSafeInteger)
         {
             double number = ToDouble(text);
             value = 0;

@@ -23,6 +23,33 @@ public class LookupTests
         Assert.InRange(lookup.Asked, 1, Bounds.MostAsked);
     });
 
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void Who_is_left_out_or_silent_counts_only_among_the_nearest(int place, bool counts)
+    {
+        Ring ring = new(12, new SeededRandom(1));
+        RingPosition target = RingPosition.OfKey("team:a");
+        PeerId self = ring.Members[0];
+        PeerId[] nearest = [.. ring.Nearest(target, 11, self)];
+        var lookup = new Lookup(target, self, ring.Members, Bounds, isLeftOut: peer => peer == nearest[0] || peer == nearest[7]);
+
+        while (lookup.Next() is { IsEmpty: false } asked)
+        {
+            foreach (PeerId peer in asked)
+            {
+                if (peer == nearest[place])
+                    lookup.Failed(peer);
+                else
+                    lookup.Answered(peer, []);
+            }
+        }
+
+        Assert.Equal<PeerId>([nearest[0]], lookup.LeftOut);
+        Assert.Equal(counts, lookup.MissedSomebody);
+        Assert.Equal<PeerId>([nearest[1], nearest[2]], lookup.Nearest(2));
+    }
+
     [Fact]
     public void A_look_up_goes_around_members_that_are_gone() => ForSeeds(200, seed =>
     {

@@ -16,6 +16,20 @@ public sealed class RecordMessageTests
         Assert.Equal(messages, Assert.IsType<RecordMessage.Batch>(read).Messages.Select(Read));
     }
 
+    [Theory]
+    [InlineData("9007199254740991", true)]
+    [InlineData("9007199254740991.0", true)]
+    [InlineData("9007199254740992", false)]
+    [InlineData("9223372036854775808", false)]
+    public void The_number_of_a_request_is_a_safe_integer(string number, bool isSafe)
+    {
+        byte[] utf8 = System.Text.Encoding.UTF8.GetBytes($$"""{"kind":"find","request":{{number}},"key":"team:a"}""");
+        Assert.True(RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson content, out _));
+
+        Assert.Equal(isSafe, RecordMessage.TryRead(content, out RecordMessage? read, out _));
+        Assert.Equal(isSafe ? (1L << 53) - 1 : null, read?.Request);
+    }
+
     [Fact]
     public void Busy_names_the_request_and_the_pause()
     {
