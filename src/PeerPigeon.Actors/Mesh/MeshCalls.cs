@@ -80,37 +80,36 @@ internal sealed class MeshCalls(MeshView view)
     public async Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         IActorRef actor = await _actor.Task.WaitAsync(cancellationToken);
-        using MeshEnding.Wait wait = UntilEnded(command, cancellationToken);
-        object answer;
-        try
+        object answer = await AskUntilEndedAsync(actor, command, cancellationToken);
+        return answer switch
         {
-            answer = await SendAsync(actor, command, wait.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw HasEnded();
-        }
-
-        return answer is T expected ? expected : throw Unwanted(answer, command);
+            T expected => expected,
+            MeshProtocol.Refused refused => throw new MeshException(refused.Code, refused.Message),
+            NetworkRouterProtocol.PublishFailed failed => throw new MeshException(failed.Code, failed.Message),
+            _ => throw new MeshException(MeshErrors.Internal, $"unexpected answer {answer.GetType().Name} to {command.GetType().Name}"),
+        };
     }
 
     /// <summary>What becomes of a call that the mesh did not live to answer.</summary>
     public static MeshException HasEnded() => new(MeshErrors.NotConnected, "the mesh has ended: its host has stopped, or is stopping");
 
-    private static MeshException Unwanted(object answer, MeshProtocol.ICommand command) => answer switch
-    {
-        MeshProtocol.Refused refused => new(refused.Code, refused.Message),
-        NetworkRouterProtocol.PublishFailed failed => new(failed.Code, failed.Message),
-        _ => new(MeshErrors.Internal, $"unexpected answer {answer.GetType().Name} to {command.GetType().Name}"),
-    };
-
     // An actor that has ended answers nobody, and a host that stops waits for whoever waits here.
-    private MeshEnding.Wait UntilEnded(MeshProtocol.ICommand command, CancellationToken cancellationToken)
+    private async Task<object> AskUntilEndedAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         bool forCompany = command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson;
         if (forCompany && view.Ending.HasBegun && view.Status.ConnectedCount == 0)
             throw HasEnded();
-        return command is MeshProtocol.DisconnectMesh ? new(view.Ending.Ended) : view.Ending.Limit(forCompany, cancellationToken);
+        using MeshEnding.Wait wait = command is MeshProtocol.DisconnectMesh
+            ? new(view.Ending.Ended)
+            : view.Ending.Limit(forCompany, cancellationToken);
+        try
+        {
+            return await SendAsync(actor, command, wait.Token);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw HasEnded();
+        }
     }
 
     // A host that promises anything runs on real threads. It promises nothing of whoever awaits a record, so the pool resumes those.
