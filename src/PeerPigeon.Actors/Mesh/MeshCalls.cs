@@ -112,7 +112,7 @@ internal sealed class MeshCalls(MeshView view)
         }
     }
 
-    // A host that promises anything runs on real threads. It promises nothing of whoever awaits a record, so the pool resumes those.
+    // PendingAnswer needs real threads, and no simulation sets AreSendersQuick. Whoever awaits a record may block, so the pool resumes it.
     private Task<object> SendAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken stop) => (command, AreSendersQuick) switch
     {
         (MeshProtocol.SendBroadcast, { } areQuick) => PendingAnswer.AskAsync(actor, command, LocalRunQueue.Shared, areQuick, stop),
