@@ -29,7 +29,7 @@ public sealed class SipSorceryStack : IRtcStack
 
     private RTCConfiguration Configuration() => new()
     {
-        X_BindAddress = _options.Bind.Equals(IPAddress.Any) ? null : _options.Bind,
+        X_BindAddress = _options.Bind.Equals(IPAddress.Any) || _options.Bind.Equals(IPAddress.IPv6Any) ? null : _options.Bind,
         iceServers =
         [
             .. _options.IceServers.Select(server => new RTCIceServer

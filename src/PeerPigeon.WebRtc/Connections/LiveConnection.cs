@@ -1,9 +1,12 @@
+using System.Collections.Immutable;
 using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
 /// <summary>A <see cref="PeerConnection"/> on the endpoint's thread: its session, and what is told of it.</summary>
-/// <remarks>Other threads use nothing but <see cref="IsOver"/>, <see cref="Release"/> and <see cref="GuardedObserver.TryMute"/>.</remarks>
+/// <remarks>
+/// Other threads use nothing but <see cref="IsOver"/>, <see cref="Path"/>, <see cref="Release"/> and <see cref="GuardedObserver.TryMute"/>.
+/// </remarks>
 internal sealed class LiveConnection : ITimed, IPeerSessionObserver
 {
     private readonly RtcEngine _engine;
@@ -11,7 +14,10 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     private readonly SendBudget _budget;
     private readonly List<DataChannel> _waiting = [];
     private readonly Action<long> _giveBack;
+    private readonly Roaming? _roaming;
     private PeerSession? _session;
+    private volatile PathStatus? _path;
+    private bool _hasOpened;
     private string _mid = "";
     private int _mLineIndex;
     private int _released;
@@ -23,9 +29,10 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     /// <param name="connection">What the observer knows it by.</param>
     /// <param name="observer">Hears of it.</param>
     /// <param name="budget">Learns what is acknowledged.</param>
-    public LiveConnection(RtcEngine engine, PeerConnection connection, IPeerConnectionObserver observer, SendBudget budget)
+    /// <param name="roaming">Null if the connection is not to roam.</param>
+    public LiveConnection(RtcEngine engine, PeerConnection connection, IPeerConnectionObserver observer, SendBudget budget, Roaming? roaming)
     {
-        (_engine, _connection, _budget) = (engine, connection, budget);
+        (_engine, _connection, _budget, _roaming) = (engine, connection, budget, roaming);
         _giveBack = GiveBack;
         Observer = new(observer, fault => engine.Blame(this, fault));
     }
@@ -46,6 +53,12 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     /// <summary>Where it sends.</summary>
     public IcePath? Selected => _session?.Ice.Selected;
 
+    /// <summary>The path in use; null before one works.</summary>
+    public PathStatus? Path => _path;
+
+    /// <summary>Carries the datagrams for <see cref="IcePath.PacketRelay"/>; null if the connection has no such path.</summary>
+    public RelayPath? Relay { get; private set; }
+
     long ITimed.Due => _session?.Deadline ?? Deadline.None;
 
     long ITimed.NotedDue { get; set; } = Deadline.None;
@@ -64,7 +77,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
             _session.Ice.Restart(local, _session.Ice.IsControlling);
         _engine.Register(this, local.Ufrag);
         Observer.Tell(observer => observer.OnDescription(isOffer, sdp));
-        _engine.AnnounceTo(now, this);
+        Announce(now, _engine.Candidates(now));
         if (remote is not null)
             Accept(now, remote);
     }
@@ -72,7 +85,9 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     /// <summary>Takes the other side's description.</summary>
     public void Accept(long now, RemoteTerms remote)
     {
-        _session?.Accept(now, remote);
+        if (_session is { Ice: { Remote: null } ice } && remote.IsRoaming && _roaming?.Relay is { } relay)
+            Relay = new(_engine, this, relay, new(ice.Local, remote.Ice));
+        _session?.Accept(now, remote, hasPacketRelay: Relay is not null);
         ResolveNames();
     }
 
@@ -83,6 +98,12 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         ResolveNames();
     }
 
+    /// <summary>Takes all current candidates of the other side.</summary>
+    public void ReplaceCandidates(long now, IEnumerable<string> candidates) =>
+        _session?.Ice.ReplaceRemotes(now, candidates.Select(line => IceCandidate.TryParse(line)).OfType<IceCandidate>());
+
+    public void OnRelayReady(long now) => _session?.Ice.OnPacketRelayReady(now);
+
     /// <summary>A name of a candidate of the other side is known.</summary>
     public void Resolved(long now, string name, IPAddress address)
     {
@@ -90,15 +111,23 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         _engine.Touch(this);
     }
 
-    /// <summary>A candidate of ours is known.</summary>
-    public void Announce(long now, IceCandidate candidate)
+    /// <summary>These are our candidates now. New ones are trickled during the handshake; an open connection that roams restarts its checks.</summary>
+    public void Announce(long now, ImmutableArray<IceCandidate> candidates)
     {
         if (_session is null || _isOver)
             return;
+        if (_hasOpened && _session.Ice.IsRoaming)
+        {
+            _session.Ice.ReplaceLocals(now, candidates);
+            return;
+        }
+
         string ufrag = _session.Ice.Local.Ufrag;
-        candidate = candidate with { Ufrag = ufrag };
-        if (_session.Ice.AddLocal(now, candidate))
-            Observer.Tell(observer => observer.OnCandidate(new(candidate.ToString(), _mid, _mLineIndex, ufrag)));
+        foreach (IceCandidate candidate in candidates.Select(candidate => candidate with { Ufrag = ufrag }))
+        {
+            if (_session.Ice.AddLocal(now, candidate))
+                Observer.Tell(observer => observer.OnCandidate(new(candidate.ToString(), _mid, _mLineIndex, ufrag)));
+        }
     }
 
     /// <summary>Opens a channel, as soon as the session can.</summary>
@@ -154,6 +183,18 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
             Observer.Tell(observer => observer.OnBufferedLow(_connection));
     }
 
+    /// <summary>Acts on what ICE found out about the path, once per turn of the engine.</summary>
+    public void PublishPath(long now)
+    {
+        if (_session is not { Ice: { Selected: not null } ice } || _isOver)
+            return;
+        ShowPath(ice);
+        if (ice.TakeSilence())
+            _engine.OnPathSilent(now);
+        if (_hasOpened && ice.TakeAnnouncement())
+            _roaming!.Announce(ice.Local.Ufrag, [.. ice.LocalCandidates.Select(candidate => candidate.ToString())]);
+    }
+
     /// <summary>Ends the connection after what was accepted.</summary>
     public void Close(long now)
     {
@@ -175,6 +216,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     {
         _session?.Dispose();
         _session = null;
+        Relay?.Dispose();
         _waiting.Clear();
         _isOver = true;
         Publish();
@@ -190,7 +232,12 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
 
     DataChannel IPeerSessionObserver.OnChannelOffered(string label, string protocol) => new(_connection, label, protocol);
 
-    void IPeerSessionObserver.OnChannelOpen(DataChannel channel) => Observer.Tell(observer => observer.OnChannelOpen(channel));
+    void IPeerSessionObserver.OnChannelOpen(DataChannel channel)
+    {
+        _hasOpened = true;
+        ShowPath(_session!.Ice);
+        Observer.Tell(observer => observer.OnChannelOpen(channel));
+    }
 
     void IPeerSessionObserver.OnMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) =>
         Observer.OnMessage(channel, message, isBinary);
@@ -202,6 +249,13 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         _isOver = true;
         Observer.Tell(observer => observer.OnClosed(reason));
         _engine.Touch(this);
+    }
+
+    private void ShowPath(IceAgent ice)
+    {
+        var roundTrip = TimeSpan.FromMicroseconds(ice.RoundTrip);
+        if (_path is not { } path || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes) != (ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges))
+            _path = new(ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges);
     }
 
     private void GiveBack(long now)

@@ -15,12 +15,13 @@ public sealed class PeerConnection : IDisposable
     private readonly Lock _negotiating = new();
     private long _fullSends;
 
-    internal PeerConnection(RtcEngine engine, IPeerConnectionObserver observer)
+    internal PeerConnection(RtcEngine engine, IPeerConnectionObserver observer, Roaming? roaming)
     {
         _engine = engine;
         _budget = new(engine.Options.SendLimit, engine.Options.LowWater);
-        _negotiation = new(engine.Random, engine.Fingerprint, engine.Options.MaxMessageBytes);
-        Live = new(engine, this, observer, _budget);
+        SdpExtensions? extensions = roaming is null ? null : new(InitChunk.Create(SessionChannels.SctpOptionsOf(engine.Options), engine.Random));
+        _negotiation = new(engine.Random, engine.Fingerprint, engine.Options.MaxMessageBytes, extensions);
+        Live = new(engine, this, observer, _budget, roaming);
     }
 
     /// <summary>SHA-256 of our certificate, 32 bytes; the same for all connections of an endpoint.</summary>
@@ -36,6 +37,9 @@ public sealed class PeerConnection : IDisposable
 
     /// <summary>Sends refused because <see cref="RtcOptions.SendLimit"/> was reached.</summary>
     public long FullSends => Interlocked.Read(ref _fullSends);
+
+    /// <inheritdoc cref="LiveConnection.Path" />
+    internal PathStatus? Path => Live.Path;
 
     /// <summary>What the endpoint's thread has of it.</summary>
     internal LiveConnection Live { get; }
@@ -122,6 +126,9 @@ public sealed class PeerConnection : IDisposable
         if (Live.Observer.TryMute())
             _engine.Post(Live, _ => Live.End("closed"));
     }
+
+    /// <summary>Takes what the other side passed to <see cref="Roaming.Announce"/>.</summary>
+    internal void ReplaceCandidates(IEnumerable<string> candidates) => _engine.Post(Live, now => Live.ReplaceCandidates(now, candidates));
 
     internal DataSend TrySend(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
     {

@@ -22,6 +22,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private long _now;
     private long _connectBy = WebRtc.Deadline.None;
     private long _closeBy = WebRtc.Deadline.None;
+    private int _pathChanges;
     private bool _isStarted;
     private bool _isOver;
 
@@ -63,13 +64,19 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         Math.Min(_channels?.Association.Deadline ?? WebRtc.Deadline.None, Math.Min(_connectBy, _closeBy)));
 
     /// <summary>Takes what the other side's description says; the connection begins, or, on a restart, ICE begins anew.</summary>
-    public void Accept(long now, RemoteTerms remote)
+    /// <param name="now">Microseconds.</param>
+    /// <param name="remote">The other side's terms.</param>
+    /// <param name="hasPacketRelay">Whether the caller carries datagrams for <see cref="IcePath.PacketRelay"/>.</param>
+    public void Accept(long now, RemoteTerms remote, bool hasPacketRelay = false)
     {
         if (_isOver)
             return;
+        bool isFirst = _remote is null;
         _remote = remote;
         _channels?.Remote = remote;
         Ice.SetRemote(now, remote.Ice);
+        if (isFirst && remote.IsRoaming)
+            Ice.BeginRoaming(now, hasPacketRelay);
         foreach (string line in remote.Candidates)
             AddCandidate(now, line, null);
         if (_records is null)
@@ -241,6 +248,12 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             Start(now);
         if (_records?.State == RecordState.Established && _channels is null)
             Associate(now);
+
+        if (_pathChanges != Ice.PathChanges && Ice.IsRoaming)
+        {
+            _pathChanges = Ice.PathChanges;
+            _channels?.Association.OnPathChanged(now);
+        }
 
         if (Ice.State == IceState.Failed)
             Abort(Ice.Failure ?? "no way to the other side");

@@ -32,6 +32,12 @@ public sealed record RtcOptions
     /// <remarks>Without it, or without an answer, the other side has to reach us first.</remarks>
     public bool ResolveLocalNames { get; init; } = true;
 
+    /// <summary>Whether roaming connections have an <see cref="IPacketRelay"/>, so that <see cref="RelayOnly"/> needs no TURN server.</summary>
+    internal bool HasPacketRelay { get; init; }
+
+    /// <summary>Called on the endpoint's thread when a path went silent: other connections of this machine may be dead too.</summary>
+    internal Action? PathSilent { get; init; }
+
     /// <summary>Who resolves them; null for multicast DNS.</summary>
     internal IMdnsResolver? NameResolver { get; init; }
 

@@ -10,10 +10,15 @@ internal sealed class SessionChannels : IDataChannelObserver
     /// </summary>
     private const long HeartbeatMicros = 20_000_000;
 
+    /// <summary>A roaming connection lives as long as ICE searches for a path, so SCTP must not give up first.</summary>
+    private const long RoamingSilenceMicros = 15_000_000;
+    private const int RoamingRetransmissions = 20;
+
     private readonly IPeerSessionObserver _observer;
     private readonly Action _connected;
     private readonly Action<string> _ended;
     private readonly DataChannels _channels;
+    private readonly bool _opensAtOnce;
 
     /// <param name="options">Bounds.</param>
     /// <param name="remote">See <see cref="Remote"/>.</param>
@@ -25,25 +30,11 @@ internal sealed class SessionChannels : IDataChannelObserver
         RtcOptions options, RemoteTerms remote, RandomFill random, IPeerSessionObserver observer, Action connected, Action<string> ended)
     {
         (Remote, _observer, _connected, _ended) = (remote, observer, connected, ended);
-        _channels = new(
-            new SctpOptions
-            {
-                MaxPacketBytes = options.MaxPacketBytes,
-                ReceiveWindow = options.ReceiveWindow,
-                MaxMessageBytes = options.MaxMessageBytes,
-                RemotePort = remote.SctpPort,
-
-                // Before a message comes here, its channel has looked at its length, and the connection at what waits.
-                RemoteMaxMessageBytes = int.MaxValue,
-                SendLimit = long.MaxValue,
-                SendMessages = int.MaxValue,
-
-                HeartbeatInterval = HeartbeatMicros,
-                SilenceLimit = Deadline.Micros(options.SilenceTimeout),
-            },
-            new(options.MaxChannels),
-            random,
-            this);
+        SctpOptions sctp = SctpOptionsOf(options) with { RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits };
+        if (remote.IsRoaming)
+            sctp = sctp with { SilenceLimit = Math.Max(sctp.SilenceLimit, RoamingSilenceMicros), MaxRetransmissions = RoamingRetransmissions };
+        _opensAtOnce = remote.SctpInits is not null;
+        _channels = new(sctp, new(options.MaxChannels), random, this);
     }
 
     /// <summary>What the other side takes; its later descriptions may say something else.</summary>
@@ -51,6 +42,20 @@ internal sealed class SessionChannels : IDataChannelObserver
 
     /// <summary>Whose packets and time the session moves.</summary>
     public SctpAssociation Association => _channels.Association;
+
+    /// <summary>The SCTP options of an endpoint's connections, before anything is known of the other side.</summary>
+    public static SctpOptions SctpOptionsOf(RtcOptions options) => new()
+    {
+        MaxPacketBytes = options.MaxPacketBytes,
+        ReceiveWindow = options.ReceiveWindow,
+        MaxMessageBytes = options.MaxMessageBytes,
+        // Before a message comes here, its channel has looked at its length, and the connection at what waits.
+        RemoteMaxMessageBytes = int.MaxValue,
+        SendLimit = long.MaxValue,
+        SendMessages = int.MaxValue,
+        HeartbeatInterval = HeartbeatMicros,
+        SilenceLimit = Deadline.Micros(options.SilenceTimeout),
+    };
 
     /// <summary>Begins, once the record layer is established.</summary>
     public void Start(long now) => _channels.Start(now, Remote.WeAreClient);
@@ -63,6 +68,9 @@ internal sealed class SessionChannels : IDataChannelObserver
             return false;
         end.Tag = channel;
         channel.End = end;
+        // RFC 8832 §6 allows messages right behind the OPEN, which saves a round trip. A refusal closes the channel later.
+        if (_opensAtOnce)
+            Opened(channel);
         return true;
     }
 
@@ -90,7 +98,11 @@ internal sealed class SessionChannels : IDataChannelObserver
         Opened(channel);
     }
 
-    void IDataChannelObserver.OnOpen(ChannelEnd end) => Opened((DataChannel)end.Tag!);
+    void IDataChannelObserver.OnOpen(ChannelEnd end)
+    {
+        if (!_opensAtOnce)
+            Opened((DataChannel)end.Tag!);
+    }
 
     void IDataChannelObserver.OnMessage(ChannelEnd end, bool isText, ReadOnlyMemory<byte> message) =>
         _observer.OnMessage((DataChannel)end.Tag!, message, !isText);

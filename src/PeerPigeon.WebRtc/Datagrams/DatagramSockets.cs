@@ -36,10 +36,26 @@ internal static class DatagramSockets
         }
     }
 
-    private static Socket Open(IPEndPoint local)
+    /// <summary>The bound, non-blocking socket that <see cref="Bind"/> builds on.</summary>
+    public static Socket Open(IPEndPoint local)
     {
-        if (local.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6)
-            local = new(IPAddress.Any, local.Port);
+        if (!local.Address.Equals(IPAddress.IPv6Any))
+            return OpenExactly(local);
+        try
+        {
+            if (Socket.OSSupportsIPv6)
+                return OpenExactly(local);
+        }
+        catch (SocketException e) when (e.SocketErrorCode != SocketError.AddressAlreadyInUse)
+        {
+            // Some systems create IPv6 sockets although IPv6 is turned off, or have no dual-stack sockets.
+        }
+
+        return OpenExactly(new(IPAddress.Any, local.Port));
+    }
+
+    private static Socket OpenExactly(IPEndPoint local)
+    {
         var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
         try
         {

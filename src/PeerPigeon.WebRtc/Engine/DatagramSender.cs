@@ -22,18 +22,18 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         for (var sent = 0; sent < BytesPerTurn;)
         {
             if (BufferBytes - batch.End < MaxDatagram)
-                Send(now, ref batch, next: 0);
+                Send(now, connection, ref batch, next: 0);
             int length = connection.Poll(now, _buffer.AsSpan(batch.End), out IcePath to);
             if (length == 0)
             {
-                Send(now, ref batch, next: 0);
+                Send(now, connection, ref batch, next: 0);
                 return true;
             }
 
             if (!batch.Fits(to, length, socket.MaxSegments))
             {
-                Send(now, ref batch, next: batch.End);
-                if (to != batch.Path)
+                Send(now, connection, ref batch, next: batch.End);
+                if (to != batch.Path && !to.IsPacketRelay)
                     connections.Expect(to, connection);
             }
 
@@ -41,11 +41,11 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
             sent += length;
         }
 
-        Send(now, ref batch, next: 0);
+        Send(now, connection, ref batch, next: 0);
         return false;
     }
 
-    private void Send(long now, ref Batch batch, int next)
+    private void Send(long now, LiveConnection connection, ref Batch batch, int next)
     {
         if (batch.End > batch.Start)
         {
@@ -53,7 +53,9 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
             Span<byte> datagrams = _buffer.AsSpan(batch.Start, batch.End - batch.Start);
             if (batch.Path.Relay == 0)
                 socket.Send(batch.Path.Remote, datagrams, batch.Segment);
-            for (var at = 0; batch.Path.Relay != 0 && at < datagrams.Length; at += batch.Segment)
+            else if (batch.Path.IsPacketRelay)
+                connection.Relay!.Send(datagrams, batch.Segment);
+            for (var at = 0; batch.Path.Relay > 0 && at < datagrams.Length; at += batch.Segment)
                 servers.Send(now, batch.Path, datagrams.Slice(at, Math.Min(batch.Segment, datagrams.Length - at)));
         }
 

@@ -21,6 +21,7 @@ internal sealed class HostCandidates
     private readonly Action<string> _trouble;
     private ImmutableArray<IceCandidate> _candidates = [];
     private long _until = long.MinValue;
+    private volatile bool _isIPv6Only;
 
     /// <param name="options">Whether loopback is wanted.</param>
     /// <param name="local">What the socket is bound to.</param>
@@ -30,6 +31,9 @@ internal sealed class HostCandidates
         (_local, _list, _trouble) = (local, options.MachineAddresses, trouble);
         _includeLoopback = options.IncludeLoopback || local.IsLoopback;
     }
+
+    /// <summary>Whether the machine reaches others by IPv6 only, as of the last listing. From any thread.</summary>
+    public bool IsIPv6Only => _isIPv6Only;
 
     /// <summary>Whether loopback addresses of the other side are tried too.</summary>
     public bool AllowLoopback => _includeLoopback;
@@ -44,6 +48,7 @@ internal sealed class HostCandidates
         try
         {
             _candidates = [.. Addresses().Take(MaxAddresses).Select(Candidate)];
+            _isIPv6Only = _candidates.Where(host => !host.Address.IsLoopback).Select(host => host.Address.IsIPv4).Distinct().ToArray() is [false];
             _until = now + FreshMicros;
         }
         catch (Exception e) when (e is NetworkInformationException or IOException or SocketException)
@@ -53,6 +58,9 @@ internal sealed class HostCandidates
 
         return _candidates;
     }
+
+    /// <summary>Makes the next <see cref="Current"/> list the addresses again.</summary>
+    public void Invalidate() => _until = long.MinValue;
 
     /// <summary>Every address of every interface that is up.</summary>
     public static IEnumerable<IPAddress> ListAddresses() => NetworkInterface.GetAllNetworkInterfaces()

@@ -8,6 +8,9 @@ namespace PeerPigeon.WebRtc;
 /// </summary>
 internal interface IServerPort
 {
+    /// <summary>Whether the machine has no IPv4 address but loopback. From any thread.</summary>
+    bool IsIPv6Only => false;
+
     /// <summary>Runs something on the endpoint's thread.</summary>
     void Post(Action<long> action);
 

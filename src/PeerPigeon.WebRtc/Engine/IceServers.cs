@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
@@ -9,31 +8,29 @@ namespace PeerPigeon.WebRtc;
 internal sealed class IceServers : IDisposable
 {
     private const int ServerReflexivePreference = 65_535;
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
 
-    private readonly List<(StunProbe Probe, IceServerAddress Address)> _probes = [];
+    private readonly List<StunServer> _stuns = [];
     private readonly List<TurnRelay> _relays = [];
-    private readonly List<IceServerAddress> _stuns = [];
     private readonly byte[] _buffer = new byte[Math.Max(TurnClient.MaxDatagram, 9_000)];
+    private readonly ServerResolver _resolver;
     private readonly IServerPort _port;
     private readonly RandomFill _random;
     private readonly UdpAddress _local;
+    private UdpAddress? _guessed;
+    private int _lastRelayNumber;
     private bool _isStarted;
     private bool _isOver;
+    private volatile bool _isMapped;
 
     /// <exception cref="FormatException">A URL cannot be used; the message names it.</exception>
     public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IServerPort port)
     {
         (_local, _random, _port) = (local, random, port);
+        _resolver = new(local, port);
         foreach (IceServer server in servers)
         {
             foreach (IceServerAddress address in server.Parse())
-            {
-                if (address.IsTurn)
-                    _relays.Add(new(_relays.Count + 1, server, address, local, random));
-                else
-                    _stuns.Add(address);
-            }
+                Add(server, address, isProvided: false);
         }
     }
 
@@ -43,21 +40,86 @@ internal sealed class IceServers : IDisposable
     /// <summary>What they found out so far.</summary>
     public ImmutableArray<IceCandidate> Candidates { get; private set; } = [];
 
+    /// <summary>Whether a server has reported the socket's public address. From any thread.</summary>
+    public bool IsMapped => _isMapped;
+
     /// <summary>Begins to ask them; the first connection does it.</summary>
     public void Start()
     {
         if (_isStarted)
             return;
         _isStarted = true;
-        foreach (IceServerAddress address in _stuns)
-            _ = ResolveAsync(address, null, (now, where) => AddProbe(now, address, where));
+        _stuns.ForEach(Begin);
+        _relays.ForEach(Begin);
+    }
+
+    /// <summary>Replaces the provided servers. An allocation on a server that stays is kept; the next one uses the new credentials.</summary>
+    public void Provide(long now, ProvidedServers provided)
+    {
+        if (_isOver)
+            return;
+        Dictionary<IceServerAddress, IceServer> wanted = [];
+        foreach (IceServer server in provided.Servers)
+        {
+            foreach (IceServerAddress address in server.Parse())
+                wanted[address] = server;
+        }
+
+        foreach (StunServer stun in _stuns.Where(stun => !wanted.Remove(stun.Address) && stun.IsProvided).ToArray())
+        {
+            stun.Remove();
+            _stuns.Remove(stun);
+        }
+
+        foreach (TurnRelay relay in _relays.ToArray())
+        {
+            bool stays = wanted.Remove(relay.Address, out IceServer? server);
+            if (relay.IsProvided && stays)
+                relay.Renew(now, server!);
+            else if (relay.IsProvided)
+                Remove(now, relay);
+        }
+
+        foreach ((IceServerAddress address, IceServer server) in wanted)
+            Add(server, address, isProvided: true);
+        _guessed = provided.PublicAddress is { } ip && UdpAddress.From(ip, _local.Port) is { IsLoopback: false } guessed
+            && !_local.IsLoopback && (guessed.IsIPv4 || !_local.IsIPv4)
+                ? guessed
+                : null;
+        Settle(now);
+    }
+
+    /// <summary>Our address may have changed: asks the STUN servers again, and replaces allocations that no longer work.</summary>
+    /// <param name="now">Microseconds.</param>
+    /// <param name="hasNetworkChanged">Whether there is evidence, so that servers that failed before are worth another try too.</param>
+    public void Verify(long now, bool hasNetworkChanged)
+    {
+        if (!_isStarted || _isOver)
+            return;
+        foreach (StunServer stun in _stuns)
+        {
+            stun.Probe?.Start(now);
+            if (hasNetworkChanged)
+                _ = _resolver.TryResolveAsync(stun, null, (then, where) => Probe(then, stun, where));
+        }
+
         foreach (TurnRelay relay in _relays)
-            Begin(relay);
+            relay.Verify(now, retryFailed: hasNetworkChanged);
+        Settle(now);
     }
 
     /// <summary>Takes a datagram if it is a server's.</summary>
     public bool Receive(long now, UdpAddress from, Span<byte> datagram)
     {
+        // STUN comes first and matches by transaction id, because one address and port often serve both STUN and TURN.
+        foreach (StunServer stun in _stuns)
+        {
+            if (stun.Probe?.Receive(now, from, datagram) != true)
+                continue;
+            Settle(now);
+            return true;
+        }
+
         foreach (TurnRelay relay in _relays)
         {
             if (!relay.Owns(from))
@@ -66,25 +128,22 @@ internal sealed class IceServers : IDisposable
             return true;
         }
 
-        foreach ((StunProbe probe, _) in _probes)
-        {
-            if (!probe.Receive(now, from, datagram))
-                continue;
-            Settle(now);
-            return true;
-        }
-
         return false;
     }
 
-    /// <summary>Passes a datagram on through a relay.</summary>
+    /// <summary>Passes a datagram on through a relay, or drops it if that was removed.</summary>
     public void Send(long now, IcePath path, ReadOnlySpan<byte> datagram)
     {
-        TurnRelay relay = _relays[path.Relay - 1];
-        int length = relay.Client?.Wrap(now, path.Remote, datagram, _buffer) ?? 0;
-        if (length > 0)
-            relay.Send(_buffer.AsSpan(0, length), _port);
-        Drain(now, relay);
+        foreach (TurnRelay relay in _relays)
+        {
+            if (relay.Number != path.Relay)
+                continue;
+            int length = relay.Client?.Wrap(now, path.Remote, datagram, _buffer) ?? 0;
+            if (length > 0)
+                relay.Send(_buffer.AsSpan(0, length), _port);
+            Drain(now, relay);
+        }
+
         Note();
     }
 
@@ -105,29 +164,49 @@ internal sealed class IceServers : IDisposable
     public void Close(long now)
     {
         _isOver = true;
-        foreach (TurnRelay relay in _relays)
-        {
-            relay.Client?.Close(now);
-            Drain(now, relay);
-        }
+        _stuns.ForEach(stun => stun.Remove());
+        _relays.ForEach(relay => Release(now, relay));
     }
 
     /// <summary>Ends the ways to servers that are not the endpoint's socket.</summary>
-    public void Dispose()
-    {
-        foreach (TurnRelay relay in _relays)
-            relay.Dispose();
-    }
+    public void Dispose() => _relays.ForEach(relay => relay.Dispose());
 
     /// <summary>Done when the last words are out; after <see cref="Dispose"/> that takes a second at most.</summary>
     public Task LastWordsAsync() => Task.WhenAll(_relays.Select(relay => relay.Ended));
 
+    private void Add(IceServer server, IceServerAddress address, bool isProvided)
+    {
+        if (address.IsTurn)
+            _relays.Add(new(++_lastRelayNumber, server, address, _local, _random) { IsProvided = isProvided });
+        else
+            _stuns.Add(new(address, isProvided));
+        if (_isStarted && address.IsTurn)
+            Begin(_relays[^1]);
+        else if (_isStarted)
+            Begin(_stuns[^1]);
+    }
+
+    private void Remove(long now, TurnRelay relay)
+    {
+        Release(now, relay);
+        relay.Dispose();
+        _relays.Remove(relay);
+    }
+
+    private void Release(long now, TurnRelay relay)
+    {
+        relay.Remove(now);
+        Drain(now, relay);
+    }
+
+    private void Begin(StunServer stun) => _ = _resolver.ResolveAsync(stun, null, (now, where) => Probe(now, stun, where));
+
     private void Begin(TurnRelay relay)
     {
         if (relay.Next is { } next)
-            _port.Post(now => Use(now, Allocate, next));
+            _resolver.Deliver(relay, next, Allocate);
         else
-            _ = ResolveAsync(relay.Address, relay.Client?.Server, Allocate);
+            _ = _resolver.ResolveAsync(relay, relay.Client?.Server, Allocate);
 
         void Allocate(long now, IPEndPoint where)
         {
@@ -136,64 +215,21 @@ internal sealed class IceServers : IDisposable
         }
     }
 
-    private async Task ResolveAsync(IceServerAddress address, UdpAddress? failed, Action<long, IPEndPoint> found)
+    private void Probe(long now, StunServer stun, IPEndPoint where)
     {
-        while (!_isOver && !await TryResolveAsync(address, failed, found))
-            await _port.Delay(RetryAfter);
-    }
-
-    private async Task<bool> TryResolveAsync(IceServerAddress address, UdpAddress? failed, Action<long, IPEndPoint> found)
-    {
-        try
+        if (stun.Probe is null)
         {
-            if (Choose(await _port.ResolveAsync(address.Host), failed?.ToIP()) is { } usable)
-            {
-                _port.Post(now => Use(now, found, new(usable, address.Port)));
-                return true;
-            }
-
-            _port.Trouble($"ICE server {address.Host} has no address that {_local} can reach");
-        }
-        catch (Exception e) when (e is SocketException or ArgumentException)
-        {
-            _port.Trouble($"ICE server {address.Host} cannot be resolved: {e.Message}");
+            stun.Probe = new(UdpAddress.From(where), _random);
+            stun.Probe.Start(now);
         }
 
-        return false;
-    }
-
-    /// <summary>
-    /// IPv4 if there is any, as many names have an IPv6 address that this machine cannot reach; of several another one than failed.
-    /// </summary>
-    private IPAddress? Choose(IPAddress[] all, IPAddress? failed) => all
-        .Where(ip => ip.AddressFamily == AddressFamily.InterNetwork || (ip.AddressFamily == AddressFamily.InterNetworkV6 && !_local.IsIPv4))
-        .OrderBy(ip => ip.AddressFamily == AddressFamily.InterNetworkV6)
-        .ThenBy(ip => ip.Equals(failed))
-        .FirstOrDefault();
-
-    private void Use(long now, Action<long, IPEndPoint> found, IPEndPoint where)
-    {
-        if (!_isOver)
-            found(now, where);
-    }
-
-    private void AddProbe(long now, IceServerAddress address, IPEndPoint where)
-    {
-        var probe = new StunProbe(UdpAddress.From(where), _random);
-        probe.Start(now);
-        _probes.Add((probe, address));
-        Settle(now);
-    }
-
-    private void MoveProbe(long now, StunProbe probe, IPEndPoint where)
-    {
-        probe.Move(now, UdpAddress.From(where));
+        stun.Probe.Move(now, UdpAddress.From(where));
         Settle(now);
     }
 
     private void TakeFromLink(long now, TurnRelay relay, byte[] message)
     {
-        if (!_isOver)
+        if (!relay.IsRemoved)
             Take(now, relay, message);
     }
 
@@ -210,16 +246,8 @@ internal sealed class IceServers : IDisposable
     {
         if (_isOver)
             return;
-        foreach ((StunProbe probe, IceServerAddress address) in _probes)
-        {
-            for (int length; (length = probe.Poll(now, _buffer)) > 0;)
-                _port.Send(probe.Server, _buffer.AsSpan(0, length));
-            if (probe.TryTakeFailure(out string? failure))
-                _port.Trouble(failure);
-            if (probe.TakeDoubt())
-                _ = TryResolveAsync(address, probe.Server, (then, where) => MoveProbe(then, probe, where));
-        }
-
+        foreach (StunServer stun in _stuns)
+            Drain(now, stun);
         foreach (TurnRelay relay in _relays)
         {
             Drain(now, relay);
@@ -228,19 +256,23 @@ internal sealed class IceServers : IDisposable
         }
 
         Note();
-        ImmutableArray<IceCandidate> found = Find();
+        UdpAddress[] mapped =
+        [
+            .. _stuns.Select(stun => stun.Probe?.Mapped)
+                .Concat(_relays.Where(relay => relay.IsOnSocket).Select(relay => relay.Client?.Mapped))
+                .OfType<UdpAddress>(),
+        ];
+        _isMapped = mapped.Length > 0;
+        ImmutableArray<IceCandidate> found = Find(_guessed is { } guessed ? [.. mapped, guessed] : mapped);
         if (found.SequenceEqual(Candidates))
             return;
         Candidates = found;
         _port.Announce(now);
     }
 
-    private ImmutableArray<IceCandidate> Find()
+    private ImmutableArray<IceCandidate> Find(UdpAddress[] mapped)
     {
         var found = ImmutableArray.CreateBuilder<IceCandidate>();
-        IEnumerable<UdpAddress> mapped = _probes.Select(server => server.Probe.Mapped)
-            .Concat(_relays.Where(relay => relay.IsOnSocket).Select(relay => relay.Client?.Mapped))
-            .OfType<UdpAddress>();
         foreach (UdpAddress address in mapped.Distinct())
         {
             found.Add(new(
@@ -273,6 +305,18 @@ internal sealed class IceServers : IDisposable
         return found.ToImmutable();
     }
 
+    private void Drain(long now, StunServer stun)
+    {
+        if (stun.Probe is not { } probe)
+            return;
+        for (int length; (length = probe.Poll(now, _buffer)) > 0;)
+            _port.Send(probe.Server, _buffer.AsSpan(0, length));
+        if (probe.TryTakeFailure(out string? failure) && !stun.IsQuiet)
+            _port.Trouble(failure);
+        if (probe.TakeDoubt())
+            _ = _resolver.TryResolveAsync(stun, probe.Server, (then, where) => Probe(then, stun, where));
+    }
+
     private void Drain(long now, TurnRelay relay)
     {
         for (int length; (length = relay.Client?.Poll(now, _buffer) ?? 0) > 0;)
@@ -282,8 +326,8 @@ internal sealed class IceServers : IDisposable
     private void Note()
     {
         long due = Deadline.None;
-        foreach ((StunProbe probe, _) in _probes)
-            due = Math.Min(due, probe.Deadline);
+        foreach (StunServer stun in _stuns)
+            due = Math.Min(due, stun.Probe?.Deadline ?? Deadline.None);
         foreach (TurnRelay relay in _relays)
             due = Math.Min(due, relay.Due);
         Due = due;

@@ -46,7 +46,19 @@ public sealed class RtcEndpoint : IAsyncDisposable
 
     /// <summary>A fresh connection; nothing happens before it offers or answers.</summary>
     /// <exception cref="InvalidOperationException"><see cref="RtcOptions.MaxConnections"/> are there already.</exception>
-    public PeerConnection CreateConnection(IPeerConnectionObserver observer)
+    public PeerConnection CreateConnection(IPeerConnectionObserver observer) => CreateConnection(observer, roaming: null);
+
+    /// <summary>Uses these servers beside <see cref="RtcOptions.IceServers"/>, in place of those provided before.</summary>
+    internal void Provide(ProvidedServers servers) => _engine.Post(now => _engine.Provide(now, servers));
+
+    /// <summary>This machine may have another address: gathers candidates again, and has roaming connections search for a path.</summary>
+    internal void OnNetworkChanged() => _engine.Post(_engine.OnNetworkChanged);
+
+    /// <summary>Whether a STUN or TURN server has reported the socket's public address, which shows that UDP gets through.</summary>
+    internal bool IsMapped => _engine.IsMapped;
+
+    /// <summary>A fresh connection that offers to roam.</summary>
+    internal PeerConnection CreateConnection(IPeerConnectionObserver observer, Roaming? roaming)
     {
         ArgumentNullException.ThrowIfNull(observer);
         lock (_creating)
@@ -56,7 +68,7 @@ public sealed class RtcEndpoint : IAsyncDisposable
             if (_engine.Live >= most)
                 throw new InvalidOperationException(
                     $"{most} connections are there already ({nameof(RtcOptions.MaxConnections)}); close some or raise it");
-            var connection = new PeerConnection(_engine, observer);
+            var connection = new PeerConnection(_engine, observer, roaming);
             _engine.Add(connection.Live);
             return connection;
         }

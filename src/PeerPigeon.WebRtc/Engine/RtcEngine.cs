@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 
@@ -16,6 +17,9 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// </summary>
     private const long LongestSleep = 1_000_000;
 
+    /// <summary>Microseconds between two reactions to silent paths: many connections go silent together.</summary>
+    private const long SilenceInterval = 1_500_000;
+
     /// <summary>How long to rest when the system cannot even wait.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(10);
 
@@ -33,7 +37,6 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     private readonly Inbox _inbox;
     private readonly HostCandidates _hosts;
     private readonly IceServers _servers;
-    private readonly Announcer _announcer;
     private readonly DatagramSender _sender;
     private readonly NameLookup _names;
     private readonly DtlsCertificate _certificate;
@@ -41,6 +44,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     private List<LiveConnection> _dirty = [];
     private List<LiveConnection> _flushing = [];
     private long _now;
+    private long _nextSilenceAt;
     private int _live;
     private bool _isBatch;
     private volatile bool _stops;
@@ -57,7 +61,6 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
             _inbox = new(_socket.Wake);
             _hosts = new(options, _socket.Local, _troubles.Tell);
             _servers = new(options.IceServers, _socket.Local, random, this);
-            _announcer = new(_hosts, _servers, options.RelayOnly);
             _sender = new(_socket, _servers, _connections, counters);
             _names = new(
                 options.ResolveLocalNames ? options.NameResolver ?? new MdnsResolver(new MdnsWire(), time, RandomNumberGenerator.Fill) : null, _inbox,
@@ -89,6 +92,11 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// <summary>Paths, user names and timers held, for tests that look for what is left behind.</summary>
     public (int Routes, int Ufrags, int Timers, int Connections) Held =>
         (_connections.Held.Routes, _connections.Held.Ufrags, _timers.Count, _connections.All.Count);
+
+    /// <inheritdoc cref="IceServers.IsMapped" />
+    public bool IsMapped => _servers.IsMapped;
+
+    bool IServerPort.IsIPv6Only => _hosts.IsIPv6Only;
 
     /// <summary>Starts the thread.</summary>
     public void Start() => new Thread(Run) { IsBackground = true, Name = "webrtc" }.Start();
@@ -142,8 +150,35 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// <summary>A connection is named so from now on, in checks of the other side.</summary>
     public void Register(LiveConnection connection, string ufrag) => _connections.Register(connection, ufrag);
 
-    /// <summary>Tells a connection our candidates.</summary>
-    public void AnnounceTo(long now, LiveConnection connection) => _announcer.Announce(now, connection);
+    /// <summary>Our candidates: the addresses of this machine, and what the STUN and TURN servers found.</summary>
+    public ImmutableArray<IceCandidate> Candidates(long now) => Options.RelayOnly
+        ? [.. _servers.Candidates.Where(candidate => candidate.Type == IceCandidateType.Relayed)]
+        : [.. _hosts.Current(now), .. _servers.Candidates];
+
+    /// <inheritdoc cref="RtcEndpoint.Provide" />
+    public void Provide(long now, ProvidedServers servers) => _servers.Provide(now, servers);
+
+    /// <inheritdoc cref="RtcEndpoint.OnNetworkChanged" />
+    public void OnNetworkChanged(long now)
+    {
+        _hosts.Invalidate();
+        _hosts.Current(now);
+        _servers.Verify(now, hasNetworkChanged: true);
+        Announce(now);
+    }
+
+    /// <summary>A path went silent. A router that gets another address tells nobody, so the servers are asked how they see us now.</summary>
+    public void OnPathSilent(long now)
+    {
+        if (now < _nextSilenceAt)
+            return;
+        _nextSilenceAt = now + SilenceInterval;
+        Post(then =>
+        {
+            _servers.Verify(then, hasNetworkChanged: false);
+            Options.PathSilent?.Invoke();
+        });
+    }
 
     /// <summary>Resolves the names that the agent of a connection has met.</summary>
     public void ResolveNames(LiveConnection connection, IceAgent ice) => _names.Ask(connection, ice);
@@ -193,11 +228,13 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
 
     void IServerPort.Relayed(IcePath path, Span<byte> datagram) => Dispatch(path, datagram);
 
-    void IServerPort.Announce(long now)
+    /// <summary>Gives every connection our current candidates.</summary>
+    public void Announce(long now)
     {
+        ImmutableArray<IceCandidate> candidates = Candidates(now);
         foreach (LiveConnection connection in _connections.All)
         {
-            _announcer.AnnounceServers(now, connection);
+            connection.Announce(now, candidates);
             Touch(connection);
         }
     }
@@ -350,6 +387,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
                 if (!_sender.TryDrain(_now, connection))
                     Touch(connection);
                 connection.Publish();
+                connection.PublishPath(_now);
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {

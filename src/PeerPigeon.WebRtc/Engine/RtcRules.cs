@@ -24,7 +24,8 @@ internal static class RtcRules
         Within(options, nameof(options.ConnectTimeout), options.ConnectTimeout.TotalMilliseconds, 1, int.MaxValue);
         Within(options, nameof(options.CloseTimeout), options.CloseTimeout.TotalMilliseconds, 0, int.MaxValue);
         Within(options, nameof(options.SilenceTimeout), options.SilenceTimeout.TotalMilliseconds, 100, int.MaxValue);
-        if (options.RelayOnly && !options.IceServers.SelectMany(server => server.Parse()).Any(address => address.IsTurn))
+        if (options is { RelayOnly: true, HasPacketRelay: false }
+            && !options.IceServers.SelectMany(server => server.Parse()).Any(address => address.IsTurn))
             throw new ArgumentException(
                 $"{nameof(options.RelayOnly)} needs a TURN server among {nameof(options.IceServers)}, or no connection ever comes about",
                 nameof(options));

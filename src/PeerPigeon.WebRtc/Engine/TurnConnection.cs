@@ -1,12 +1,15 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Threading.Channels;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The TCP connection to a TURN server: two loops that await, no thread.</summary>
-internal sealed class TurnConnection : ITurnLink
+/// <summary>The TCP or TLS connection to a TURN server: two loops that await, no thread.</summary>
+/// <param name="tlsHost">The name that the server's certificate must be valid for; null for plain TCP.</param>
+internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
 {
     /// <summary>Messages that may wait to be written; more are dropped, as UDP would.</summary>
     private const int MaxWaiting = 256;
@@ -31,19 +34,32 @@ internal sealed class TurnConnection : ITurnLink
     public async Task RunAsync(IPEndPoint server, Action<byte[]> taken, Action<string> ended)
     {
         Task reading = Task.CompletedTask, writing = Task.CompletedTask;
+        Stream? stream = null;
         try
         {
             await _socket.ConnectAsync(server, _stop.Token);
+            stream = new NetworkStream(_socket);
+            if (tlsHost is not null)
+            {
+                var tls = new SslStream(stream);
+                stream = tls;
+                await tls.AuthenticateAsClientAsync(new() { TargetHost = tlsHost }, _stop.Token);
+            }
+
             _isConnected = true;
-            reading = ReadAsync(taken);
-            writing = WriteAsync();
+            reading = ReadAsync(stream, taken);
+            writing = WriteAsync(stream);
             await await Task.WhenAny(reading, writing);
             // The writer ends when all is written. A connection that is cut with something unread would take the last words back.
             if (_isEnding && !reading.IsCompleted)
                 await reading;
             ended("closed the connection");
         }
-        catch (Exception e) when (e is SocketException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
+        catch (AuthenticationException e)
+        {
+            ended($"no TLS connection: {e.Message.TrimEnd('.')}; check that its certificate is for {tlsHost}, and that this machine trusts it");
+        }
+        catch (Exception e) when (e is SocketException or IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
             ended($"no TCP connection: {e.Message}");
         }
@@ -53,6 +69,8 @@ internal sealed class TurnConnection : ITurnLink
             await _stop.CancelAsync();
             _socket.Dispose();
             await Task.WhenAll(reading, writing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stream is not null)
+                await stream.DisposeAsync();
         }
     }
 
@@ -80,12 +98,12 @@ internal sealed class TurnConnection : ITurnLink
             _stop.Cancel();
     }
 
-    private async Task ReadAsync(Action<byte[]> taken)
+    private async Task ReadAsync(Stream connection, Action<byte[]> taken)
     {
         var stream = new TurnStream();
         while (true)
         {
-            int count = await _socket.ReceiveAsync(stream.Free(), _stop.Token);
+            int count = await connection.ReadAsync(stream.Free(), _stop.Token);
             if (count == 0)
                 return;
             stream.Advance(count);
@@ -105,14 +123,12 @@ internal sealed class TurnConnection : ITurnLink
         return message is not null;
     }
 
-    private async Task WriteAsync()
+    private async Task WriteAsync(Stream connection)
     {
         await foreach (byte[] message in _outgoing.Reader.ReadAllAsync(_stop.Token))
-        {
-            for (ReadOnlyMemory<byte> rest = message; !rest.IsEmpty;)
-                rest = rest[await _socket.SendAsync(rest, _stop.Token)..];
-        }
-
+            await connection.WriteAsync(message, _stop.Token);
+        if (connection is SslStream tls)
+            await tls.ShutdownAsync();
         _socket.Shutdown(SocketShutdown.Send);
     }
 }

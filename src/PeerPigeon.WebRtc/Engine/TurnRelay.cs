@@ -9,7 +9,8 @@ namespace PeerPigeon.WebRtc;
 /// <param name="address">How it is reached.</param>
 /// <param name="local">Where the endpoint is bound.</param>
 /// <param name="random">For transaction ids.</param>
-internal sealed class TurnRelay(int number, IceServer server, IceServerAddress address, UdpAddress local, RandomFill random) : IDisposable
+internal sealed class TurnRelay(int number, IceServer server, IceServerAddress address, UdpAddress local, RandomFill random)
+    : IEndpointServer, IDisposable
 {
     private const long Second = 1_000_000;
 
@@ -31,15 +32,22 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     private const int MaxRedirections = 5;
 
     private readonly List<UdpAddress> _sentOnBy = [];
+    private IceServer _server = server;
     private ITurnLink? _link;
     private long _ownPortUntil;
     private long _pause = FirstPause;
     private long _allocatedAt = Deadline.None;
     private bool _isNoted;
+    private volatile bool _isRemoved;
 
     public int Number { get; } = number;
 
     public IceServerAddress Address { get; } = address;
+
+    /// <summary>Whether it is one of <see cref="ProvidedServers"/>.</summary>
+    public bool IsProvided { get; init; }
+
+    public bool IsRemoved => _isRemoved;
 
     /// <summary>Null before the server's name was resolved.</summary>
     public TurnClient? Client { get; private set; }
@@ -71,8 +79,10 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     public void Begin(long now, IPEndPoint where, IServerPort port, Action<long, byte[]> taken, Action<long> changed)
     {
         _link?.Dispose();
-        _link = Address.IsTcp ? new TurnConnection() : now < _ownPortUntil ? new TurnPort(local.ToIP()) : null;
-        Client = new(UdpAddress.From(where), server.Username!, server.Credential!, Address.IsTcp, random);
+        _link = Address.IsTcp ? new TurnConnection(Address.IsTls ? Address.Host : null)
+            : now < _ownPortUntil ? new TurnPort(local.ToIP())
+            : null;
+        Client = new(UdpAddress.From(where), _server.Username!, _server.Credential!, Address.IsTcp, random);
         (Next, RetryAt, _allocatedAt, _isNoted) = (null, Deadline.None, Deadline.None, false);
         Client.Start(now);
         if (_link is not { } link)
@@ -95,6 +105,31 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
             client.Fail(reason);
             changed(then);
         }
+    }
+
+    /// <summary>Takes credentials for the next allocation, and tries them at once if the old ones were refused.</summary>
+    public void Renew(long now, IceServer renewed)
+    {
+        if (Client is { State: TurnState.Failed, Remedy: TurnRemedy.Credentials } && renewed.Credential != _server.Credential)
+            RetryAt = now;
+        _server = renewed;
+    }
+
+    /// <summary>Our address may have changed, and an allocation is bound to the old one.</summary>
+    /// <param name="now">Microseconds.</param>
+    /// <param name="retryFailed">Whether a server that failed is tried again without its pause.</param>
+    public void Verify(long now, bool retryFailed)
+    {
+        Client?.Verify(now);
+        if (retryFailed && RetryAt != Deadline.None)
+            (RetryAt, _pause) = (now, FirstPause);
+    }
+
+    /// <summary>Gives the allocation back for good.</summary>
+    public void Remove(long now)
+    {
+        _isRemoved = true;
+        Client?.Close(now);
     }
 
     /// <summary>Takes note of what became of the allocation.</summary>
@@ -150,6 +185,8 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
 
     private bool FindsAnotherWay(long now, TurnClient client)
     {
+        if (client.Remedy == TurnRemedy.AnotherAllocation)
+            return true;
         if (client.Remedy == TurnRemedy.AnotherPort && now >= _ownPortUntil)
         {
             _ownPortUntil = now + LeftOverLife;

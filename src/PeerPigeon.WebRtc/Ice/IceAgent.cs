@@ -11,7 +11,7 @@ namespace PeerPigeon.WebRtc;
 /// There is one socket for everything, so a "base" is the socket (relay 0) or a TURN allocation, and a pair is an
 /// <see cref="IcePath"/>. A pair that works may be used before it is nominated (RFC 8445 §12.1).
 /// </remarks>
-internal sealed class IceAgent
+internal sealed partial class IceAgent
 {
     /// <summary>Bytes that a buffer for <see cref="Poll"/> must have.</summary>
     public const int MaxDatagram = 700;
@@ -47,6 +47,7 @@ internal sealed class IceAgent
         _consent = new(options, random);
         _liveness = new(_selection, _consent);
         _responder = new(options, _role, Counters, local);
+        _searches = new(options);
     }
 
     /// <summary>Ours; the engine finds us by <see cref="IceCredentials.Ufrag"/>. After a restart the old ones are answered too.</summary>
@@ -208,10 +209,15 @@ internal sealed class IceAgent
             return;
         _checks.DropUnanswered(now);
         Reconsider(now);
+        IceState before = State;
         if (_selection.InUse is { } pair)
             _liveness.OnDeadline(now, pair);
         else if (now >= GiveUpAt)
             GiveUp(now);
+        if (before == IceState.Connected && State == IceState.Disconnected)
+            OnSilent(now);
+        else if (now >= SearchDue)
+            OnSearchDue(now);
     }
 
     /// <summary>Takes a STUN datagram.</summary>
@@ -259,6 +265,7 @@ internal sealed class IceAgent
         _checks.Clear();
         _pairs.Clear();
         _remotes.Clear();
+        _selection.IsRoaming = _consent.IsRoaming = false;
         _isStale = true;
     }
 
@@ -308,11 +315,10 @@ internal sealed class IceAgent
             return;
         }
 
-        if (_remotes.Learn(check.Path.Remote, check.Priority) is not { } remote
-            || (_pairs.Find(check.Path) ?? _pairs.Add(check.Path, remote, _selection.Selected, isProven: true)) is not { } pair)
+        if (PairOf(check) is not { } pair)
             return;
         _liveness.Hear(now, pair);
-        bool isNominated = check.UseCandidate && !IsControlling;
+        bool isNominated = check.UseCandidate && !IsControlling && !IsRoaming;
         if (pair.State != IcePairState.Succeeded)
         {
             pair.NominateOnSuccess |= isNominated;
@@ -322,6 +328,15 @@ internal sealed class IceAgent
         {
             Agree(now, pair);
         }
+    }
+
+    private IcePair? PairOf(in IceCheck check)
+    {
+        if (check.Path.IsPacketRelay)
+            return _pairs.Find(check.Path);
+        return _remotes.Learn(check.Path.Remote, check.Priority) is { } remote
+            ? _pairs.Find(check.Path) ?? _pairs.Add(check.Path, remote, _selection.Selected, isProven: true)
+            : null;
     }
 
     private bool OnResponse(long now, IcePath from, in StunReader message)
@@ -432,7 +447,7 @@ internal sealed class IceAgent
             return 0;
         if (State == IceState.Failed)
             return WebRtc.Deadline.None;
-        long check = Math.Min(_liveness.CheckDue, Math.Min(_checks.Due, _selection.Due));
+        long check = Math.Min(Math.Min(_liveness.CheckDue, SearchDue), Math.Min(_checks.Due, _selection.Due));
         return Math.Min(check, _selection.InUse is null ? GiveUpAt : _liveness.Due);
     }
 }

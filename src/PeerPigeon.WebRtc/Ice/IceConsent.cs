@@ -19,6 +19,12 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     /// <summary>When the other side last proved to be there, microseconds.</summary>
     public long LastHeard { get; private set; }
 
+    /// <summary>Whether silence leads to another path: it then counts sooner, and ends the connection later.</summary>
+    public bool IsRoaming { get; set; }
+
+    /// <summary>The round trip of the pair in use, in microseconds; 0 if unknown.</summary>
+    public long RoundTrip { get; set; }
+
     /// <summary>Checks since the last answer.</summary>
     public int Unanswered { get; private set; }
 
@@ -28,7 +34,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     /// <summary>When the pair counts as disconnected.</summary>
     public long SilentAt => Unanswered < MinUnanswered
         ? Deadline.None
-        : Math.Max(_unansweredSince, LastHeard) + Deadline.Micros(options.DisconnectedAfter);
+        : Math.Max(_unansweredSince, LastHeard) + DisconnectedAfter;
 
     /// <summary>When the other side counts as gone.</summary>
     public long LostAt
@@ -38,8 +44,21 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
             if (Unanswered < MinUnanswered)
                 return Deadline.None;
             long lost = Math.Min(LastHeard + Deadline.Micros(options.DeadAfterSilence), _renewedAt + Deadline.Micros(options.ConsentTimeout));
-            return _sentUnheardSince == Deadline.None ? lost : Math.Min(lost, _sentUnheardSince + Deadline.Micros(options.DeadAfterTraffic));
+            return IsRoaming || _sentUnheardSince == Deadline.None
+                ? lost
+                : Math.Min(lost, _sentUnheardSince + Deadline.Micros(options.DeadAfterTraffic));
         }
+    }
+
+    private long DisconnectedAfter => IsRoaming
+        ? Math.Max(Deadline.Micros(options.RoamingDisconnectedAfter), 3 * RoundTrip)
+        : Deadline.Micros(options.DisconnectedAfter);
+
+    /// <summary>The path may have died: checks it now, unless a check is under way.</summary>
+    public void CheckNow(long now)
+    {
+        if (Unanswered == 0)
+            _checkAt = Math.Min(_checkAt, now);
     }
 
     /// <summary>The other side gave a sign of life.</summary>

@@ -11,6 +11,9 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     /// <summary>Since when a pair is looked for; none before the other side's credentials are known.</summary>
     public long SearchingSince { get; private set; } = Deadline.None;
 
+    /// <summary>Counts the times that another pair came into use, or that the one in use recovered.</summary>
+    public int PathChanges { get; private set; }
+
     /// <summary>When the pair in use is to be checked for consent.</summary>
     public long CheckDue =>
         selection.InUse is { } pair && (State == IceState.Connected || (State == IceState.Disconnected && pair == selection.Previous))
@@ -51,6 +54,8 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     public void Use(long now)
     {
         selection.InUse!.LastHeard = now;
+        PathChanges++;
+        consent.RoundTrip = selection.InUse.RoundTrip;
         consent.Renew(now);
         consent.Hear(now);
         Reconnect();
@@ -60,7 +65,8 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     public void Hear(long now, IcePair pair)
     {
         pair.LastHeard = now;
-        consent.Hear(now);
+        if (ProvesLife(pair.Path))
+            consent.Hear(now);
     }
 
     /// <summary>A check of ours was answered.</summary>
@@ -68,7 +74,11 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     {
         Hear(now, pair);
         if (pair == selection.InUse)
+        {
+            consent.RoundTrip = pair.RoundTrip;
             consent.Renew(now);
+        }
+
         if (pair == selection.Previous)
             Reconnect();
     }
@@ -76,9 +86,13 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     /// <summary>An authentic datagram that is none of ICE came.</summary>
     public void OnData(long now, IcePath from)
     {
-        consent.Hear(now);
+        if (ProvesLife(from))
+            consent.Hear(now);
         if (State == IceState.Disconnected && selection.InUse?.Path == from)
+        {
+            PathChanges++;
             Reconnect();
+        }
     }
 
     /// <summary>Looks how long <paramref name="pair"/>, the one in use, has been silent.</summary>
@@ -98,6 +112,9 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
             selection.StartOver();
         }
     }
+
+    // A roaming peer may have moved to another path because ours is dead, so only the path in use counts.
+    private bool ProvesLife(IcePath path) => !selection.IsRoaming || selection.InUse?.Path == path;
 
     private void Reconnect()
     {

@@ -53,6 +53,21 @@ internal sealed record IceOptions
     /// <summary>Failed when nothing was heard for so long after <see cref="IceAgent.OnSent"/>.</summary>
     public TimeSpan DeadAfterTraffic { get; init; } = TimeSpan.FromSeconds(4.8);
 
+    /// <summary>
+    /// Replaces <see cref="DisconnectedAfter"/> for a roaming agent, unless three round trips are longer. It is short because a false alarm
+    /// costs only a few checks.
+    /// </summary>
+    public TimeSpan RoamingDisconnectedAfter { get; init; } = TimeSpan.FromSeconds(1.25);
+
+    /// <summary>The time between the searches of a roaming agent that has no working path.</summary>
+    public TimeSpan RecoveryInterval { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time until a roaming agent on a relayed path searches for a direct one; doubles up to <see cref="MaxUpgradePause"/>.</summary>
+    public TimeSpan FirstUpgradePause { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>The longest time between two searches for a direct path.</summary>
+    public TimeSpan MaxUpgradePause { get; init; } = TimeSpan.FromSeconds(60);
+
     /// <summary>Most candidates taken from the other side by signalling; more are counted and ignored.</summary>
     public int MaxRemoteCandidates { get; init; } = 64;
 

@@ -57,6 +57,9 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
 
     public bool IsUndecided => State is IcePairState.Waiting or IcePairState.InProgress or IcePairState.Frozen;
 
+    /// <summary>Whether a relay of either side is on the path. A TURN address that a check revealed has type preference 0.</summary>
+    public bool IsRelayed => Path.Relay != 0 || Remote.Type == IceCandidateType.Relayed || Remote.Priority >> 24 == 0;
+
     public void Remember(IceTransaction transaction)
     {
         _transactions[_next] = transaction;

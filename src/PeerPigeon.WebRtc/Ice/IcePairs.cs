@@ -3,6 +3,9 @@ namespace PeerPigeon.WebRtc;
 /// <summary>The pairs of our candidates and those of the other side, one for each <see cref="IcePath"/>, in their order (RFC 8445 §6.1.2).</summary>
 internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, IceRole role, IceCounters counters)
 {
+    // The lowest priority of all, so the packet relay is used only while nothing else works.
+    private static readonly IceCandidate PacketRelay = new("relay", 1, Priority: 1, default, IceCandidateType.Relayed);
+
     private readonly Dictionary<IcePath, IcePair> _pairs = [];
 
     /// <summary>The credentials of both sides; null before those of the other side are known.</summary>
@@ -31,6 +34,16 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         Add(new(remote.Address, 0), remote, selected);
         foreach (int relay in locals.Relays)
             Add(new(remote.Address, relay), remote, selected);
+    }
+
+    /// <summary>Makes the pair of <see cref="IcePath.PacketRelay"/>.</summary>
+    public void AddPacketRelay() => Add(IcePath.PacketRelay, PacketRelay, selected: null, isProven: true);
+
+    /// <summary>Removes the pairs of candidates that are gone. The pair in use and that of the packet relay stay.</summary>
+    public void RemoveWhere(Func<IcePath, bool> isGone, IcePair? selected)
+    {
+        foreach (IcePair pair in _pairs.Values.Where(pair => pair != selected && !pair.Path.IsPacketRelay && isGone(pair.Path)).ToArray())
+            _pairs.Remove(pair.Path);
     }
 
     /// <summary>Makes a pair, or tells an old one of its new candidate.</summary>
@@ -133,7 +146,8 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         if (_pairs.Count < options.MaxPairs)
             return true;
         counters.DroppedPairs++;
-        var worst = _pairs.Values.Where(p => p.State != IcePairState.Succeeded && p != selected && !p.IsTriggered).MinBy(p => p.Priority);
+        var worst = _pairs.Values.Where(p => p.State != IcePairState.Succeeded && p != selected && !p.IsTriggered && !p.Path.IsPacketRelay)
+            .MinBy(p => p.Priority);
         return worst is not null && worst.Priority < pair.Priority && _pairs.Remove(worst.Path);
     }
 

@@ -44,6 +44,18 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
         return true;
     }
 
+    /// <summary>Replaces every candidate, signalled or learnt, with the current list of the other side.</summary>
+    public void Replace(IEnumerable<IceCandidate> candidates)
+    {
+        string? ufrag = _ufrag;
+        Clear();
+        _ufrag = ufrag;
+        foreach (IceCandidate candidate in candidates)
+            Add(candidate);
+    }
+
+    public bool Contains(UdpAddress address) => _known.ContainsKey(address);
+
     /// <summary>The other side has said all.</summary>
     public void Complete() => _allSignalled = true;
 

@@ -8,6 +8,9 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
 
     private long _workingSince = Deadline.None;
 
+    /// <summary>Whether no pair is ever nominated: each side uses the best pair that works, and may change it at any time.</summary>
+    public bool IsRoaming { get; set; }
+
     /// <summary>The one of this session; null before one works.</summary>
     public IcePair? Selected { get; private set; }
 
@@ -18,9 +21,11 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     public IcePair? InUse => Previous is not null && Selected is not { IsNominated: true } ? Previous : Selected;
 
     /// <summary>When <see cref="Reconsider"/> is to nominate, even if a better pair may still come.</summary>
-    public long Due => role.IsControlling && checks.Nominating is null && Selected is { IsNominated: false, State: IcePairState.Succeeded }
+    public long Due => MayNominate && Selected is { IsNominated: false, State: IcePairState.Succeeded }
         ? NominationAt
         : Deadline.None;
+
+    private bool MayNominate => role.IsControlling && !IsRoaming && checks.Nominating is null;
 
     private long NominationAt => _workingSince == Deadline.None ? Deadline.None : _workingSince + Deadline.Micros(options.NominationPatience);
 
@@ -38,7 +43,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
         bool isNews = checks.Nominating is null && (Selected != best || isSilent);
         if (isNews)
             Selected = best;
-        if (role.IsControlling && checks.Nominating is null && (now >= NominationAt || !pairs.IsBetterPossible(best)))
+        if (MayNominate && (now >= NominationAt || !pairs.IsBetterPossible(best)))
             checks.Nominate(best);
         return isNews && InUse == best;
     }
@@ -78,6 +83,16 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
             Selected.IsNominated = false;
         foreach (var pair in pairs.All)
             pairs.Reset(pair, IcePairState.Waiting);
+    }
+
+    /// <summary>Checks every pair again but the one in use, which consent checks cover.</summary>
+    public void CheckOthers()
+    {
+        foreach (var pair in pairs.All)
+        {
+            if (pair != Selected)
+                pairs.Reset(pair, IcePairState.Waiting);
+        }
     }
 
     /// <summary>Nothing is selected any more, for a restart.</summary>

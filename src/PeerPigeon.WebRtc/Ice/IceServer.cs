@@ -1,7 +1,10 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>A STUN or TURN server, as browsers configure it (<c>RTCIceServer</c>).</summary>
-/// <param name="Urls"><c>stun:host[:port]</c>, <c>turn:host[:port]</c> or <c>turn:host[:port]?transport=tcp</c>; port 3478 by default.</param>
+/// <param name="Urls">
+/// <c>stun:host[:port]</c>, <c>turn:host[:port]</c> or <c>turn:host[:port]?transport=tcp</c>, port 3478 by default; or <c>turns:host[:port]</c>
+/// for TURN over TLS, port 5349 by default.
+/// </param>
 public sealed record IceServer(params string[] Urls)
 {
     /// <summary>RFC 8489 §14.3.</summary>
@@ -28,6 +31,19 @@ public sealed record IceServer(params string[] Urls)
         }
     }
 
+    /// <summary>Whether every URL can be used.</summary>
+    internal bool IsValid()
+    {
+        try
+        {
+            return Parse().Count() == Urls.Length;
+        }
+        catch (FormatException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>The password stays out.</summary>
     public override string ToString() => $"{string.Join(", ", Urls)}{(Username is null ? "" : $" as {Username}")}";
 }
@@ -36,16 +52,19 @@ public sealed record IceServer(params string[] Urls)
 internal sealed record IceServerAddress(bool IsTurn, string Host, int Port, bool IsTcp)
 {
     private const int DefaultPort = 3478;
+    private const int DefaultTlsPort = 5349;
+
+    public bool IsTls { get; init; }
 
     public static IceServerAddress Parse(string url)
     {
         int colon = url.IndexOf(':', StringComparison.Ordinal);
         string scheme = colon < 0 ? "" : url[..colon].ToLowerInvariant();
-        if (scheme is "turns" or "stuns")
-            throw new FormatException(
-                $"ICE server \"{url}\" asks for TLS, which is not supported; use turn:…?transport=tcp (what is relayed is encrypted by DTLS anyway)");
-        if (scheme is not ("turn" or "stun"))
-            throw new FormatException($"ICE server \"{url}\" must begin with stun: or turn:");
+        if (scheme is "stuns")
+            throw new FormatException($"ICE server \"{url}\" asks STUN over TLS, which tells nothing about the UDP socket; use stun:");
+        if (scheme is not ("turn" or "turns" or "stun"))
+            throw new FormatException($"ICE server \"{url}\" must begin with stun:, turn: or turns:");
+        bool isTls = scheme == "turns";
 
         string rest = url[(colon + 1)..];
         int question = rest.IndexOf('?', StringComparison.Ordinal);
@@ -53,6 +72,8 @@ internal sealed record IceServerAddress(bool IsTurn, string Host, int Port, bool
         bool isTcp = query == "transport=tcp";
         if (!isTcp && query is not ("" or "transport=udp"))
             throw new FormatException($"ICE server \"{url}\" has \"?{query}\"; only ?transport=udp and ?transport=tcp are known");
+        if (isTls && query == "transport=udp")
+            throw new FormatException($"ICE server \"{url}\" asks for TURN over DTLS, which is not supported; leave the transport out to use TLS");
         if (isTcp && scheme == "stun")
             throw new FormatException($"ICE server \"{url}\" asks STUN over TCP, which tells nothing about the UDP socket; leave the transport out");
 
@@ -60,7 +81,7 @@ internal sealed record IceServerAddress(bool IsTurn, string Host, int Port, bool
         int last = authority.LastIndexOf(':');
         bool hasPort = last >= 0 && (authority[0] != '[' ? authority.IndexOf(':', StringComparison.Ordinal) == last : authority[last - 1] == ']');
         string host = hasPort ? authority[..last] : authority;
-        int port = DefaultPort;
+        int port = isTls ? DefaultTlsPort : DefaultPort;
         if (hasPort
             && (!int.TryParse(authority[(last + 1)..], System.Globalization.NumberStyles.None, null, out port) || port is < 1 or > ushort.MaxValue))
             throw new FormatException($"ICE server \"{url}\" has port \"{authority[(last + 1)..]}\"; it must be 1 to 65535");
@@ -68,6 +89,6 @@ internal sealed record IceServerAddress(bool IsTurn, string Host, int Port, bool
             host = host[1..^1];
         if (Uri.CheckHostName(host) == UriHostNameType.Unknown)
             throw new FormatException($"ICE server \"{url}\" has no usable host; write {scheme}:host or {scheme}:host:port, IPv6 in brackets");
-        return new(scheme == "turn", host, port, isTcp);
+        return new(scheme != "stun", host, port, isTcp || isTls) { IsTls = isTls };
     }
 }

@@ -79,6 +79,16 @@ internal sealed class DataSender
             _timer.Arm(now);
     }
 
+    /// <summary>Sends what is outstanding again at once, in slow start: the timer has backed off while the old path was dead.</summary>
+    public void OnPathChanged(long now)
+    {
+        _sent.LoseAll();
+        _path.Reset();
+        _abandoned.Repeat();
+        _timer.OnProgress();
+        _timer.Arm(now);
+    }
+
     /// <summary>Does what is due.</summary>
     public void OnDeadline(long now)
     {

@@ -80,6 +80,16 @@ internal ref struct InitChunk
         answered.Unrecognized.CopyTo(body);
     }
 
+    /// <summary>The body of an INIT with a random tag and first TSN, to be exchanged out of band.</summary>
+    public static byte[] Create(SctpOptions options, RandomFill random)
+    {
+        const int chunkHeaderBytes = 4;
+        Span<byte> packet = stackalloc byte[128];
+        var writer = new PacketWriter(packet, 0);
+        Write(ref writer, options, Math.Max(1, random.Draw()), random.Draw(), default, []);
+        return packet[(PacketWriter.HeaderBytes + chunkHeaderBytes)..writer.Length].ToArray();
+    }
+
     private static void WriteParameter(ref Span<byte> body, ushort type, ReadOnlySpan<byte> value)
     {
         BinaryPrimitives.WriteUInt16BigEndian(body, type);

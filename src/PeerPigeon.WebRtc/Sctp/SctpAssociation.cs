@@ -75,7 +75,20 @@ internal sealed class SctpAssociation
     public long BufferedOn(ushort stream) => _queue.BufferedOn(stream);
 
     /// <summary>Begins the handshake. Both sides may.</summary>
-    public void Connect(long now) => _handshake.Connect(now);
+    public void Connect(long now)
+    {
+        if (!_handshake.Connect(now))
+            return;
+        OnPeerKnown();
+        OnEstablished(now);
+    }
+
+    /// <summary>Packets take another network path from now on, or the old one works again after an outage.</summary>
+    public void OnPathChanged(long now)
+    {
+        if (_life.IsOpen)
+            _sender.OnPathChanged(now);
+    }
 
     /// <summary>Queues a message, at least one byte long. Before the association is established it waits.</summary>
     /// <param name="now">Microseconds.</param>

@@ -29,8 +29,8 @@ internal sealed class SctpHandshake
         _statistics = statistics;
         _retry = new(options, life);
         random(_secret);
-        Tag = Math.Max(1, random.Draw());
-        FirstTsn = random.Draw();
+        Tag = options.ExchangedInits?.Local.Tag ?? Math.Max(1, random.Draw());
+        FirstTsn = options.ExchangedInits?.Local.InitialTsn ?? random.Draw();
     }
 
     /// <summary>What packets to this side have to bear.</summary>
@@ -47,13 +47,22 @@ internal sealed class SctpHandshake
     /// <summary>Whether a packet of its own has to go out.</summary>
     public bool OwesPacket => _initOwed || _echoOwed;
 
-    public void Connect(long now)
+    /// <returns>Whether the association is established at once, because the INITs were exchanged out of band.</returns>
+    public bool Connect(long now)
     {
         if (_life.IsOver || _life.State != SctpState.Closed)
-            return;
+            return false;
+        if (_options.ExchangedInits is { } inits)
+        {
+            _life.Meet(inits.Remote);
+            Establish();
+            return true;
+        }
+
         _life.State = SctpState.CookieWait;
         _initOwed = true;
         _retry.Arm(now);
+        return false;
     }
 
     public void OnDeadline(long now)

@@ -119,6 +119,9 @@ internal sealed record SctpOptions
     /// <summary>Microseconds that a cookie is valid. Default 60 s.</summary>
     public long CookieLife { get; init; } = 60_000_000;
 
+    /// <summary>The INITs of both sides, if they were exchanged out of band. The association then starts without a handshake.</summary>
+    public (SctpPeer Local, SctpPeer Remote)? ExchangedInits { get; init; }
+
     /// <summary>TSNs beyond the first gap that are kept. Default 32,768: further ones are dropped and counted.</summary>
     public int OutOfOrderTsns { get; init; } = 32_768;
 

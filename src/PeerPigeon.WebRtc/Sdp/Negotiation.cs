@@ -14,7 +14,14 @@ namespace PeerPigeon.WebRtc;
 /// <param name="IsRestart">Whether ICE begins anew on a connection that has one.</param>
 internal sealed record RemoteTerms(
     IceCredentials Ice, DtlsFingerprint Fingerprint, bool WeAreClient, int MaxMessageBytes, ushort SctpPort, ImmutableArray<string> Candidates,
-    bool IsRestart);
+    bool IsRestart)
+{
+    /// <summary>Whether both sides agreed on roaming.</summary>
+    public bool IsRoaming { get; init; }
+
+    /// <summary>The SCTP INITs of both sides, if the descriptions carried them.</summary>
+    public (SctpPeer Local, SctpPeer Remote)? SctpInits { get; init; }
+}
 
 /// <summary>Offers and answers of one connection (RFC 8829 §3.5.1), without glare: one side offers, the other answers.</summary>
 /// <remarks>
@@ -31,10 +38,12 @@ internal sealed class Negotiation
     private bool _isOffering;
     private bool _restarts;
     private RemoteTerms? _remote;
+    private SdpExtensions? _extensions;
 
     /// <summary>Draws the session id and the credentials.</summary>
-    public Negotiation(RandomFill random, DtlsFingerprint certificate, int maxMessageBytes)
+    public Negotiation(RandomFill random, DtlsFingerprint certificate, int maxMessageBytes, SdpExtensions? extensions = null)
     {
+        _extensions = extensions;
         _random = random;
         _certificate = certificate;
         _maxMessageBytes = maxMessageBytes;
@@ -82,6 +91,8 @@ internal sealed class Negotiation
             return false;
         if (remote.IsRestart)
             Local = IceCredentials.Create(_random);
+        if (!remote.IsRoaming)
+            _extensions = null;
         _remote = remote;
         Section = SdpWriter.TransportSection(session);
         sdp = SdpWriter.Answer(Terms(client ? SdpSetup.Active : SdpSetup.Passive), session);
@@ -136,8 +147,11 @@ internal sealed class Negotiation
             session.DataChannel.SctpPort,
             [.. session.Media.SelectMany(media => media.Candidates).Distinct()],
             IsRestart: _remote is not null && !_remote.Ice.SameAs(transport.Ice!));
+        if (_extensions is { } ours && session.DataChannel is { IsRoaming: true, SctpInit: { } theirs }
+            && InitChunk.TryRead(ours.SctpInit.Span, out InitChunk local))
+            remote = remote with { IsRoaming = true, SctpInits = (local.Peer, theirs) };
         return true;
     }
 
-    private SdpTerms Terms(SdpSetup setup) => new(_sessionId, ++_version, Local, _certificate, setup, _maxMessageBytes);
+    private SdpTerms Terms(SdpSetup setup) => new(_sessionId, ++_version, Local, _certificate, setup, _maxMessageBytes) { Extensions = _extensions };
 }

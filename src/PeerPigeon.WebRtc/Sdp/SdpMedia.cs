@@ -44,6 +44,12 @@ internal sealed record SdpMedia
     /// <summary>Candidate lines without <c>a=</c>.</summary>
     public ImmutableArray<string> Candidates { get; init; } = [];
 
+    /// <summary>Whether the section has <c>a=x-pigeon-roaming</c>.</summary>
+    public bool IsRoaming { get; init; }
+
+    /// <summary>The SCTP INIT of <c>a=x-pigeon-sctp-init</c>; null without it.</summary>
+    public SctpPeer? SctpInit { get; init; }
+
     /// <summary>Whether this is a data channel section.</summary>
     public bool IsDataChannel => Kind == "application" && Protocol is "UDP/DTLS/SCTP" or "TCP/DTLS/SCTP" && Formats.Contains("webrtc-datachannel");
 

@@ -113,6 +113,14 @@ internal sealed class SdpReader
                     return $"a=sctp-port:{value} is not 1 to 65535";
                 _current = media with { SctpPort = port };
                 return null;
+            case SdpExtensions.RoamingAttribute:
+                _current = media with { IsRoaming = true };
+                return null;
+            case SdpExtensions.SctpInitAttribute:
+                if (!SdpExtensions.TryReadSctpInit(value, out SctpPeer init))
+                    return $"a={SdpExtensions.SctpInitAttribute} is not an SCTP INIT in base64";
+                _current = media with { SctpInit = init };
+                return null;
             case "max-message-size":
                 if (!long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out long size))
                     return $"a=max-message-size:{value} is not a number of bytes";

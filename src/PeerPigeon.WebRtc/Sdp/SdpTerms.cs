@@ -7,4 +7,8 @@ namespace PeerPigeon.WebRtc;
 /// <param name="Fingerprint">Of our certificate.</param>
 /// <param name="Setup">Our part in DTLS.</param>
 /// <param name="MaxMessageBytes">The largest message that we take.</param>
-internal sealed record SdpTerms(ulong SessionId, int Version, IceCredentials Ice, DtlsFingerprint Fingerprint, SdpSetup Setup, int MaxMessageBytes);
+internal sealed record SdpTerms(ulong SessionId, int Version, IceCredentials Ice, DtlsFingerprint Fingerprint, SdpSetup Setup, int MaxMessageBytes)
+{
+    /// <summary>Null for a standard description.</summary>
+    public SdpExtensions? Extensions { get; init; }
+}

@@ -72,6 +72,10 @@ internal static class SdpWriter
         Transport(sdp, terms, mid);
         Line(sdp, $"a=sctp-port:{PacketWriter.DefaultPort}");
         Line(sdp, $"a=max-message-size:{terms.MaxMessageBytes}");
+        if (terms.Extensions is not { } extensions)
+            return;
+        Line(sdp, $"a={SdpExtensions.RoamingAttribute}");
+        Line(sdp, $"a={SdpExtensions.SctpInitAttribute}:{Convert.ToBase64String(extensions.SctpInit.Span)}");
     }
 
     private static void Inactive(StringBuilder sdp, SdpTerms terms, SdpMedia media)

@@ -28,6 +28,7 @@ internal sealed class TurnClient
 
     private const long Second = 1_000_000;
     private const long RefreshAhead = 60 * Second;
+    private const long VerifyTimeout = 3 * Second;
     private const uint Lifetime = 600;
     private const int MaxChallenges = 3;
 
@@ -36,6 +37,7 @@ internal sealed class TurnClient
     private readonly TurnPeers _peers;
     private readonly bool _isStream;
     private long _refreshAt = WebRtc.Deadline.None;
+    private long _verifyBy = WebRtc.Deadline.None;
     private long _unallocated;
     private bool _triedToFree;
 
@@ -80,13 +82,20 @@ internal sealed class TurnClient
     public int PeerCount => _peers.Count;
 
     /// <summary>When <see cref="OnDeadline"/> and <see cref="Poll"/> are due; 0 at once.</summary>
-    public long Deadline => Math.Min(_refreshAt, Math.Min(_peers.Due, _requests.Due));
+    public long Deadline => Math.Min(Math.Min(_refreshAt, _verifyBy), Math.Min(_peers.Due, _requests.Due));
 
     /// <summary>Asks for an allocation.</summary>
     public void Start(long now)
     {
         State = TurnState.Allocating;
         _requests.Add(now, StunMethod.Allocate, lifetime: Lifetime);
+    }
+
+    /// <summary>Refreshes the allocation now. Unless the server confirms it soon, it fails with <see cref="TurnRemedy.AnotherAllocation"/>.</summary>
+    public void Verify(long now)
+    {
+        if (State == TurnState.Allocated && _verifyBy == WebRtc.Deadline.None)
+            (_refreshAt, _verifyBy) = (now, now + VerifyTimeout);
     }
 
     /// <summary>Gives the allocation back; the request waits in <see cref="Poll"/>, an answer is not waited for long.</summary>
@@ -106,6 +115,9 @@ internal sealed class TurnClient
     {
         if (State is TurnState.Failed or TurnState.Closed)
             return;
+        // A connection that is reset while it is being verified belonged to the old address.
+        if (_verifyBy != WebRtc.Deadline.None)
+            remedy = TurnRemedy.AnotherAllocation;
         Forget();
         State = TurnState.Failed;
         (Failure, Remedy) = ($"TURN server {Server}: {reason}", remedy);
@@ -114,6 +126,8 @@ internal sealed class TurnClient
     /// <summary>Moves on what is due. Early calls do no harm.</summary>
     public void OnDeadline(long now)
     {
+        if (now >= _verifyBy)
+            Fail("did not confirm the allocation");
         if (now >= _refreshAt)
         {
             _refreshAt = WebRtc.Deadline.None;
@@ -239,6 +253,7 @@ internal sealed class TurnClient
         message.TryGetUInt32(StunAttribute.Lifetime, out uint seconds);
         long life = Math.Clamp(seconds, 4u, 3600u) * Second;
         _refreshAt = now + Math.Max(life / 2, life - RefreshAhead);
+        _verifyBy = WebRtc.Deadline.None;
     }
 
     private void OnError(long now, TurnRequest request, int code, UdpAddress alternate)
@@ -303,6 +318,6 @@ internal sealed class TurnClient
     {
         _peers.Clear();
         _requests.Clear();
-        _refreshAt = WebRtc.Deadline.None;
+        _refreshAt = _verifyBy = WebRtc.Deadline.None;
     }
 }

@@ -17,4 +17,7 @@ internal enum TurnRemedy
 
     /// <summary><see cref="TurnClient.Alternate"/>.</summary>
     AnotherServer,
+
+    /// <summary>A new allocation at once: the old one belongs to an address that we no longer have.</summary>
+    AnotherAllocation,
 }

@@ -1,0 +1,50 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace PeerPigeon.WebRtc;
+
+/// <summary>A connection's channel on the packet relay. Moves what arrives to the endpoint's thread.</summary>
+internal sealed class RelayPath : IRelayReceiver, IDisposable
+{
+    private readonly RtcEngine _engine;
+    private readonly LiveConnection _connection;
+    private readonly IRelayChannel _channel;
+    private long _queuedBytes;
+
+    public RelayPath(RtcEngine engine, LiveConnection connection, IPacketRelay relay, IceSession session)
+    {
+        (_engine, _connection) = (engine, connection);
+        _channel = relay.Open(KeyOf(session), this);
+    }
+
+    /// <summary>Names our end of the channel. Only the two sides know both ICE passwords; their keys differ in the lowest bit.</summary>
+    public static UInt128 KeyOf(IceSession session)
+    {
+        (string ours, string theirs) = (session.Local.Password, session.Remote.Password);
+        bool isFirst = string.CompareOrdinal(ours, theirs) < 0;
+        byte[] hash = SHA256.HashData(Encoding.ASCII.GetBytes(isFirst ? $"relay/1\n{ours}\n{theirs}" : $"relay/1\n{theirs}\n{ours}"));
+        return (BinaryPrimitives.ReadUInt128BigEndian(hash) & ~UInt128.One) | (isFirst ? UInt128.Zero : UInt128.One);
+    }
+
+    public void Send(ReadOnlySpan<byte> datagrams, int segment) => _channel.Send(datagrams, segment);
+
+    public void Dispose() => _channel.Dispose();
+
+    void IRelayReceiver.OnReady() => _engine.Post(_connection, _connection.OnRelayReady);
+
+    void IRelayReceiver.OnDatagrams(Memory<byte> datagrams, int segment)
+    {
+        // Dropped like a datagram that finds the socket's buffer full.
+        if (Interlocked.Read(ref _queuedBytes) > DatagramSockets.BufferBytes)
+            return;
+        int cost = Math.Max(datagrams.Length, SendBudget.MessageCost);
+        Interlocked.Add(ref _queuedBytes, cost);
+        _engine.Post(_connection, now =>
+        {
+            Interlocked.Add(ref _queuedBytes, -cost);
+            for (var at = 0; at < datagrams.Length; at += segment)
+                _connection.Receive(now, IcePath.PacketRelay, datagrams.Span.Slice(at, Math.Min(segment, datagrams.Length - at)));
+        });
+    }
+}

@@ -1,0 +1,18 @@
+using System.Collections.Immutable;
+
+namespace PeerPigeon.WebRtc;
+
+/// <summary>What a connection needs to move between paths without closing. It takes effect only if the other side roams too.</summary>
+/// <param name="Relay">The path of last resort; null if there is none.</param>
+/// <param name="Announce">
+/// Sends our username fragment and all our candidates to the other side, which passes them to <see cref="PeerConnection.ReplaceCandidates"/>.
+/// Called on the endpoint's thread once a channel is open. A lost announcement is repeated.
+/// </param>
+internal sealed record Roaming(IPacketRelay? Relay, Action<string, ImmutableArray<string>> Announce);
+
+/// <summary>The path that a connection uses now.</summary>
+/// <param name="IsRelayed">Whether it passes a TURN server or the packet relay.</param>
+/// <param name="RoundTrip">Smoothed over the consent checks.</param>
+/// <param name="IsRecovering">Whether the connection roams and its checks go unanswered, so that it is about to move or to end.</param>
+/// <param name="Changes">How often the connection has moved or recovered.</param>
+internal sealed record PathStatus(bool IsRelayed, TimeSpan RoundTrip, bool IsRecovering, int Changes);

@@ -1,0 +1,73 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace PeerPigeon.WebRtc;
+
+/// <summary>A STUN or TURN server of an endpoint.</summary>
+internal interface IEndpointServer
+{
+    IceServerAddress Address { get; }
+
+    /// <summary>Whether the endpoint no longer uses it. From any thread.</summary>
+    bool IsRemoved { get; }
+
+    /// <summary>Whether its failures are kept from the user.</summary>
+    bool IsQuiet => false;
+}
+
+/// <summary>Resolves the names of servers beside the endpoint's thread, and delivers the result on it.</summary>
+/// <param name="local">Where the endpoint is bound.</param>
+/// <param name="port">The endpoint.</param>
+internal sealed class ServerResolver(UdpAddress local, IServerPort port)
+{
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
+
+    /// <summary>Tries until the name resolves or the server is removed.</summary>
+    /// <param name="server">Whose name.</param>
+    /// <param name="failed">An address to avoid if the name has another.</param>
+    /// <param name="found">Gets the time and the address.</param>
+    public async Task ResolveAsync(IEndpointServer server, UdpAddress? failed, Action<long, IPEndPoint> found)
+    {
+        while (!server.IsRemoved && !await TryResolveAsync(server, failed, found))
+            await port.Delay(RetryAfter);
+    }
+
+    /// <summary>Tries once.</summary>
+    public async Task<bool> TryResolveAsync(IEndpointServer server, UdpAddress? failed, Action<long, IPEndPoint> found)
+    {
+        IceServerAddress address = server.Address;
+        string trouble;
+        try
+        {
+            if (Choose(await port.ResolveAsync(address.Host), failed?.ToIP()) is { } usable)
+            {
+                Deliver(server, new(usable, address.Port), found);
+                return true;
+            }
+
+            trouble = $"ICE server {address.Host} has no address that {local} can reach";
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            trouble = $"ICE server {address.Host} cannot be resolved: {e.Message}";
+        }
+
+        if (!server.IsQuiet)
+            port.Trouble(trouble);
+        return false;
+    }
+
+    /// <summary>Calls <paramref name="found"/> on the endpoint's thread, unless the server is removed by then.</summary>
+    public void Deliver(IEndpointServer server, IPEndPoint where, Action<long, IPEndPoint> found) => port.Post(now =>
+    {
+        if (!server.IsRemoved)
+            found(now, where);
+    });
+
+    // IPv4 comes first where the machine has it: many names have an IPv6 address that cannot be reached, and only IPv4 is usually translated.
+    private IPAddress? Choose(IPAddress[] all, IPAddress? failed) => all
+        .Where(ip => ip.AddressFamily == AddressFamily.InterNetwork || (ip.AddressFamily == AddressFamily.InterNetworkV6 && !local.IsIPv4))
+        .OrderBy(ip => ip.AddressFamily == AddressFamily.InterNetworkV6 != port.IsIPv6Only)
+        .ThenBy(ip => ip.Equals(failed))
+        .FirstOrDefault();
+}

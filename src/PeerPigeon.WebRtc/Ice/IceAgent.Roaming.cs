@@ -1,0 +1,117 @@
+namespace PeerPigeon.WebRtc;
+
+/// <content>
+/// Roaming, which both sides must agree on. No pair is nominated, so checks never end: each side sends on the best pair that works and
+/// receives on all. A change of address restarts the checks with new candidates under the same credentials. Unlike the restart of
+/// RFC 8445 §9 this needs no answer, so it cannot collide with one of the other side, and a lost signal is simply repeated.
+/// </content>
+internal sealed partial class IceAgent
+{
+    private readonly IceSearchSchedule _searches;
+    private bool _mustAnnounce;
+    private bool _wentSilent;
+
+    public bool IsRoaming => _selection.IsRoaming;
+
+    /// <summary>Whether the path in use passes a TURN server or the packet relay.</summary>
+    public bool IsRelayed => _selection.InUse is { IsRelayed: true };
+
+    /// <inheritdoc cref="PathStatus.IsRecovering" />
+    public bool IsRecovering => IsRoaming && (State == IceState.Disconnected || _consent.Unanswered > 1);
+
+    /// <inheritdoc cref="IceLiveness.PathChanges" />
+    public int PathChanges => _liveness.PathChanges;
+
+    public IReadOnlyList<IceCandidate> LocalCandidates => _locals.All;
+
+    private long SearchDue => IsRoaming ? _searches.Due(State, _selection.InUse) : WebRtc.Deadline.None;
+
+    /// <summary>Turns roaming on, right after the first <see cref="SetRemote"/>.</summary>
+    /// <param name="now">Microseconds.</param>
+    /// <param name="hasPacketRelay">Whether <see cref="IcePath.PacketRelay"/> is worth checking.</param>
+    public void BeginRoaming(long now, bool hasPacketRelay)
+    {
+        _selection.IsRoaming = _consent.IsRoaming = true;
+        _searches.Restart(now);
+        if (hasPacketRelay)
+            _pairs.AddPacketRelay();
+        _isStale = true;
+    }
+
+    /// <summary>Replaces our candidates with the current ones, and searches for the best path.</summary>
+    public void ReplaceLocals(long now, IEnumerable<IceCandidate> candidates)
+    {
+        _locals.Clear();
+        foreach (IceCandidate candidate in candidates)
+            AddLocal(now, candidate);
+        _pairs.RemoveWhere(path => path.Relay != 0 && _locals.Best(path) is null, _selection.Selected);
+        _pairs.Rank();
+        _searches.Restart(now);
+        Search(now);
+        _mustAnnounce = true;
+    }
+
+    /// <summary>The other side searches for a path and sent its current candidates. Our checks open our NAT for its checks.</summary>
+    public void ReplaceRemotes(long now, IEnumerable<IceCandidate> candidates)
+    {
+        if (!IsRoaming)
+            return;
+        _remotes.Replace(candidates);
+        _pairs.RemoveWhere(path => !_remotes.Contains(path.Remote), _selection.Selected);
+        PairNewRemotes();
+        Search(now);
+    }
+
+    /// <summary>The packet relay has become usable; checks sent before were lost.</summary>
+    public void OnPacketRelayReady(long now)
+    {
+        if (_pairs.Find(IcePath.PacketRelay) is not { } pair)
+            return;
+        if (pair.State != IcePairState.Succeeded)
+            _checks.Retry(pair);
+        else if (pair == _selection.InUse)
+            _consent.CheckNow(now);
+        _isStale = true;
+    }
+
+    /// <summary>Whether <see cref="LocalCandidates"/> have to be sent to the other side. True once for each search.</summary>
+    public bool TakeAnnouncement() => Take(ref _mustAnnounce);
+
+    /// <summary>Whether the path in use went silent, which may mean that our own address changed. True once for each time.</summary>
+    public bool TakeSilence() => Take(ref _wentSilent);
+
+    private static bool Take(ref bool flag)
+    {
+        bool wasSet = flag;
+        flag = false;
+        return wasSet;
+    }
+
+    private void OnSilent(long now)
+    {
+        _wentSilent = true;
+        _mustAnnounce = IsRoaming;
+        _searches.Restart(now);
+    }
+
+    private void OnSearchDue(long now)
+    {
+        _wentSilent |= State == IceState.Disconnected;
+        _mustAnnounce = true;
+        _searches.BackOff(now);
+        Search(now);
+    }
+
+    private void Search(long now)
+    {
+        _isStale = true;
+        if (State == IceState.Disconnected)
+        {
+            _selection.StartOver();
+            return;
+        }
+
+        _selection.CheckOthers();
+        _consent.CheckNow(now);
+    }
+}
