@@ -71,6 +71,8 @@ internal sealed class HubCluster : IHubCluster
         _books = sharding.Start("peerpigeon-hub-ids", IdBookActor.Props(), settings, new BookExtractor());
         _networks = sharding.Start("peerpigeon-hub-networks", NetworkEntity.Props(context), settings, new NetworkExtractor());
         _system.ActorOf(ReunionActor.Props(_broken, _role, _isAlone), "peerpigeon-hub-reunions");
+        if (context.Relay is { } relay)
+            relay.Cluster = new RelayActor.Port(_system.ActorOf(RelayActor.Props(relay, () => Others($"/user/{RelayActor.Name}")), RelayActor.Name));
         if (_search is { Discovery: { } discovery } search)
         {
             ProcessFinder finder = new(discovery, search.Service, _cluster.SelfAddress);

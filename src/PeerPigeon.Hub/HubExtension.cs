@@ -70,6 +70,16 @@ public static class HubHostingExtensions
     /// <summary>Starts the hub with the actor system; <c>MapPeerPigeonHub</c> then opens it to clients.</summary>
     public static AkkaConfigurationBuilder WithPeerPigeonHub(this AkkaConfigurationBuilder builder) => builder.WithPeerPigeonHub(cluster: null);
 
+    /// <summary>
+    /// Has the hub answer STUN and relay links that have no direct path, as <c>pigeon hub</c> does. Equal to
+    /// <c>peerpigeon.hub.nat-traversal = on</c>. STUN uses UDP on the addresses and port numbers of the host's web server.
+    /// </summary>
+    public static AkkaConfigurationBuilder WithHubNatTraversal(this AkkaConfigurationBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        return builder.AddHocon(HoconConfig.Parse("peerpigeon.hub.nat-traversal = on"), HoconAddMode.Prepend);
+    }
+
     internal static AkkaConfigurationBuilder WithPeerPigeonHub(this AkkaConfigurationBuilder builder, Func<ExtendedActorSystem, IHubCluster>? cluster)
     {
         ArgumentNullException.ThrowIfNull(builder);

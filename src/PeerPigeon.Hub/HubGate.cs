@@ -22,6 +22,7 @@ public sealed partial class HubGate
     private readonly HubContext _context;
     private readonly IScheduler _time;
     private readonly EventStream _events;
+    private readonly ILoggingAdapter _log;
     private readonly CancellationToken _ended;
     private readonly Lock _stop = new();
     private Task _stopped = Task.CompletedTask;
@@ -33,9 +34,11 @@ public sealed partial class HubGate
         _context = context;
         _time = system.Scheduler;
         _events = system.EventStream;
+        _log = Logging.GetLogger(system, typeof(HubGate));
         StartedAt = _time.Now;
         var ended = new CancellationTokenSource();
         system.RegisterOnTermination(ended.Cancel);
+        system.RegisterOnTermination(StopTraversal);
         _ended = ended.Token;
     }
 
@@ -185,6 +188,7 @@ public sealed partial class HubGate
             if (!_stopping)
             {
                 _stopping = true;
+                StopTraversal();
                 _stopped = StopOnceAsync();
             }
 

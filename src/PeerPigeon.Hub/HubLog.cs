@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Transport;
@@ -17,6 +18,19 @@ internal static class HubLog
     public static void ForeignHubLost(ILoggingAdapter log, Uri hub, string reason) => log.Log(
         LogLevel.WarningLevel, null, "Hub {Hub} is not there, and so are its clients: {Reason}; trying again",
         [WebSocketSignalingConnector.Describe(hub), reason, new EventId(2003, nameof(ForeignHubLost))]);
+
+    /// <summary>A UDP port for STUN cannot be bound; the hub runs without it.</summary>
+    public static void StunNotBound(ILoggingAdapter log, IPEndPoint address, string reason) => log.Log(
+        LogLevel.WarningLevel, null,
+        "STUN cannot listen on UDP {Address}: {Reason}; fewer links will be direct. Choose another port with --stun-listen or peerpigeon.hub.stun.listen",
+        [address, reason, new EventId(2004, nameof(StunNotBound))]);
+
+    /// <summary>TURN servers are configured, but no client can qualify for their credentials.</summary>
+    public static void TurnUnused(ILoggingAdapter log) => log.Log(
+        LogLevel.WarningLevel, null,
+        "No client gets the TURN servers, because this hub authenticates nobody; require a token (--token-file), "
+        + "or give them to everybody with --turn-anonymous or peerpigeon.hub.turn.anonymous = on",
+        [new EventId(2005, nameof(TurnUnused))]);
 
     /// <summary>Processes that looked for each other begin a hub.</summary>
     public static void HubBegun(ILoggingAdapter log, int processes) => log.Log(

@@ -98,6 +98,9 @@ public static class MeshErrors
     /// <summary>Members know this peer's id by a key that it has not.</summary>
     public const string KeyMissing = "key_missing";
 
+    /// <summary>A peer is known, but no link to it could be opened.</summary>
+    public const string PeerUnreachable = "peer_unreachable";
+
     /// <summary>A fault inside the program.</summary>
     public const string Internal = "internal";
 
@@ -135,6 +138,7 @@ public static class MeshErrors
         (NotFound, "HTTP: nothing at this path, or not with this method"),
         (IdInUse, "an event: another process uses this peer's id; give each its own state directory or id"),
         (KeyMissing, "an event: members know this peer's id by a key that it has not, and do not hear it; start it with that key, or under another id"),
+        (PeerUnreachable, "an event: a peer is known, but no link to it could be opened; the message names the likely cause and the remedy"),
         (Internal, "a fault inside the program; please report it"),
     ];
 }

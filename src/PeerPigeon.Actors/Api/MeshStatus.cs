@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -60,6 +61,12 @@ public sealed record MeshStatus
     /// <summary>Where the peer stands between home and the global network.</summary>
     public FallbackStatus Fallback { get; init; } = new(FallbackPhase.Home, HomePeers: null, Since: null, NextCheck: null);
 
+    /// <summary>
+    /// Known peers to which the last attempt to link failed, at most 32 per network. An entry ends when a link opens or the peer leaves, or
+    /// five minutes after the last attempt.
+    /// </summary>
+    public ImmutableArray<UnreachablePeer> UnreachablePeers { get; init; } = [];
+
     /// <summary>Whether members with keys get direct messages that only they can read. Without a key of its own a peer cannot encrypt any.</summary>
     public bool EncryptsDirectMessages { get; init; }
 
@@ -78,14 +85,29 @@ public sealed record MeshStatus
 /// <param name="Connected">Whether the connection stands.</param>
 /// <param name="Url">The hub in use or wanted.</param>
 /// <param name="HomeCount">Peers of the home network as the hub counts them, this one included; null where the hub does not count.</param>
-public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount);
+public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
+{
+    /// <summary>Whether the address that was tried last is this peer's own: it is the first of a network without a hub, and waits for others.</summary>
+    public bool IsOwnAddress { get; init; }
+}
+
+/// <summary>A peer that is known in a network, but to which no link could be opened.</summary>
+/// <param name="PeerId">Its id.</param>
+/// <param name="NetworkName">The network.</param>
+/// <param name="Cause">The likely cause, in words.</param>
+/// <param name="Remedy">What to do about it, in words.</param>
+public sealed record UnreachablePeer(PeerId PeerId, NetworkName NetworkName, string Cause, string Remedy);
 
 /// <summary>Where a peer stands between its home network and the global one.</summary>
 /// <param name="State">The phase.</param>
 /// <param name="HomePeers">Other peers that home has, unreachable ones left out; null: not known now.</param>
 /// <param name="Since">When the phase began, milliseconds since the Unix epoch; null before the mesh connected.</param>
 /// <param name="NextCheck">When the phase may change without news, milliseconds since the Unix epoch; null: only news can change it.</param>
-public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? Since, long? NextCheck);
+public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? Since, long? NextCheck)
+{
+    /// <summary>Peers that are in the home network, but are left out of <see cref="HomePeers"/> because no link to them opened.</summary>
+    public int UnreachableHomePeers { get; init; }
+}
 
 /// <summary>A remote peer as seen from a mesh.</summary>
 /// <param name="PeerId">Its id.</param>
@@ -99,4 +121,13 @@ public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? S
 /// <param name="BytesOut">Bytes of frames sent.</param>
 public sealed record MeshPeer(
     PeerId PeerId, NetworkName NetworkName, string Status, string Direction, string Link, long? ConnectedAt, string? Agent, long BytesIn,
-    long BytesOut);
+    long BytesOut)
+{
+    internal const string DirectPath = "direct", RelayPath = "relay";
+
+    /// <summary><c>direct</c>, or <c>relay</c> while the hub or a TURN server relays the link. It can change while the link is open.</summary>
+    public string Path { get; init; } = DirectPath;
+
+    /// <summary>The smoothed round-trip time of the path, in milliseconds; null while it has not been measured.</summary>
+    public double? RttMs { get; init; }
+}

@@ -17,8 +17,9 @@ internal sealed class FallbackOrders(IActorRef networks, IActorRef signaling, IA
     /// <param name="home">The home network.</param>
     /// <param name="wasInGlobal">Whether the global network was the active one.</param>
     /// <param name="numbers">Why it was decided.</param>
+    /// <param name="unreachable">Peers of home that the numbers leave out.</param>
     /// <returns>The switch that the mesh has to make; null: the active network stays.</returns>
-    public NetworkSwitch? Perform(FallbackEffect effect, NetworkName home, bool wasInGlobal, HomeCensus.Numbers numbers)
+    public NetworkSwitch? Perform(FallbackEffect effect, NetworkName home, bool wasInGlobal, HomeCensus.Numbers numbers, int unreachable)
     {
         switch (effect)
         {
@@ -31,7 +32,7 @@ internal sealed class FallbackOrders(IActorRef networks, IActorRef signaling, IA
             case FallbackEffect.ActivateGlobal:
                 return new(
                     NetworkName.Global,
-                    $"fell back to '{NetworkName.Global}': '{home}' has {Peers(numbers.Home)}, fewer than {rules.Threshold}",
+                    $"fell back to '{NetworkName.Global}': '{home}' has {TooFew(numbers.Home, unreachable)}",
                     [new NetworkProtocol.ToRouter(home, new NetworkRouterProtocol.Escalate(globalRouter)), new NetworkProtocol.RestNetwork(home)]);
             case FallbackEffect.ActivateHome when wasInGlobal:
                 return Return(home, $"it has {Peers(numbers.Return)} again");
@@ -74,6 +75,10 @@ internal sealed class FallbackOrders(IActorRef networks, IActorRef signaling, IA
     }
 
     private void LeaveGlobal(bool atOnce) => networks.Tell(new NetworkProtocol.LeaveNetwork(NetworkName.Global, atOnce, globalRouter));
+
+    private string TooFew(int reachable, int unreachable) => unreachable == 0 ? $"{Peers(reachable)}, fewer than {rules.Threshold}"
+        : reachable == 0 ? $"{Peers(unreachable)}, none reachable"
+        : $"{Peers(reachable + unreachable)}, only {reachable} reachable";
 
     private static string Peers(int count) => count == 1 ? "1 peer" : $"{count} peers";
 }

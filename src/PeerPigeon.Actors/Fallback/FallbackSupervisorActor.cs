@@ -155,13 +155,16 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         _state = next;
         Assessed assessed = Assess(numbers, deadline);
         foreach (FallbackEffect effect in effects)
-            Switch(_orders.Perform(effect, watched.Home, wasInGlobal, numbers), assessed);
+            Switch(_orders.Perform(effect, watched.Home, wasInGlobal, numbers, assessed.Status.UnreachableHomePeers), assessed);
         Report(assessed);
         Arm(Earlier(deadline, nextChange), now);
     }
 
     private Assessed Assess(HomeCensus.Numbers numbers, DateTimeOffset? check) => new(
-        new(_state!.Phase, numbers.IsKnown ? numbers.Home : null, _state.Since.ToUnixTimeMilliseconds(), check?.ToUnixTimeMilliseconds()),
+        new(_state!.Phase, numbers.IsKnown ? numbers.Home : null, _state.Since.ToUnixTimeMilliseconds(), check?.ToUnixTimeMilliseconds())
+        {
+            UnreachableHomePeers = _facts.CountUnreachable(Now),
+        },
         _facts.HubCount);
 
     // The mesh changes the active network and passes the router's orders on, in one step.

@@ -38,6 +38,9 @@ internal sealed class HomeFacts
         return _isAtMember && numbers.Home < _rules.Threshold ? numbers with { IsKnown = false } : numbers;
     }
 
+    /// <inheritdoc cref="HomeCensus.CountUnreachable" />
+    public int CountUnreachable(DateTimeOffset now) => _census.CountUnreachable(now);
+
     /// <summary>What the policy has to know.</summary>
     /// <remarks>Whoever is away and has links at home can return, also while no hub says how many there are.</remarks>
     public FallbackHealth Health(HomeCensus.Numbers numbers, bool isAllowed) => new(

@@ -146,11 +146,16 @@ internal sealed class MeshHost
             }
 
             _cipher = _key is null ? null : OpenCipher(log);
+            ISignalingConnector signaling = sockets.SignalingOf(_options);
+            NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
+            // Not with the mesh's other state: relayed links need it until the last of them has closed.
+            system.RegisterOnTermination(traversal.Dispose);
             var ports = new MeshPorts
             {
                 Networks = _view.Networks,
                 Cipher = _cipher,
-                Signaling = sockets.SignalingOf(_options),
+                Signaling = signaling,
+                Traversal = traversal,
                 Links = links,
                 Key = _key,
                 Verifier = sockets.Verifier,

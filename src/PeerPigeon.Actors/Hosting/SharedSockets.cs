@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
@@ -9,12 +11,15 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// What all meshes of an actor system share: one socket for WebRTC, one listener for direct links, one client for hubs, one verifier.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The actor system's shutdown disposes what it holds.")]
 internal sealed class SharedSockets : IExtension
 {
     private readonly Lock _starting = new();
     private readonly SettingsReader _read;
     private readonly ILoggingAdapter _log;
     private Func<RtcStackOptions, IRtcStack> _rtc = static options => new RtcStack(options);
+    private readonly NetworkMonitor _monitor = new(TimeProvider.System);
+    private NatTraversalOptions _traversal = new(UsesRelay: false, UsesIceServers: false);
     private Task<ImmutableArray<ILinkTransport>>? _links;
 
     private SharedSockets(ExtendedActorSystem system)
@@ -34,6 +39,14 @@ internal sealed class SharedSockets : IExtension
         options.HubTokenProvider is { } provider ? Signaling.WithToken(options.Hubs, provider)
         : options.HubToken is { } token ? Signaling.WithToken(options.Hubs, _ => new(token))
         : Signaling;
+
+    /// <summary>What applies the help of a mesh's hub to its links; the mesh disposes it.</summary>
+    /// <param name="self">The mesh.</param>
+    /// <param name="links">The result of <see cref="LinksAsync"/>.</param>
+    /// <param name="signaling">The result of <see cref="SignalingOf"/>.</param>
+    public NatTraversal TraversalOf(PeerId self, ImmutableArray<ILinkTransport> links, ISignalingConnector signaling) => new(
+        self, links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.EndpointsOf(self), (IRelayConnector)signaling, _traversal, _monitor,
+        TimeProvider.System);
 
     public static SharedSockets Of(ActorSystem system) => system.WithExtension<SharedSockets, Id>();
 
@@ -79,6 +92,7 @@ internal sealed class SharedSockets : IExtension
 
     private WebRtcLinkTransport StartWebRtc(WebRtcSettings settings)
     {
+        _traversal = settings.Traversal;
         try
         {
             return new(_rtc(settings.Stack with { Trouble = text => MeshLog.WebRtcTrouble.To(_log, text) }), settings.Links, Verifier);
@@ -107,6 +121,7 @@ internal sealed class SharedSockets : IExtension
                 await link.DisposeAsync();
         }
 
+        _monitor.Dispose();
         Signaling.Dispose();
         return Akka.Done.Instance;
     }

@@ -109,12 +109,24 @@ public static class MeshLog
     public static readonly LogLine HubRefused = new(
         new(1604, nameof(HubRefused)), LogLevel.WarningLevel, "Hub {Hub} refuses what {Peer} asks for: {Reason}");
 
+    /// <summary>A handshake with a known peer failed; logged once until a link to it opens.</summary>
+    public static readonly LogLine PeerUnreachable = new(
+        new(1303, nameof(PeerUnreachable)), LogLevel.WarningLevel, "Found {Peer} in '{Network}', but cannot reach it: {Cause}. To fix it, {Remedy}");
+
+    /// <summary>Direct links are preferred and listen on loopback, but the hub is on another machine.</summary>
+    public static readonly LogLine DirectLinksLocal = new(
+        new(1102, nameof(DirectLinksLocal)), LogLevel.WarningLevel,
+        "Direct links listen on loopback only, but hub {Hub} is on another machine, so its peers cannot call this one; unless this peer can call them, use --direct-listen 0.0.0.0:PORT or peerpigeon.direct.listen");
+
+    /// <summary>The address of the hub is this peer's own; logged once until a hub is found.</summary>
+    public static readonly LogLine WaitingForOthers = new(new(1605, nameof(WaitingForOthers)), LogLevel.InfoLevel, "Waiting for others at {Address}");
+
     /// <summary>All of them, by number.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
-        HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, WebRtcTrouble, FallbackChanged,
-        FellBackUnasked, NameMistakable, KeyOutdated,
-        PeerRefused, KeyMissed, BridgeNotGranted, RecordsNotDurable, ShardLost, SubscriberThrew, DocumentsUnusable,
-        DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused,
+        HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, WebRtcTrouble, DirectLinksLocal,
+        FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
+        PeerRefused, KeyMissed, PeerUnreachable, BridgeNotGranted, RecordsNotDurable, ShardLost, SubscriberThrew, DocumentsUnusable,
+        DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
     ];
 }

@@ -102,6 +102,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.PeerAgent m: _report.On(m); break;
             case NetworkProtocol.KeyMissed: _report.MissKey(); break;
             case NetworkProtocol.PeersCounted m: _report.On(m); break;
+            case NetworkProtocol.PeersUnreachable m: _report.On(m); break;
             case MembersProtocol.MembersChanged m: TellStorage(m.Network, m); _report.On(m); break;
             case NetworkProtocol.BinaryArrived m: _deliveries.Deliver(m); break;
             case NetworkProtocol.StreamArrived m: _deliveries.Deliver(m.Stream); break;

@@ -71,6 +71,12 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         ? Ports.Links.FirstOrDefault(link => link.Kind == WebRtcLinkTransport.KindName)
         : Ports.Links.FirstOrDefault(link => capabilities.Contains(LinkCapability(link.Kind)));
 
+    /// <summary>The kind of link to try after <paramref name="failedKind"/>: the next one that both have, and after the last the first again.</summary>
+    internal ILinkTransport? LinkAfter(string? failedKind, ImmutableArray<string> capabilities) => Ports.Links
+        .SkipWhile(link => link.Kind != failedKind)
+        .Skip(1)
+        .FirstOrDefault(link => capabilities.Contains(LinkCapability(link.Kind))) ?? LinkFor(capabilities);
+
     /// <summary>The id alone: a record shows all that it has, also in logs, and the secret stays out of them.</summary>
     public override string ToString() => $"mesh {Self}";
 }

@@ -34,6 +34,9 @@ public sealed record MeshPorts
     /// <summary>Where documents are kept; in memory unless the mesh has a state directory.</summary>
     public IDocumentStorage Documents { get; init; } = new MemoryDocumentStorage();
 
+    /// <summary>Applies the STUN servers and the relay of the hub to WebRTC links; null in simulations.</summary>
+    internal NatTraversal? Traversal { get; init; }
+
     /// <summary>Chance for one mesh; each of its actors gets a source of its own from it.</summary>
     public required Func<Random> NewRandom { get; init; }
 }

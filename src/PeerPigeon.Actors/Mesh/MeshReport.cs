@@ -17,6 +17,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     private readonly LinkedPeers _links = new();
     private ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted> _counted =
         ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted>.Empty;
+    private ImmutableArray<UnreachablePeer> _unreachable = [];
     private bool _isKeyMissed;
 
     public MeshStatus Status { get; private set; } = view.Status;
@@ -34,7 +35,11 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             ConnectedCount = _links.Peers,
             TotalPeerCount = _links.Peers + (counted?.Connecting ?? 0),
             DiscoveredCount = counted?.Discovered ?? 0,
-            Hub = new(next.Connected, next.SignalingUrl, next.Connected ? next.Hub.HomeCount : null),
+            Hub = new(next.Connected, next.SignalingUrl, next.Connected ? next.Hub.HomeCount : null)
+            {
+                IsOwnAddress = next is { Connected: false, IsActive: true, Hub.IsOwnAddress: true },
+            },
+            UnreachablePeers = _unreachable,
         };
         view.Show(Status, _links.All);
         var changed = new MeshStatusChanged(change, message, Status, errorCode);
@@ -53,10 +58,17 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
 
     public void On(SignalingProtocol.HubLost lost)
     {
+        MeshStatus next = Status with { Connected = false, Hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress } };
+        if (lost.IsOwnAddress)
+        {
+            Change(MeshStatusChange.Reconnecting, $"waiting for others at {Shown(lost.Hub)}", next);
+            return;
+        }
+
         Change(
             MeshStatusChange.Reconnecting,
-            $"hub {Shown(lost.Hub)} {(lost.IsRivalled ? "keeps another process with this peer's id" : "is not there")}: {lost.Reason}; trying {(lost.Next is { } next ? Shown(next) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
-            Status with { Connected = false });
+            $"hub {Shown(lost.Hub)} {(lost.IsRivalled ? "keeps another process with this peer's id" : "is not there")}: {lost.Reason}; trying {(lost.Next is { } other ? Shown(other) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
+            next);
         if (lost.IsRivalled)
         {
             Change(
@@ -123,10 +135,30 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             Change(MeshStatusChange.Peers, $"peers known in '{counted.Network}': {counted.Discovered}", Status);
     }
 
+    /// <summary>Shows the list, and reports each peer that is new on it.</summary>
+    public void On(NetworkProtocol.PeersUnreachable told)
+    {
+        ImmutableArray<UnreachablePeer> before = _unreachable;
+        _unreachable = [.. before.Where(peer => peer.NetworkName != told.Network), .. told.Peers];
+        UnreachablePeer[] added = [.. told.Peers.Where(peer => !before.Any(known => (known.PeerId, known.NetworkName) == (peer.PeerId, peer.NetworkName)))];
+        foreach (UnreachablePeer peer in added)
+        {
+            MeshLog.PeerUnreachable.To(log, peer.PeerId, peer.NetworkName, peer.Cause, peer.Remedy);
+            Change(
+                MeshStatusChange.Error, $"found {peer.PeerId.ToShortString()} in '{peer.NetworkName}', but cannot reach it: {peer.Cause}. To fix it, {peer.Remedy}",
+                Status, MeshErrors.PeerUnreachable);
+        }
+
+        if (added.Length == 0)
+            Change(MeshStatusChange.Peers, $"unreachable peers in '{told.Network}': {told.Peers.Length}", Status);
+    }
+
     /// <summary>A network is gone, with what was known of it.</summary>
     public void Forget(NetworkName network, string reason)
     {
         _counted = _counted.Remove(network);
+        if (_unreachable.Any(peer => peer.NetworkName == network))
+            On(new NetworkProtocol.PeersUnreachable(network, []));
         view.ForgetMembers(network);
         foreach (MeshView.Neighbour neighbour in _links.All)
         {
@@ -138,6 +170,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     /// <summary>No network is left.</summary>
     public void UnlinkAll(string reason)
     {
+        _unreachable = [];
         foreach (MeshView.Neighbour neighbour in _links.All)
             Unlink(neighbour, reason);
         _counted = _counted.Clear();

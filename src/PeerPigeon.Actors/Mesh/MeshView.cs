@@ -178,6 +178,10 @@ public sealed class MeshView
     {
         public MeshPeer ToPeer() => new(
             Peer, Network, "connected", IsOutgoing ? "outgoing" : "incoming", Link.Kind, OpenedAt.ToUnixTimeMilliseconds(), Agent, Link.BytesIn,
-            Link.BytesOut);
+            Link.BytesOut)
+        {
+            Path = Link.IsRelayed ? MeshPeer.RelayPath : MeshPeer.DirectPath,
+            RttMs = Link.RoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 2) : null,
+        };
     }
 }

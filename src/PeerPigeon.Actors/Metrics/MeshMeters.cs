@@ -25,6 +25,8 @@ public static class MeshMeters
     private static readonly Meter Mesh = new("PeerPigeon.Mesh"), Gossip = new("PeerPigeon.Gossip"), Routing = new("PeerPigeon.Routing"),
         Dht = new("PeerPigeon.Dht"), Bridge = new("PeerPigeon.Bridge");
 
+    private static readonly string[] Paths = [MeshPeer.DirectPath, MeshPeer.RelayPath];
+
     private static ImmutableArray<MeteredMesh> _meshes = [];
     private static ImmutableArray<BridgeCounters> _bridges = [];
 
@@ -33,6 +35,11 @@ public static class MeshMeters
         Gauge("peerpigeon.mesh.hub.sessions", "{session}", "Connections to hubs that stand", mesh => mesh.Status.Connected ? 1 : 0);
         Gauge("peerpigeon.mesh.links", "{link}", "Open links", mesh => mesh.Status.ConnectedCount);
         Gauge("peerpigeon.mesh.links.connecting", "{link}", "Links being opened", mesh => mesh.Status.TotalPeerCount - mesh.Status.ConnectedCount);
+        Tagged(
+            Mesh, "peerpigeon.mesh.links.paths", "{link}", "Open links, by path", "path", Paths, isCounter: false,
+            mesh => path => mesh.Peers.Count(peer => peer.Path == Paths[path]));
+        Mesh.CreateObservableGauge("peerpigeon.mesh.links.rtt", RoundTrips, "s", "Round-trip time of the slowest open link, by path");
+        Gauge("peerpigeon.mesh.peers.unreachable", "{peer}", "Known peers to which no link could be opened", mesh => mesh.Status.UnreachablePeers.Length);
         Gauge("peerpigeon.mesh.peers.discovered", "{peer}", "Peers of the active network that were heard of", mesh => mesh.Status.DiscoveredCount);
         Gauge("peerpigeon.mesh.members", "{peer}", "Members of the active network, this peer included, as far as is known", mesh => mesh.Members);
         Gauge(
@@ -199,6 +206,11 @@ public static class MeshMeters
             Mesh, "peerpigeon.documents.refused", "{document}", "Documents of others that were not taken, by verdict", "verdict",
             Names<RecordVerdict>(), isCounter: true, mesh => verdict => mesh.Counters.Documents.Refused((RecordVerdict)verdict));
     }
+
+    // Not by peer: ids come and go, and each would leave a time series behind.
+    private static IEnumerable<Measurement<double>> RoundTrips() => ByNetwork().SelectMany(network => Paths.Select(path => new Measurement<double>(
+        (network.SelectMany(mesh => mesh.Peers).Where(peer => peer.Path == path).Max(peer => peer.RttMs) ?? 0) / 1000,
+        new("network", network.Key), new("path", path))));
 
     private static string[] Names<T>() where T : struct, Enum => [.. Enum.GetNames<T>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName)];
 

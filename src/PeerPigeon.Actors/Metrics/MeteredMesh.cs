@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>What the metrics of one mesh are read from.</summary>
@@ -20,6 +22,8 @@ internal sealed class MeteredMesh : IDisposable
     public MeshCounters Counters { get; }
 
     public MeshStatus Status => _view.Status;
+
+    public ImmutableArray<MeshPeer> Peers => _view.Peers;
 
     /// <summary>The home network.</summary>
     public string Network => _view.Status.OriginalNetworkName.Value;

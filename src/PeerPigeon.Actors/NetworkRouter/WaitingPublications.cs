@@ -58,7 +58,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
         {
             waiting.Asker.Tell(new PublishFailed(
                 MeshErrors.OutboxExpired,
-                $"no link opened in network '{network}' within {_settings.OutboxAge.TotalSeconds:0.###} s (outbox.age); is anybody else there?"));
+                $"no link opened in network '{network}' within {_settings.OutboxAge.TotalSeconds:0.###} s (outbox.age); the status says whether other peers are known, and why they cannot be reached"));
         }
 
         if (_outbox.Count == 0)

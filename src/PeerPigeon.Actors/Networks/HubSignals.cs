@@ -191,7 +191,7 @@ internal sealed class HubSignals(
     private void OnSessionEnded(PeerId peer)
     {
         if (topology.IsLinked(peer))
-            peers.Find(peer)?.Probe();
+            peers.Find(peer)?.Probe(hasLeftHub: true);
         topology.Vanished(peer);
     }
 }

@@ -8,9 +8,8 @@ namespace PeerPigeon.Actors;
 
 /// <summary>When one network decides on its links, and what is done then.</summary>
 internal sealed class LinkDecisions(
-    MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, Graylist graylist, LinkCounts counts, IActorRef router,
-    IActorRef application,
-    ILoggingAdapter log, IActorClock clock)
+    MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, Graylist graylist, LinkCounts counts,
+    FailedHandshakes failures, IActorRef router, IActorRef application, ILoggingAdapter log, IActorClock clock)
 {
     private readonly TopologyTimes _times = mesh.Settings.TopologyTimes;
     private NetworkProtocol.PeersCounted? _counted;
@@ -58,7 +57,10 @@ internal sealed class LinkDecisions(
         {
             case TopologyEffect.Offer offer:
                 RemotePeer remote = peers.GetOrAdd(offer.Peer);
-                remote.Actor.Tell(new RemotePeerProtocol.MakeOffer(offer.Need, topology.State.Component.Leader, remote.Capabilities));
+                remote.Actor.Tell(new RemotePeerProtocol.MakeOffer(offer.Need, topology.State.Component.Leader, remote.Capabilities)
+                {
+                    FailedKind = failures.FailedKind(offer.Peer),
+                });
                 break;
             case TopologyEffect.Abandon abandon:
                 peers.Find(abandon.Peer)?.Actor.Tell(new RemotePeerProtocol.AbandonHandshake(abandon.Reason));
@@ -82,6 +84,8 @@ internal sealed class LinkDecisions(
 
     private void Report()
     {
+        if (failures.TryTakeChange(out ImmutableArray<UnreachablePeer> unreachable))
+            application.Tell(new NetworkProtocol.PeersUnreachable(network, unreachable));
         var counted = new NetworkProtocol.PeersCounted(network, topology.State.Known.Count, topology.State.Attempts.Count);
         if (counted == _counted)
             return;

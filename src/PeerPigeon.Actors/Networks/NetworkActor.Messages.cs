@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -83,6 +84,9 @@ public static class NetworkProtocol
 
     /// <summary>How many peers this network knows and how many handshakes run.</summary>
     public sealed record PeersCounted(NetworkName Network, int Discovered, int Connecting) : IEvent;
+
+    /// <summary>These known peers could not be reached; it replaces the network's previous list.</summary>
+    internal sealed record PeersUnreachable(NetworkName Network, ImmutableArray<UnreachablePeer> Peers) : IEvent;
 
     /// <summary>A neighbour sent bytes; the mesh releases the frame.</summary>
     public sealed record BinaryArrived(NetworkName Network, PeerId Peer, ReadOnlyMemory<byte> Bytes, InboundFrame Frame) : IEvent;

@@ -27,6 +27,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly LinkNews _links;
     private readonly LinkCounts _counts;
     private readonly Graylist _graylist;
+    private readonly FailedHandshakes _failures;
     private readonly LinkDecisions _decisions;
     private readonly HubSignals _signals;
     private readonly MeshSignals _meshSignals;
@@ -62,7 +63,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _links = new(_topology, _peers, _router, _members, _dht);
         _counts = new(_topology, _peers, mesh.Settings.TopologyTimes.Tick, clock);
         _graylist = new(mesh, network, _topology, _peers, _router, _log, clock);
-        _decisions = new(mesh, network, _topology, _peers, _graylist, _counts, _router, application, _log, clock);
+        _failures = new(network, _topology, clock);
+        _decisions = new(mesh, network, _topology, _peers, _graylist, _counts, _failures, _router, application, _log, clock);
         _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _log);
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
@@ -204,6 +206,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _signals.TellFailed(failed.Peer, failed.Reason);
         if (failed.Reason == LinkReasons.SameComponent)
             _newcomers.OnSameComponent(failed.Peer);
+        _failures.Add(failed);
         _topology.Failed(failed.Peer, failed.Reason, failed.Try);
         OnPeerDone(failed.Peer);
     }

@@ -32,9 +32,10 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
         !(capabilities.Contains(Protocol.Capabilities.Members) && capabilities.Contains(Protocol.Capabilities.Routing));
 
     /// <summary>Finds out whether the neighbour still answers, if it understands the question.</summary>
-    public void Probe()
+    /// <param name="hasLeftHub">Whether its hub session ended.</param>
+    public void Probe(bool hasLeftHub = false)
     {
         if (Capabilities.Contains(Protocol.Capabilities.Probe))
-            actor.Tell(new RemotePeerProtocol.Probe());
+            actor.Tell(new RemotePeerProtocol.Probe { HasLeftHub = hasLeftHub });
     }
 }

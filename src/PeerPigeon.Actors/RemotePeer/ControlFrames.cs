@@ -9,13 +9,12 @@ namespace PeerPigeon.Actors;
 /// <param name="hasKey">Whether we sign what we say.</param>
 /// <param name="remote">The neighbour.</param>
 /// <param name="output">Answers pings.</param>
-/// <param name="probes">Await pongs.</param>
-/// <param name="pace">Awaits pongs.</param>
+/// <param name="onPong">Gets the answers to our own pings.</param>
 /// <param name="router">Hears what became of frames, and what the neighbour has or wants.</param>
 /// <param name="network">Hears about the neighbour and about members.</param>
 /// <param name="end">Ends the link.</param>
 internal sealed class ControlFrames(
-    bool hasKey, RemoteEnd remote, LinkOutput output, LinkProbes probes, LinkPace pace, IActorRef router, IActorRef network, Action<LinkEnding> end)
+    bool hasKey, RemoteEnd remote, LinkOutput output, Action<LinkControl.Pong> onPong, IActorRef router, IActorRef network, Action<LinkEnding> end)
 {
     public void Take(LinkControl control)
     {
@@ -29,8 +28,7 @@ internal sealed class ControlFrames(
                 output.Say(new LinkControl.Pong(ping.Nonce));
                 break;
             case LinkControl.Pong pong:
-                probes.OnPong(pong);
-                pace.OnPong(pong);
+                onPong(pong);
                 break;
             case LinkControl.Taken taken:
                 router.Tell(new NetworkRouterProtocol.FrameTaken(remote.Id, taken.Frame));

@@ -21,7 +21,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
 
     public void Offer(MakeOffer command)
     {
-        if (mesh.LinkFor(command.Capabilities) is not { } transport)
+        if (mesh.LinkAfter(command.FailedKind, command.Capabilities) is not { } transport)
         {
             network.Tell(new HandshakeFailed(remote.Id, "no kind of link in common", []));
             return;
@@ -33,7 +33,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
             Need = command.Need == LinkNeed.None ? null : command.Need.ToString()
         };
         int number = ++_attempts;
-        _current = new(number, transport.Offer(terms, new LinkCallbacks(self, number)), Taken: null);
+        _current = new(number, transport.Kind, transport.Offer(terms, new LinkCallbacks(self, number)), Taken: null);
     }
 
     /// <summary>
@@ -46,13 +46,21 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         Supersede(command.Capabilities);
         int number = ++_attempts;
         _current = new(
-            number, command.Transport.Answer(Terms(command.Component, command.Capabilities), command.Offer, new LinkCallbacks(self, number)),
-            command.Offer);
+            number, command.Transport.Kind,
+            command.Transport.Answer(Terms(command.Component, command.Capabilities), command.Offer, new LinkCallbacks(self, number)), command.Offer);
     }
 
     /// <summary>An answer or a candidate arrived through the hub.</summary>
     public void OnSignal(TakeSignal signal)
     {
+        // Candidates name their description, so the open link and a handshake that replaces it each ignore those of the other.
+        if (signal.Kind == SignalKind.IceCandidate && remote.Link is IRoamingLink link)
+        {
+            link.OnCandidates(signal.Data);
+            _current?.Attempt.OnSignal(signal.Kind, signal.Data);
+            return;
+        }
+
         if (_current is null || (signal.Kind == SignalKind.Answer && !_current.IsOffer))
         {
             mesh.Counters.Drop(DropReason.StaleSignal);
@@ -61,8 +69,11 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
 
         if (signal.Kind == SignalKind.Answer && LinkRefusal.TryRead(signal.Data, out LinkRefusal? refusal))
         {
+            HandshakeFailed failed = new(remote.Id, refusal.Reason, refusal.Try);
+            network.Tell(refusal.Reason == DirectLinkTransport.UnreachableReason
+                ? failed with { Kind = _current.Kind, Diagnosis = DirectLinkTransport.Diagnose("the other peer cannot call this one, and does not listen") }
+                : failed);
             Stop();
-            network.Tell(new HandshakeFailed(remote.Id, refusal.Reason, refusal.Try));
             return;
         }
 
@@ -71,14 +82,14 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
 
     public void OnEmitted(LinkCallbacks.Emitted emitted)
     {
-        if (emitted.Attempt == _current?.Number)
+        if (emitted.Attempt == _current?.Number || (emitted.Attempt == remote.LinkNumber && remote.Link is IRoamingLink))
             network.Tell(new SignalReady(remote.Id, emitted.Kind, emitted.Data));
     }
 
     public void OnFailed(LinkCallbacks.Failed failed)
     {
         if (failed.Attempt == _current?.Number)
-            Abandon(failed.Reason);
+            Fail(failed.Reason, isUnreachable: true);
     }
 
     /// <summary>A link opened.</summary>
@@ -93,11 +104,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     }
 
     /// <summary>Gives the handshake up, and tells the network.</summary>
-    public void Abandon(string reason)
-    {
-        if (TryEnd(reason))
-            network.Tell(new HandshakeFailed(remote.Id, reason, []));
-    }
+    public void Abandon(string reason) => Fail(reason, isUnreachable: reason == LinkReasons.Timeout);
 
     /// <summary>Ends the handshake, and tells nobody.</summary>
     public void Stop()
@@ -105,6 +112,21 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         _current?.Attempt.Dispose();
         _current = null;
     }
+
+    private void Fail(string reason, bool isUnreachable)
+    {
+        if (_current is null)
+            return;
+        HandshakeFailed failed = new(remote.Id, reason, []);
+        network.Tell(isUnreachable ? Diagnosed(failed) : failed);
+        TryEnd(reason);
+    }
+
+    private HandshakeFailed Diagnosed(HandshakeFailed failed) => failed with
+    {
+        Kind = _current!.Kind,
+        Diagnosis = (_current.Attempt as IDiagnosableAttempt)?.Diagnose() ?? new(failed.Reason, "check the network between the two peers"),
+    };
 
     private void Supersede(ImmutableArray<string> capabilities)
     {
@@ -129,13 +151,15 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
             RequireProof: members is not null || capabilities.Contains(Capabilities.Signatures), component)
         {
             Members = members,
+            Traversal = mesh.Ports.Traversal,
         };
     }
 
     /// <param name="Number">What its reports are known by.</param>
+    /// <param name="Kind">The kind of link.</param>
     /// <param name="Attempt">What the transport does.</param>
     /// <param name="Taken">The offer that is being answered; null: the offer is ours.</param>
-    private sealed record Handshake(int Number, ILinkAttempt Attempt, RawJson? Taken)
+    private sealed record Handshake(int Number, string Kind, ILinkAttempt Attempt, RawJson? Taken)
     {
         public bool IsOffer => Taken is null;
     }

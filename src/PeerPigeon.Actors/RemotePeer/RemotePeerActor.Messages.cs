@@ -20,7 +20,11 @@ public static class RemotePeerProtocol
     }
 
     /// <summary>Make an offer.</summary>
-    public sealed record MakeOffer(LinkNeed Need, PeerId Component, ImmutableArray<string> Capabilities) : ICommand;
+    public sealed record MakeOffer(LinkNeed Need, PeerId Component, ImmutableArray<string> Capabilities) : ICommand
+    {
+        /// <summary>The kind of link that failed last with this peer; null if none did.</summary>
+        internal string? FailedKind { get; init; }
+    }
 
     /// <summary>Take an offer up.</summary>
     public sealed record TakeOffer(ILinkTransport Transport, RawJson Offer, PeerId Component, ImmutableArray<string> Capabilities) : ICommand;
@@ -92,7 +96,11 @@ public static class RemotePeerProtocol
     public sealed record Say(LinkControl Control) : ICommand;
 
     /// <summary>Find out whether the neighbour is still there.</summary>
-    public sealed record Probe : ICommand;
+    public sealed record Probe : ICommand
+    {
+        /// <summary>Whether the reason is that its hub session ended, which makes it likely that its process did too.</summary>
+        internal bool HasLeftHub { get; init; }
+    }
 
     /// <summary>Whether the link took the bytes.</summary>
     public sealed record BinaryTaken(SendOutcome Outcome);
@@ -112,7 +120,14 @@ public static class RemotePeerProtocol
     public sealed record LinkClosed(PeerId Peer, string Kind, string Reason, bool OnPurpose, bool LeftNetwork) : IEvent;
 
     /// <summary>No link came of the handshake.</summary>
-    public sealed record HandshakeFailed(PeerId Peer, string Reason, ImmutableArray<PeerId> Try) : IEvent;
+    public sealed record HandshakeFailed(PeerId Peer, string Reason, ImmutableArray<PeerId> Try) : IEvent
+    {
+        /// <summary>Why the peer could not be reached; null if either side chose not to link.</summary>
+        internal LinkDiagnosis? Diagnosis { get; init; }
+
+        /// <summary>The kind of link that was tried; null without a <see cref="Diagnosis"/>.</summary>
+        internal string? Kind { get; init; }
+    }
 
     /// <summary>The neighbour knows us by a key, and does not hear what we say without.</summary>
     public sealed record KeyMissed(PeerId Peer) : IEvent;

@@ -21,6 +21,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly LinkOutput _output;
     private readonly LinkProbes _probes;
     private readonly LinkPace _pace;
+    private readonly RoundTripMeter _roundTrip;
     private readonly LegacyReceipts _receipts;
     private readonly InboundGossip _gossip;
     private readonly ControlFrames _controls;
@@ -41,10 +42,11 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _output = new(mesh, _remote, router, clock, EndLink);
         _probes = new(mesh.Settings.Link.ProbeTimeout, _remote, _output, clock, EndLink);
         _pace = new(_output.Say, clock, _output.OnBehind);
+        _roundTrip = new(_remote, _output, clock);
         _output.Sent += OnSent;
         _receipts = new(mesh, _remote, _output, router, clock);
         _gossip = new(mesh, peer, router, clock);
-        _controls = new(mesh.Ports.Key is not null, _remote, _output, _probes, _pace, router, parent, EndLink);
+        _controls = new(mesh.Ports.Key is not null, _remote, _output, OnPong, router, parent, EndLink);
         _records = new(mesh, _remote, _receipts, parent, _log);
         _media = new(mesh, _remote, _output, Self, clock, _log);
         _outgoing = new(mesh, _remote, _output, Self, clock);
@@ -80,7 +82,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case HandOver m: _output.Say(new LinkControl.Handover(m.Peers)); break;
             case TellLinks m: OnTellLinks(m); break;
             case Say m: _output.Say(m.Control); break;
-            case Probe: _probes.Probe(); break;
+            case Probe m: _probes.Probe(m.HasLeftHub); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
@@ -118,6 +120,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _remote.Attach(opened.Attempt, opened.Link);
         opened.Link.Start(new LinkCallbacks(Self, opened.Attempt));
         Context.Parent.Tell(new LinkOpened(_remote.Id, opened.Link, isOutgoing));
+        _roundTrip.Start();
     }
 
     private void OnClosed(LinkCallbacks.Closed closed)
@@ -150,6 +153,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _remote.Detach();
         _probes.Stop();
         _pace.Stop();
+        _roundTrip.Stop();
         _binary.Clear();
         _output.OnLinkEnded(isReplaced);
         EndTraffic(end.Reason);
@@ -192,6 +196,13 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         if (_remote.IsNative)
             _pace.OnSent(bytes);
+    }
+
+    private void OnPong(LinkControl.Pong pong)
+    {
+        _probes.OnPong(pong);
+        _pace.OnPong(pong);
+        _roundTrip.OnPong(pong);
     }
 
     private void OnFrame(DataFrame frame)

@@ -6,15 +6,22 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary><c>peerpigeon.webrtc</c>.</summary>
-internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions Links)
+internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions Links, NatTraversalOptions Traversal)
 {
     public static WebRtcSettings Read(SettingsReader read)
     {
         string bind = read.Text("webrtc.bind");
         if (!IPAddress.TryParse(bind, out IPAddress? address))
-            throw new ConfigurationException($"peerpigeon.webrtc.bind ({bind}) must be an IP address; 0.0.0.0 is every IPv4 address of this machine");
+            throw new ConfigurationException($"peerpigeon.webrtc.bind ({bind}) must be an IP address; \"::\" is every address of this machine");
 
-        var stack = new RtcStackOptions { Bind = address, Port = read.Count("webrtc.port", 0, ushort.MaxValue), IceServers = IceServers(read) };
+        RelayUse relay = read.OneOf<RelayUse>("webrtc.relay");
+        var stack = new RtcStackOptions
+        {
+            Bind = address,
+            Port = read.Count("webrtc.port", 0, ushort.MaxValue),
+            IceServers = IceServers(read),
+            RelayOnly = relay == RelayUse.Always,
+        };
         stack = read.OneOf<Choice>("webrtc.loopback") switch
         {
             Choice.On => stack with { Loopback = true },
@@ -28,7 +35,7 @@ internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions L
             MaxQueuedCandidates = read.Count("webrtc.queued-candidates", 1, 1024),
             MaxAttempts = read.Count("webrtc.attempts", 1, 1_000_000),
         };
-        return new(stack, links);
+        return new(stack, links, new(UsesRelay: relay != RelayUse.Off, UsesIceServers: read.Switch("webrtc.hub-ice-servers")));
     }
 
     private static ImmutableArray<RtcIceServer> IceServers(SettingsReader read) =>
@@ -37,6 +44,13 @@ internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions L
             ? server
             : throw new ConfigurationException($"peerpigeon.webrtc.ice-servers: {error}")),
     ];
+
+    private enum RelayUse
+    {
+        Auto,
+        Off,
+        Always,
+    }
 
     private enum Choice
     {

@@ -58,6 +58,16 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         }
     }
 
+    /// <summary>Has the hub show that the connection is alive.</summary>
+    public void Ping() => Send(SignalMessage.Create(SignalKind.Ping));
+
+    /// <summary>Requests the hub's STUN and TURN servers, if it has any to name.</summary>
+    public void RequestIceServers()
+    {
+        if (Hub?.Capabilities.Contains(Capabilities.IceServers) == true)
+            Send(SignalMessage.Create(SignalKind.IceServers));
+    }
+
     /// <summary>Sends something to a peer through the hub. That of 1.1.3 answers a rejection with an error and passes it on to nobody.</summary>
     public void Pass(SignalingProtocol.SendSignal signal)
     {

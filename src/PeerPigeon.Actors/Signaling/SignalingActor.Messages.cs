@@ -55,6 +55,9 @@ public static class SignalingProtocol
         /// <summary>Whether another process uses this peer's id.</summary>
         public bool IsRivalled { get; init; }
 
+        /// <summary>Whether the address is this peer's own, where it takes newcomers.</summary>
+        internal bool IsOwnAddress { get; init; }
+
         /// <summary>The hub that is tried next; null: the same one.</summary>
         public Uri? Next { get; init; }
     }

@@ -16,7 +16,7 @@ namespace PeerPigeon.Actors;
 /// "Defects of 1.1.3's hub").
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
-public sealed class SignalingActor : GuardedActor, IWithTimers
+public sealed partial class SignalingActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(5);
 
@@ -58,7 +58,19 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => Leave();
+    protected override void PreStart()
+    {
+        IActorRef self = Self;
+        _onSuspected = hasNetworkChanged => self.Tell(new HubSuspected(hasNetworkChanged), ActorRefs.NoSender);
+        _mesh.Ports.Traversal?.HubSuspected += _onSuspected;
+    }
+
+    /// <inheritdoc />
+    protected override void PostStop()
+    {
+        _mesh.Ports.Traversal?.HubSuspected -= _onSuspected;
+        Leave();
+    }
 
     /// <inheritdoc />
     protected override void PostRestart(Exception reason)
@@ -87,6 +99,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
         {
             case Opened m when m.Attempt == _attempt: OnOpened(m); break;
             case OpenFailed m when m.Attempt == _attempt: Lose(m.Reason); break;
+            case HubSuspected { HasNetworkChanged: true }: OnConnect(_wanted.Value!); break;
             case Disconnect: OnDisconnect(); break;
             default: OnOther(message); break;
         }
@@ -105,6 +118,9 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
             case BetterFound m when m.Connection is not null && m.Attempt == _attempt: OnBetterFound(m.Connection, _session!); break;
             case BetterFound { Connection: null }: LookForBetterLater(); break;
             case AnnounceAgain m: OnAnnounceAgain(m, _session!); break;
+            case HubSuspected m: Verify(_session!, m.HasNetworkChanged); break;
+            case PongOverdue: OnPongOverdue(_session!); break;
+            case RefreshIceServers: _session!.RequestIceServers(); break;
             case Disconnect: OnDisconnect(); break;
             default: OnOther(message); break;
         }
@@ -127,6 +143,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case TryAgain: Open(_wanted.Value!); break;
+            case HubSuspected { HasNetworkChanged: true }: OnConnect(_wanted.Value!); break;
             case Disconnect: OnDisconnect(); break;
             default: OnOther(message); break;
         }
@@ -145,6 +162,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
             case BetterFound late: late.Connection?.Close("superseded"); break;
             case HubCallbacks.Arrived late: late.Release?.Invoke(); break;
             case Move or OpenFailed or HubCallbacks.Closed or AnnounceNow or AnnounceAgain or Settled or LookForBetter: break;
+            case HubSuspected or PongOverdue or RefreshIceServers: break;
             default: Unhandled(message); break;
         }
     }
@@ -186,6 +204,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
     private void OnOpened(Opened opened)
     {
         _session = new(_mesh, opened.Connection, _random);
+        Timers.Cancel(PongTimer);
         Become(Connected);
         opened.Connection.Start(new HubCallbacks(Self, _attempt));
         Timers.StartSingleTimer("announce", AnnounceNow.Instance, _mesh.Settings.Signaling.AnnounceAfter);
@@ -193,6 +212,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
 
     private void OnArrived(HubCallbacks.Arrived arrived, HubSession session)
     {
+        Timers.Cancel(PongTimer);
         if (!SignalCodec.TryDecode(arrived.Utf8, ProtocolLimits.Default, out SignalMessage? message, out Rejection rejection))
         {
             _mesh.Counters.Drop(DropReason.MalformedSignal);
@@ -204,7 +224,9 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
             session.Prove(message);
         else if (message.Kind == SignalKind.Error)
             OnRefused(message, session);
-        else if (message.Target is null || message.Target.Value == _mesh.Self)
+        else if (message.Kind == SignalKind.IceServers)
+            OnIceServers(message);
+        else if (message.Kind != SignalKind.Pong && (message.Target is null || message.Target.Value == _mesh.Self))
             Context.Parent.Tell(new SignalHeard(message));
 
         arrived.Release?.Invoke();
@@ -229,6 +251,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
         // The hub was slow to say that it is a native one; what is said to those alone is still to be said.
         Connect wanted = _wanted.Value!;
         session.Announce(wanted);
+        UseHub(wanted.Hub, session);
         Context.Parent.Tell(new HubJoined(wanted.Hub, session.Hub, wanted.Network));
     }
 
@@ -240,6 +263,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
         _pauses.Joined(Now);
         Timers.Cancel("announce");
         session.Announce(wanted);
+        UseHub(wanted.Hub, session);
         if (_isMoving)
             Context.Parent.Tell(new HubMoved(wanted.Network));
         else
@@ -363,11 +387,14 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
         pause = pause < settling ? settling : pause;
         Become(Backoff);
         Timers.StartSingleTimer("again", TryAgain.Instance, pause);
-        if (!_isLossTold)
+        bool isOwnAddress = reason.EndsWith(CloseReasons.OwnAddress, StringComparison.Ordinal);
+        if (!_isLossTold && isOwnAddress)
+            MeshLog.WaitingForOthers.To(_log, WebSocketSignalingConnector.Describe(hub));
+        else if (!_isLossTold)
             MeshLog.HubLost.To(_log, WebSocketSignalingConnector.Describe(hub), reason);
         _isLossTold = true;
         Uri next = _wanted.Value!.Hub;
-        Context.Parent.Tell(new HubLost(hub, reason, pause) { IsRivalled = isRivalled, Next = next == hub ? null : next });
+        Context.Parent.Tell(new HubLost(hub, reason, pause) { IsRivalled = isRivalled, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
     }
 
     // Whoever leaves has left, whatever becomes of the last word.
@@ -380,6 +407,7 @@ public sealed class SignalingActor : GuardedActor, IWithTimers
         finally
         {
             _wanted.Value = null;
+            _mesh.Ports.Traversal?.OnHubLeft();
             Become(Disconnected);
             Sender.Tell(new HubLeft());
         }

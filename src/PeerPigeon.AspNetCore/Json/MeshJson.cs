@@ -40,6 +40,7 @@ internal static partial class MeshJson
         {
             ["state"] = status.Fallback.State.ToString().ToLowerInvariant(),
             ["homePeers"] = status.Fallback.HomePeers,
+            ["unreachableHomePeers"] = status.Fallback.UnreachableHomePeers,
             ["since"] = status.Fallback.Since,
             ["nextCheck"] = status.Fallback.NextCheck,
         },
@@ -48,7 +49,15 @@ internal static partial class MeshJson
             ["connected"] = status.Hub.Connected,
             ["url"] = status.Hub.Url?.OriginalString,
             ["homeCount"] = status.Hub.HomeCount,
+            ["isOwnAddress"] = status.Hub.IsOwnAddress,
         },
+        ["unreachablePeers"] = new JArray(status.UnreachablePeers.Select(peer => new JObject
+        {
+            ["peerId"] = peer.PeerId.ToString(),
+            ["networkName"] = peer.NetworkName.Value,
+            ["cause"] = peer.Cause,
+            ["remedy"] = peer.Remedy,
+        })),
     };
 
     public static JArray Of(IEnumerable<MeshPeer> peers) => new(peers.Select(Of));
@@ -64,6 +73,8 @@ internal static partial class MeshJson
         ["agent"] = peer.Agent,
         ["bytesIn"] = peer.BytesIn,
         ["bytesOut"] = peer.BytesOut,
+        ["path"] = peer.Path,
+        ["rttMs"] = peer.RttMs,
     };
 
     public static JObject Of(MeshMembers members) => new()

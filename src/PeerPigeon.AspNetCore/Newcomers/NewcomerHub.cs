@@ -18,7 +18,7 @@ internal sealed class NewcomerHub : IHubAdmission
     private const int MostConnections = 256;
 
     private static readonly HubVerdict NotThere = HubVerdict.Forbidden("this peer is in no network at the moment; ask another member");
-    private static readonly HubVerdict Itself = HubVerdict.Forbidden("this is the peer's own address; name that of another member, or of a hub");
+    private static readonly HubVerdict Itself = HubVerdict.Forbidden(CloseReasons.OwnAddress);
     private static readonly HubVerdict Elsewhere = HubVerdict.Forbidden("this peer is not in that network; ask one of its members");
 
     private readonly IPeerPigeonMesh _mesh;
@@ -45,6 +45,9 @@ internal sealed class NewcomerHub : IHubAdmission
             Secret = "",
             ForeignHubs = [],
             IsForNewcomers = true,
+            Stun = null,
+            Relay = null,
+            IceServers = null,
             Limits = settings.Limits with { Connections = Math.Min(settings.Limits.Connections, MostConnections) },
         };
     }

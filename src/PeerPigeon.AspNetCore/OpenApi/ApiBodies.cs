@@ -26,12 +26,21 @@ internal sealed record StatusBody(
     [property: Description("Whether the home network has a key, without which nobody can join it.")] bool IsPrivate,
     [property: Description("Who can join the home network and read, in words.")] string Privacy,
     [property: Description("Between home and the global network.")] FallbackBody Fallback,
-    [property: Description("What is known of the hub.")] HubBody Hub);
+    [property: Description("What is known of the hub.")] HubBody Hub,
+    [property: Description("Known peers to which the last attempt to link failed.")] UnreachablePeerBody[] UnreachablePeers);
+
+[Description("A peer that is known, but to which no link could be opened.")]
+internal sealed record UnreachablePeerBody(
+    [property: Description("Its id.")] string PeerId,
+    [property: Description("The network.")] string NetworkName,
+    [property: Description("The likely cause, in words.")] string Cause,
+    [property: Description("What to do about it, in words.")] string Remedy);
 
 [Description("Between the home network and the global one.")]
 internal sealed record FallbackBody(
     [property: Description("home, thin, fallback or returning.")] string State,
     [property: Description("Other peers that home has; null: not known now.")] int? HomePeers,
+    [property: Description("Peers of home that homePeers leaves out, because no link to them opened.")] int UnreachableHomePeers,
     [property: Description("When the state began, ms since the Unix epoch; null before the peer connected.")] long? Since,
     [property: Description("When the state may change without news, ms since the Unix epoch; null: only news can change it.")] long? NextCheck);
 
@@ -39,7 +48,8 @@ internal sealed record FallbackBody(
 internal sealed record HubBody(
     [property: Description("Whether the connection stands.")] bool Connected,
     [property: Description("The hub in use or wanted.")] string? Url,
-    [property: Description("Peers of the home network as the hub counts them, this one included; null where it does not count.")] int? HomeCount);
+    [property: Description("Peers of the home network as the hub counts them, this one included; null where it does not count.")] int? HomeCount,
+    [property: Description("Whether the address tried last is this peer's own, where it waits for others.")] bool IsOwnAddress);
 
 [Description("A peer that this one is linked with.")]
 internal sealed record PeerBody(
@@ -51,7 +61,9 @@ internal sealed record PeerBody(
     [property: Description("When the link opened, ms since the Unix epoch; null while connecting.")] long? ConnectedAt,
     [property: Description("What it calls its software; null if it did not say.")] string? Agent,
     [property: Description("Bytes of frames received.")] long BytesIn,
-    [property: Description("Bytes of frames sent.")] long BytesOut);
+    [property: Description("Bytes of frames sent.")] long BytesOut,
+    [property: Description("direct, or relay while the hub or a TURN server relays the link.")] string Path,
+    [property: Description("Round-trip time of the path in ms; null while it has not been measured.")] double? RttMs);
 
 [Description("Who is in the active network, however many hops away.")]
 internal sealed record MembersBody(

@@ -85,6 +85,14 @@ internal static class Values
         CustomParser = result => ParseNetwork(result, "--network"),
     };
 
+    /// <summary>A network name that may be left out.</summary>
+    public static Option<NetworkName?> OptionalNetwork(string description) => new("--network")
+    {
+        Description = description,
+        HelpName = "NAME",
+        CustomParser = result => ParseNetwork(result, "--network"),
+    };
+
     /// <summary>A network name that is not empty.</summary>
     public static Argument<NetworkName> NetworkArgument(string name, string description) => new(name)
     {
@@ -115,16 +123,20 @@ internal static class Values
     };
 
     /// <summary>The address of the socket that carries webrtc links.</summary>
-    public static Option<IPEndPoint?> Udp() => new("--udp")
+    public static Option<IPEndPoint?> Udp() => EndPoint(
+        "--udp", "Address and port of the one UDP socket for webrtc links, for example [::]:4000; port 0 picks one [default: [::]:0, every IPv4 and IPv6 address]");
+
+    /// <summary>An IP address with a port.</summary>
+    public static Option<IPEndPoint?> EndPoint(string name, string description) => new(name)
     {
-        Description = "Address and port of the one UDP socket for webrtc links, for example 192.0.2.7:4000; port 0 picks one [default: 0.0.0.0:0]",
+        Description = description,
         HelpName = "IP:PORT",
         CustomParser = result =>
         {
             string text = result.Tokens[^1].Value;
             if (IPEndPoint.TryParse(text, out IPEndPoint? address))
                 return address;
-            result.AddError($"--udp '{Shown(text)}' must be IP:PORT with a port from 0 to 65535, and [IP]:PORT for IPv6");
+            result.AddError($"{name} '{Shown(text)}' must be IP:PORT with a port from 0 to 65535, and [IP]:PORT for IPv6");
             return null;
         },
     };
@@ -132,8 +144,8 @@ internal static class Values
     /// <summary>STUN and TURN servers.</summary>
     public static Option<string[]> IceServers() => new("--ice-server")
     {
-        Description = "A STUN or TURN server for webrtc links: stun:HOST[:PORT] or turn:USER:PASSWORD@HOST[:PORT][?transport=udp|tcp]; may be given several times. "
-            + "Every user of this machine can read a password here: use --ice-server-file",
+        Description = "A STUN or TURN server for webrtc links: stun:HOST[:PORT], turn:USER:PASSWORD@HOST[:PORT][?transport=udp|tcp], or turns:… for TLS; "
+            + "may be given several times. Every user of this machine can read a password here: use --ice-server-file",
         HelpName = "URL",
         Arity = ArgumentArity.OneOrMore,
         AllowMultipleArgumentsPerToken = false,

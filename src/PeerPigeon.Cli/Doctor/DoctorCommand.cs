@@ -1,10 +1,13 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Net;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.NodeApi;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Doctor;
 
@@ -25,6 +28,10 @@ internal static class DoctorCommand
     };
 
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
+
+    private static readonly Option<NetworkName?> Network = Values.OptionalNetwork(
+        "The network in which to test the relay, for a hub that admits clients to some networks only [default: doctor]");
+
     private static readonly Option<IPEndPoint?> Udp = Values.Udp();
     private static readonly Option<string[]> IceServer = Values.IceServers();
     private static readonly Option<FileInfo?> IceServerFile = Values.IceServerFile();
@@ -34,7 +41,7 @@ internal static class DoctorCommand
 
     public static Command Create(Surroundings around)
     {
-        Verb verb = new("doctor", "What may keep a peer or a hub from running well on this machine, and what to do about it.") { Hub, HubToken, Udp, IceServer, IceServerFile, Http, State, NodeUrl.Option, Json };
+        Verb verb = new("doctor", "What may keep a peer or a hub from running well on this machine, and what to do about it.") { Hub, HubToken, Network, Udp, IceServer, IceServerFile, Http, State, NodeUrl.Option, Json };
         verb.Sections =
         [
             ("Examples",
@@ -46,13 +53,17 @@ internal static class DoctorCommand
             ("Looks at",
             [
                 "openssl, udp   what webrtc links need",
+                "ipv6           whether this machine has a public IPv6 address",
                 "http           the port of the HTTP API, with --http",
                 "state, disk    the state directory, with --state",
                 "files          how many sockets may be open",
                 $"node           whether a running peer answers, and who can read what it says, with --node or {NodeUrl.Variable}",
                 "hub, session   whether a hub answers, and how fast, with HUB-URL",
                 "clock          whether this clock and the hub's agree",
-                "ice            STUN and TURN servers, of --ice-server and --ice-server-file",
+                "ice            STUN and TURN servers, of --ice-server and --ice-server-file, and those that the hub names",
+                "udp, nat       whether UDP gets out, and the type of the NAT, with HUB-URL",
+                "relay          whether the hub's relay carries a packet, with HUB-URL",
+                "reach          whether peers on other networks could connect, with HUB-URL",
             ]),
             ("With --json", [
                 "One finding line each: check, severity (ok, warning, error), message, remedy; then result: errors, warnings.",
@@ -94,8 +105,9 @@ internal static class DoctorCommand
         ParseResult parsed, Surroundings around, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
     {
         string[] servers = Values.IceServersOf("doctor", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile));
-        foreach (Finding finding in await MachineChecks.WebRtcAsync(parsed.GetValue(Udp) ?? new(IPAddress.Any, 0)))
+        foreach (Finding finding in await MachineChecks.WebRtcAsync(parsed.GetValue(Udp) ?? new(IPAddress.IPv6Any, 0)))
             yield return finding;
+        yield return MachineChecks.IPv6();
         if (parsed.GetValue(Http) is { } http)
             yield return MachineChecks.Http(http);
         if (parsed.GetValue(State) is { } state)
@@ -108,14 +120,27 @@ internal static class DoctorCommand
             yield return files;
         if (NodeChecks.IsWanted(parsed, around))
             yield return await NodeChecks.RunAsync(parsed, around, stop);
-        if (parsed.GetValue(Hub) is { } hub)
+        Uri? hub = parsed.GetValue(Hub);
+        Func<CancellationToken, ValueTask<string?>>? token = hub is null ? null : HubTokenFile.ReaderOf("doctor", parsed.GetValue(HubToken));
+        HubChecks? hubChecks = hub is null ? null : new(hub, around.Time, token);
+        foreach (Finding finding in hubChecks is null ? [] : await hubChecks.RunAsync(stop))
+            yield return finding;
+
+        List<(RtcIceServer Server, Finding Finding)> given = [];
+        foreach (string text in servers)
         {
-            foreach (Finding finding in await new HubChecks(hub, around.Time, HubTokenFile.ReaderOf("doctor", parsed.GetValue(HubToken))).RunAsync(stop))
-                yield return finding;
+            RtcIceServer server = RtcIceServer.TryParse(text, out RtcIceServer? read, out string? error) ? read : throw new UnreachableException(error);
+            given.Add((server, await IceChecks.RunAsync(server, around.Time, stop)));
+            yield return given[^1].Finding;
         }
 
-        foreach (string server in servers)
-            yield return await IceChecks.RunAsync(server, around.Time, stop);
+        if (hub is null)
+            yield return Finding.Ok("reach", "not tested; give a HUB-URL to test UDP, the NAT and the relay");
+        if (hubChecks?.Offer is not { } offer)
+            yield break;
+        NetworkName network = parsed.GetValue(Network) ?? NetworkName.Parse("doctor");
+        foreach (Finding finding in await new ReachChecks(hub!, offer, network, token, around.Time).RunAsync(given, stop))
+            yield return finding;
     }
 
     private static void Show(Finding finding, bool json, Surroundings around)

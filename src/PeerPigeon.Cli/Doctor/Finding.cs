@@ -9,7 +9,7 @@ internal enum Severity
 }
 
 /// <summary>One thing that was looked at.</summary>
-/// <param name="Check">What: openssl, udp, http, clock, node, hub, ice, state, disk, files.</param>
+/// <param name="Check">What: openssl, udp, ipv6, http, clock, node, hub, ice, nat, relay, reach, state, disk, files.</param>
 /// <param name="Severity">How bad.</param>
 /// <param name="Message">The thing, the value, the bound.</param>
 /// <param name="Remedy">What to do; null where nothing is to be done.</param>

@@ -1,5 +1,5 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
-using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
@@ -18,6 +18,9 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
 
     // Bytes of the object that /health answers, 1 MiB; it has a few hundred.
     private const int MaxHealthBytes = 1 << 20;
+
+    /// <summary>What the hub offers for links; null before <see cref="RunAsync"/>, and if no session opened.</summary>
+    public HubOffer? Offer { get; private set; }
 
     public async Task<IReadOnlyList<Finding>> RunAsync(CancellationToken stop) => [.. await HttpAsync(stop), await SocketAsync(stop)];
 
@@ -100,8 +103,10 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
                 hub, PeerId.FromBytes(RandomNumberGenerator.GetBytes(20)), stop);
             Greeting greeting = new();
             connection.Start(greeting);
-            string? said = await greeting.Said.WaitAsync(Patience, time, stop);
+            SignalMessage? said = await greeting.Said.WaitAsync(Patience, time, stop);
             TimeSpan took = time.GetElapsedTime(start);
+            if (said is not null)
+                Offer = await AskOfferAsync(connection, greeting, said, stop);
             connection.Close("Client disconnect");
             string text = $"{hub} opens a session in {took.TotalMilliseconds:0} ms";
             return said is null ? Finding.Error(
@@ -117,18 +122,46 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         }
     }
 
+    private async Task<HubOffer> AskOfferAsync(ISignalingConnection connection, Greeting greeting, SignalMessage said, CancellationToken stop)
+    {
+        ImmutableArray<string> capabilities = ConnectedData.TryRead(said.Data, out ConnectedData? data, out _) ? data.Hub?.Capabilities ?? [] : [];
+        if (!capabilities.Contains(Capabilities.IceServers))
+            return new(capabilities.Contains(Capabilities.Relay), new());
+        connection.TrySend(SignalCodec.Encode(SignalMessage.Create(SignalKind.IceServers)));
+        return new(capabilities.Contains(Capabilities.Relay), await greeting.IceServers.WaitAsync(Patience, time, stop));
+    }
+
     private sealed class Greeting : ISignalingReceiver
     {
-        private readonly TaskCompletionSource<string?> _said = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<SignalMessage?> _said = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<IceServersData> _iceServers = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<string?> Said => _said.Task;
+        /// <summary>The first message; null if the connection closed without one.</summary>
+        public Task<SignalMessage?> Said => _said.Task;
+
+        public Task<IceServersData> IceServers => _iceServers.Task;
 
         public void OnMessage(ReadOnlyMemory<byte> utf8, Action? release)
         {
-            _said.TrySetResult(Encoding.UTF8.GetString(utf8.Span));
+            if (SignalCodec.TryDecode(utf8, ProtocolLimits.Default, out SignalMessage? message, out _))
+            {
+                _said.TrySetResult(message);
+                if (message.Kind == SignalKind.IceServers && IceServersData.TryRead(message.Data, out IceServersData? servers, out _))
+                    _iceServers.TrySetResult(servers);
+            }
+
             release?.Invoke();
         }
 
-        public void OnClosed(int? code, string reason) => _said.TrySetResult(null);
+        public void OnClosed(int? code, string reason)
+        {
+            _said.TrySetResult(null);
+            _iceServers.TrySetResult(new());
+        }
     }
 }
+
+/// <summary>What a hub offers to help peers through NATs.</summary>
+/// <param name="HasRelay">Whether it relays.</param>
+/// <param name="IceServers">Its STUN ports and the other servers that it names.</param>
+internal sealed record HubOffer(bool HasRelay, IceServersData IceServers);

@@ -10,10 +10,8 @@ internal static class IceChecks
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks one server.</summary>
-    public static async Task<Finding> RunAsync(string url, TimeProvider time, CancellationToken stop)
+    public static async Task<Finding> RunAsync(RtcIceServer server, TimeProvider time, CancellationToken stop)
     {
-        if (!RtcIceServer.TryParse(url, out RtcIceServer? server, out string? error))
-            return Finding.Error("ice", error, "see pigeon doctor --help");
         string wanted = server.IsTurn ? "relay" : "srflx";
         Gathering gathering = new(wanted);
         try
@@ -22,7 +20,7 @@ internal static class IceChecks
             await using RtcStack stack = new(
                 new()
                 {
-                    IceServers = [server], Trouble = gathering.OnTrouble, Loopback = isLocal, Bind = isLocal ? IPAddress.Loopback : IPAddress.Any
+                    IceServers = [server], Trouble = gathering.OnTrouble, Loopback = isLocal, Bind = isLocal ? address! : IPAddress.IPv6Any
                 }, time);
             using IRtcConnection connection = stack.Create(gathering, One(1), One(2));
             connection.Offer("doctor");

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using PeerPigeon.Cli.Shell;
@@ -34,6 +35,24 @@ internal static class MachineChecks
             return [
                 Finding.Ok("openssl", $"OpenSSL {OpenSslVersion()} is there"),
                 Finding.Error("udp", taken.Message, "choose another --udp IP:PORT, or port 0")];
+        }
+    }
+
+    /// <summary>Whether the machine has an IPv6 address that others could reach.</summary>
+    public static Finding IPv6() => Socket.OSSupportsIPv6 && OwnAddresses().FirstOrDefault(IsGlobalIPv6) is { } address
+        ? Finding.Ok("ipv6", $"this machine has the IPv6 address {address}")
+        : Finding.Ok("ipv6", "this machine has no public IPv6 address; links to peers that have only IPv6 need a relay");
+
+    /// <summary>The addresses of this machine; none if the system cannot list them.</summary>
+    public static IReadOnlyList<IPAddress> OwnAddresses()
+    {
+        try
+        {
+            return [.. HostCandidates.ListAddresses()];
+        }
+        catch (Exception e) when (e is NetworkInformationException or IOException or SocketException)
+        {
+            return [];
         }
     }
 
@@ -102,6 +121,10 @@ internal static class MachineChecks
             "files", $"{files} files and sockets may be open; a hub needs one for each session",
             $"raise it: ulimit -n {EnoughFiles}, or LimitNOFILE= in the service")
         : Finding.Ok("files", $"{files} files and sockets may be open");
+
+    // 2000::/3
+    private static bool IsGlobalIPv6(IPAddress address) =>
+        address.AddressFamily == AddressFamily.InterNetworkV6 && address.GetAddressBytes()[0] >> 5 == 1 && !address.IsIPv6Teredo;
 
     private static string OpenSslVersion()
     {

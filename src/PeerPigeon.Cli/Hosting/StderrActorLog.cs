@@ -26,7 +26,8 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
 
     private void OnLogged(LogEvent logged)
     {
-        if (logged.LogLevel() >= _least && !IsForServices(logged) && (_least < ActorLevel.WarningLevel || !IsOfOtherProcesses(logged)))
+        if (logged.LogLevel() >= _least && !IsForServices(logged) && !IsShownAlready(logged)
+            && (_least < ActorLevel.WarningLevel || !IsOfOtherProcesses(logged)))
             Console.Error.WriteLine(
                 StderrLog.Line(
                     ActorLogRecord.LevelOf(logged.LogLevel()), logged.LogClass?.Name ?? logged.LogSource, $"{logged.Message}", logged.Cause));
@@ -38,6 +39,10 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
         logged.LogSource.StartsWith("remoting", StringComparison.OrdinalIgnoreCase)
         || (logged.LogClass?.Namespace is { } library && (library.StartsWith("Akka.Cluster", StringComparison.Ordinal)
             || library == "Akka.Remote" || (library == "Akka.Actor" && logged.Cause?.GetType().Namespace == "Akka.Remote")));
+
+    // Standard output reports it too, and on a terminal both lines would stand together.
+    private static bool IsShownAlready(LogEvent logged) => !Console.IsErrorRedirected && !Console.IsOutputRedirected
+        && logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.PeerUnreachable.Id;
 
     // The remedy that it names is an option in code; whoever types has a flag, and sees where the peer is.
     private static bool IsForServices(LogEvent logged) => logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;

@@ -12,4 +12,8 @@ namespace PeerPigeon.Cli.Hub;
 /// <param name="Verbose">Log more.</param>
 internal sealed record HubArguments(
     IReadOnlyList<string> Listen, string? PageToken, IReadOnlyList<string>? Tokens, FileInfo? Config, HubClusterOptions? Cluster, bool Json,
-    bool Verbose);
+    bool Verbose)
+{
+    /// <summary>The settings that the options for STUN, TURN and the relay stand for.</summary>
+    public Akka.Configuration.Config Traversal { get; init; } = Akka.Configuration.Config.Empty;
+}

@@ -29,8 +29,8 @@ internal static class HubCommand
 
     public static Command Create(Surroundings around)
     {
-        Verb verb = new("hub", "A signalling hub: introduces peers to each other and relays their handshakes.") { Listen, Token, PageToken, Config, Json, Verbose };
-        foreach (Option option in HubClusterArguments.Options)
+        Verb verb = new("hub", "A hub: introduces peers to each other, answers STUN, and relays links that have no direct path.") { Listen, Token, PageToken, Config, Json, Verbose };
+        foreach (Option option in HubTraversalArguments.Options.Concat(HubClusterArguments.Options))
             verb.Add(option);
         verb.Sections =
         [
@@ -39,12 +39,14 @@ internal static class HubCommand
                 "pigeon hub",
                 "pigeon hub --listen http://0.0.0.0:3000",
                 "pigeon hub --listen http://0.0.0.0:3000 --token-file peers.token --http-token-file page.token",
+                "pigeon hub --listen http://127.0.0.1:3000 --stun-listen [::]:3478      (behind a proxy on this machine)",
                 "pigeon hub --listen http://127.0.0.1:0 --json",
                 "pigeon hub --cluster 192.0.2.7:4053 --cluster-dns hubs.example --cluster-certificate node.pem --cluster-ca ca.pem",
             ]),
             ("Serves",
             [
                 "WebSocket on any path; GET /health, /health/live, /health/ready, /hubs, /networks, /networks/NAME, /metrics",
+                "STUN over UDP on the port numbers of --listen, and the relay on the WebSocket port: open both TCP and UDP in the firewall",
                 "the hub's page at /dashboard, for browsers on this machine; with --http-token-file for whoever has the token, and nobody else",
                 "With --token-file peers give the token with --hub-token-file, and browsers as ws://HOST:PORT/?access_token=TOKEN.",
                 "Without it the lists /hubs and /networks are closed too; health and metrics stay open.",
@@ -52,7 +54,7 @@ internal static class HubCommand
             ("With --json",
             [
                 "Standard output, one object a line, each with event and timestamp (ms since 1970):",
-                "ready            listen: the URLs, ports resolved",
+                "ready            listen: the URLs, ports resolved; stun: its UDP addresses; relay: true or false",
                 "session-opened   peerId, networkName; null where none was announced, or an unlisted one",
                 "session-entered  peerId, networkName: an open session announced another network",
                 "session-closed   peerId, networkName, reason",
@@ -74,7 +76,10 @@ internal static class HubCommand
         parsed.GetValue(Config),
         HubClusterArguments.Read(parsed),
         parsed.GetValue(Json),
-        parsed.GetValue(Verbose));
+        parsed.GetValue(Verbose))
+    {
+        Traversal = HubTraversalArguments.Read(parsed),
+    };
 
     private static string Check(ArgumentResult result, string url)
     {

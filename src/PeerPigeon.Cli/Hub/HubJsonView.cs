@@ -6,9 +6,11 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Hub;
 
 /// <summary>A hub's life as JSON Lines.</summary>
-internal sealed class HubJsonView(IReadOnlyList<string> urls, LineWriter output, TimeProvider time) : IHubView
+internal sealed class HubJsonView(IReadOnlyList<string> urls, HubGate hub, LineWriter output, TimeProvider time) : IHubView
 {
-    public void Ready() => output.Write(EventLine.Of(time, "ready", peer: null, ("listen", new JArray(urls))));
+    public void Ready() => output.Write(EventLine.Of(
+        time, "ready", peer: null, ("listen", new JArray(urls)), ("stun", new JArray(hub.StunAddresses.Select(address => address.ToString()))),
+        ("relay", hub.Relays)));
 
     public void Opened(DateTimeOffset at, PeerId peer, NetworkName? network) => Write(at, "session-opened", peer, network);
 

@@ -7,13 +7,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Hub;
 
 /// <summary>A hub's life as lines for a person.</summary>
-internal sealed class HubTextView(IReadOnlyList<string> urls, bool wantsToken, LineWriter output, TimeProvider time) : IHubView
+internal sealed class HubTextView(IReadOnlyList<string> urls, HubGate hub, bool wantsToken, LineWriter output, TimeProvider time) : IHubView
 {
     public void Ready()
     {
         foreach (string url in urls)
             output.Write($"hub on {url}");
         output.Write($"join it:  {OwnWords.Program} join {OwnWords.Quoted(WebSocket(ListenAddress.Callable(urls[0])))} --network NAME{(wantsToken ? " --hub-token-file FILE" : "")}");
+        output.Write($"STUN {(hub.StunAddresses.Count > 0 ? $"on UDP {string.Join(", ", hub.StunAddresses)}" : "off")}, relay {(hub.Relays ? "on" : "off")}");
     }
 
     public void Opened(DateTimeOffset at, PeerId peer, NetworkName? network) => Write(at, $"+ {peer.ToShortString()}  {Name(network)}");

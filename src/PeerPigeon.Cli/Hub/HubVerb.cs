@@ -34,7 +34,7 @@ internal static class HubVerb
         Config overlay = Overlay.Read("hub", arguments.Config, arguments.Verbose, around.Error);
         HubServerOptions options = new()
         {
-            Config = overlay,
+            Config = arguments.Traversal.WithFallback(overlay).WithFallback(HubTraversalArguments.Defaults),
             Logging = log.Configure,
             Services = services =>
             {
@@ -48,8 +48,8 @@ internal static class HubVerb
 
         UndeliveredMessages.Watch(server.System);
         IHubView view = arguments.Json
-            ? new HubJsonView(server.Urls, output, around.Time)
-            : new HubTextView(server.Urls, arguments.Tokens is not null, output, around.Time);
+            ? new HubJsonView(server.Urls, server.Gate, output, around.Time)
+            : new HubTextView(server.Urls, server.Gate, arguments.Tokens is not null, output, around.Time);
         IActorRef watcher = server.System.ActorOf(HubWatcher.Props(view), "watcher");
         server.System.EventStream.Subscribe(watcher, typeof(HubEvent));
 

@@ -33,7 +33,7 @@ internal static class JoinCommand
 
     private static readonly Option<string?> Link = new("--link")
     {
-        Description = "Kind of link to offer: webrtc, also with JavaScript peers, or direct, between servers that can call each other [default: webrtc]",
+        Description = "Kind of link to offer: webrtc, also with JavaScript peers, or direct, where one peer can call the other (see --direct-listen) [default: webrtc]",
         HelpName = "webrtc|direct",
         CompletionSources = { WebRtcLinkTransport.KindName, DirectLinkTransport.KindName },
         CustomParser = result =>
@@ -42,6 +42,22 @@ internal static class JoinCommand
             if (kind is not (WebRtcLinkTransport.KindName or DirectLinkTransport.KindName))
                 result.AddError($"--link '{Values.Shown(kind)}' is not a kind of link; use webrtc or direct");
             return kind;
+        },
+    };
+
+    private static readonly Option<IPEndPoint?> DirectListen = Values.EndPoint(
+        "--direct-listen", "Address and TCP port at which other peers open direct links, for example 0.0.0.0:4001 [default: 127.0.0.1:0, this machine only]");
+
+    private static readonly Option<string?> DirectAdvertise = new("--direct-advertise")
+    {
+        Description = "Where other peers reach --direct-listen from outside a NAT or proxy, for example ws://example.org:4001 [default: this machine's addresses]",
+        HelpName = "URL",
+        CustomParser = result =>
+        {
+            string text = result.Tokens[^1].Value;
+            if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Scheme is not ("ws" or "wss") || url.Query.Length + url.UserInfo.Length > 0)
+                result.AddError($"--direct-advertise '{Values.Shown(text)}' must be ws://HOST:PORT or wss://HOST[:PORT][/PATH], without query or user");
+            return text;
         },
     };
 
@@ -87,8 +103,8 @@ internal static class JoinCommand
     {
         Verb verb = new("join", "One peer in a named network.")
         {
-            Hub, OtherHubs, HubToken, Network, NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, Udp, IceServer, IceServerFile, Http,
-            HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, Key, Secret, Config, Json, Verbose,
+            Hub, OtherHubs, HubToken, Network, NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
+            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, Key, Secret, Config, Json, Verbose,
         };
         verb.Sections = Sections();
         verb.SetAction(parsed => JoinVerb.RunAsync(Read(parsed), around));
@@ -134,7 +150,11 @@ internal static class JoinCommand
             PeerId = parsed.GetValue(PeerIdText),
             Link = new(
                 parsed.GetValue(Link), parsed.GetValue(Udp),
-                [.. Values.IceServersOf("join", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile))]),
+                [.. Values.IceServersOf("join", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile))])
+            {
+                DirectListen = parsed.GetValue(DirectListen),
+                DirectAdvertise = parsed.GetValue(DirectAdvertise),
+            },
             Http = parsed.GetValue(Http),
             HttpToken = HttpAddress.TokenOf("join", parsed.GetValue(Http), parsed.GetValue(HttpToken)),
             TakesEverybody = parsed.GetValue(Newcomers),

@@ -14,6 +14,12 @@ internal sealed record LinkChoice(string? Kind, IPEndPoint? Udp, ImmutableArray<
 {
     public static LinkChoice None { get; } = new(null, null, []);
 
+    /// <summary>Where direct links listen.</summary>
+    public IPEndPoint? DirectListen { get; init; }
+
+    /// <summary>The URL at which others call that listener.</summary>
+    public string? DirectAdvertise { get; init; }
+
     /// <summary>As settings, over those given. A peer that offers webrtc still takes direct offers.</summary>
     public Config Over(Config settings)
     {
@@ -24,6 +30,10 @@ internal sealed record LinkChoice(string? Kind, IPEndPoint? Udp, ImmutableArray<
             lines.Add($"webrtc {{ bind = \"{Udp.Address}\", port = {Udp.Port} }}");
         if (!IceServers.IsEmpty)
             lines.Add($"webrtc.ice-servers = [{string.Join(", ", IceServers.Select(Newtonsoft.Json.JsonConvert.ToString))}]");
+        if (DirectListen is not null)
+            lines.Add($"direct.listen = [\"http://{DirectListen}\"]");
+        if (DirectAdvertise is not null)
+            lines.Add($"direct.advertise = [{Newtonsoft.Json.JsonConvert.ToString(DirectAdvertise)}]");
         return lines.Count == 0 ? settings : HoconConfig.Parse($"peerpigeon {{\n{string.Join("\n", lines)}\n}}").WithFallback(settings);
     }
 }

@@ -11,7 +11,12 @@ internal static class StatusRow
     public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, Paint paint)
     {
         string links = status.ConnectedCount == 1 ? "1 link" : $"{status.ConnectedCount} links";
-        string hub = status.Connected ? "hub connected" : status.IsActive ? "looking for the hub" : "disconnected, /connect";
+        string hub = status.Connected ? "hub connected"
+            : status.Hub.IsOwnAddress ? "waiting for others"
+            : status.IsActive ? "looking for the hub"
+            : "disconnected, /connect";
+        if (!status.UnreachablePeers.IsEmpty)
+            links += $", {status.UnreachablePeers.Length} unreachable";
         var text = $"{status.PeerId.ToShortString()}  {Where(status, now, zone)}  ·  {links}, {status.DiscoveredCount} known  ·  {hub}";
         if (Cells.Of(text) > room)
             text = $"{Printable.Of(status.NetworkName.Value)}  ·  {links}  ·  {hub}";
@@ -25,11 +30,12 @@ internal static class StatusRow
         string next = status.Fallback.NextCheck is { } at && DateTimeOffset.FromUnixTimeMilliseconds(at) - now is var wait && wait > TimeSpan.Zero
             ? ProgressText.Time(wait)
             : "";
+        string why = status.Fallback.UnreachableHomePeers > 0 ? "cannot be reached" : "is empty";
         return status.Fallback.State switch
         {
             FallbackPhase.Thin when status.AllowGlobalFallback => $"{here}, alone{(next.Length > 0 ? $"; to global in {next}" : "")}",
             FallbackPhase.Thin => $"{here}, alone",
-            FallbackPhase.Fallback => $"in {here}{Since(status, zone)}, because {home} is empty{(next.Length > 0 ? $"; looking again in {next}" : "")}",
+            FallbackPhase.Fallback => $"in {here}{Since(status, zone)}, because {home} {why}{(next.Length > 0 ? $"; looking again in {next}" : "")}",
             FallbackPhase.Returning => $"in {here}, going home to {home}{(next.Length > 0 ? $" in {next}" : "")}",
             _ => here,
         };

@@ -268,6 +268,7 @@ internal sealed class TextCommands
         {
             _show(
                 $"{_paint.Name(peer.PeerId)}  {Printable.Of(peer.NetworkName.Value),-12}  {peer.Link,-7}  {peer.Direction,-8}  {peer.Status}"
+                + $"  {peer.Path,-6}  {ProgressText.RoundTrip(peer.RttMs),7}"
                 + (peer.Agent is { } agent ? $"  {Printable.Of(agent)}" : ""));
         }
     }
@@ -287,10 +288,12 @@ internal sealed class TextCommands
     private void ShowStatus()
     {
         MeshStatus status = _mesh.GetStatus();
-        string hub = status.Connected ? "connected to" : status.IsActive ? "trying" : "disconnected from";
+        string hub = status.Connected ? "connected to" : status.Hub.IsOwnAddress ? "waiting for others at" : status.IsActive ? "trying" : "disconnected from";
         _show($"{status.PeerId.ToShortString()} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
             + $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links, peers known: {status.DiscoveredCount}");
         _show($"The network is {status.Privacy}.");
+        foreach (UnreachablePeer peer in status.UnreachablePeers)
+            _show($"{_paint.Name(peer.PeerId)} cannot be reached: {Printable.Of(peer.Cause)}. To fix it, {peer.Remedy}.");
     }
 
     /// <summary>The first word, and what is behind it.</summary>

@@ -18,7 +18,7 @@ internal sealed class TextView : IDisposable
         _mesh = mesh;
         _show = show;
         _paint = paint;
-        _outages = new(mesh, Notice);
+        _outages = new(mesh, Notice, Notice);
         mesh.StatusChanged += OnStatus;
         mesh.MessageReceived += OnMessage;
         mesh.BinaryReceived += OnBinary;

@@ -20,6 +20,8 @@ internal static class NodeAnswer
     /// <summary>A whole number; null where there is none.</summary>
     public static long? Number(JToken? value) => value is JValue { Value: long number } ? number : null;
 
+    public static double? Real(JToken? value) => value?.Type is JTokenType.Integer or JTokenType.Float ? (double)value : null;
+
     public static bool Flag(JToken? value) => value is JValue { Value: true };
 
     /// <summary>The objects of a list.</summary>

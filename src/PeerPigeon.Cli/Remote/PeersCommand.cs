@@ -25,7 +25,8 @@ internal static class PeersCommand
                     "in, out    bytes of frames on this link",
                     "agent      what the peer calls its software; empty for JavaScript peers",
                 ]),
-            ("With --json", ["One peer-listed line for each: peerId, networkName, status, link, direction, connectedAt (ms since 1970), agent, bytesIn, bytesOut."]));
+            ("With --json", ["One peer-listed line for each: peerId, networkName, status, link, direction, connectedAt (ms since 1970), agent, bytesIn, bytesOut,",
+                "path (direct or relay) and rttMs (null until it is measured)."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, around, async node =>
         {
             JObject[] peers = [.. NodeAnswer.Objects(await node.ListAsync("api/peers"))];
@@ -56,14 +57,15 @@ internal static class PeersCommand
         int network = Math.Max("network".Length, peers.Max(peer => Cells.Of(Text(peer, "networkName"))));
         around.Out.WriteLine(
             around.Paint.Dim(
-                $"{"peer",-40}  {"network".PadRight(network)}  {"status",-10}  {"link",-7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
+                $"{"peer",-40}  {"network".PadRight(network)}  {"status",-10}  {"link",-7}  {"path",-6}  {"rtt",7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
         foreach (JObject peer in peers)
         {
             string id = Text(peer, "peerId");
             string shown = PeerId.TryParse(id, out PeerId known) ? around.Paint.Name(known) + id[known.ToShortString().Length..] : id;
             string name = Text(peer, "networkName");
             around.Out.WriteLine(
-                $"{shown}  {name}{new string(' ', Math.Max(0, network - Cells.Of(name)))}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}  {Text(peer, "direction"),-9}"
+                $"{shown}  {name}{new string(' ', Math.Max(0, network - Cells.Of(name)))}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"
+                + $"  {Text(peer, "path"),-6}  {ProgressText.RoundTrip(NodeAnswer.Real(peer["rttMs"])),7}  {Text(peer, "direction"),-9}"
                 + $"  {ProgressText.Bytes(NodeAnswer.Number(peer["bytesIn"]) ?? 0),9}  {ProgressText.Bytes(NodeAnswer.Number(peer["bytesOut"]) ?? 0),9}  {Text(peer, "agent")}".TrimEnd());
         }
     }

@@ -47,6 +47,11 @@ internal static class StatusCommand
         string state = NodeAnswer.Text(fallback["state"]), home = NodeAnswer.Text(status["originalNetworkName"]);
         string others = NodeAnswer.Number(fallback["homePeers"]) is { } count ? $", others at home in {home}: {count}" : "";
         bool connected = NodeAnswer.Flag(status["connected"]), allowed = NodeAnswer.Flag(status["allowGlobalFallback"]);
+        if (NodeAnswer.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
+            others += $", and {unreachable} that cannot be reached";
+        string connection = connected ? around.Paint.Good("connected")
+            : NodeAnswer.Flag(hub["isOwnAddress"]) ? "waiting for others at"
+            : around.Paint.Warning("not connected");
         (string Name, string Value)[] rows =
         [
             ("peer", NodeAnswer.Text(status["peerId"])),
@@ -56,7 +61,9 @@ internal static class StatusCommand
             ("links", string.Create(
                 CultureInfo.InvariantCulture,
                 $"{NodeAnswer.Number(status["connectedCount"])} open of {NodeAnswer.Number(status["minPeers"])} to {NodeAnswer.Number(status["maxPeers"])}, peers known: {NodeAnswer.Number(status["discoveredCount"])}")),
-            ("hub", $"{(connected ? around.Paint.Good("connected") : around.Paint.Warning("not connected"))} {NodeAnswer.Text(NodeAnswer.Raw(hub["url"]) ?? status["signalingUrl"])}"),
+            ("hub", $"{connection} {NodeAnswer.Text(NodeAnswer.Raw(hub["url"]) ?? status["signalingUrl"])}"),
+            .. NodeAnswer.Objects(status["unreachablePeers"]).Select(peer => ("no link", around.Paint.Warning(
+                $"{NodeAnswer.Text(peer["peerId"])}: {NodeAnswer.Text(peer["cause"])}. To fix it, {NodeAnswer.Text(peer["remedy"])}"))),
         ];
         foreach ((string name, string value) in rows)
             around.Out.WriteLine($"{around.Paint.Dim($"{name,-9}")} {value}");

@@ -46,4 +46,8 @@ internal static class ProgressText
         { TotalMinutes: >= 1 } => $"{time.Minutes} min {time.Seconds} s",
         _ => $"{Math.Max(0, Math.Ceiling(time.TotalSeconds)):0} s",
     };
+
+    /// <summary>A round-trip time; a dash if it is unknown.</summary>
+    public static string RoundTrip(double? milliseconds) =>
+        milliseconds is { } known ? string.Create(CultureInfo.InvariantCulture, $"{Math.Round(known, known < 10 ? 1 : 0)} ms") : "-";
 }

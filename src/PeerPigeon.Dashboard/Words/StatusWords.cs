@@ -19,11 +19,15 @@ internal static class StatusWords
             return $"Not connected. Home is {home}.";
         string since = status.Fallback.Since is { } at ? $" since {Clock(at, zone)}" : "";
         string next = status.Fallback.NextCheck is { } check ? In(check, now) : "";
+        string why = status.Fallback.UnreachableHomePeers is > 0 and var unreachable
+            ? $"{home} has {Count(unreachable, "peer")} that cannot be reached"
+            : $"{home} is empty";
         return status.Fallback.State switch
         {
-            FallbackPhase.Fallback when status.IsInFallbackMode => $"In {active}{since}, because {home} is empty; {(next.Length > 0 ? $"looking again {next}" : $"coming home as soon as {home} has peers")}.",
-            FallbackPhase.Fallback => $"On the way to global, because {home} is empty.",
+            FallbackPhase.Fallback when status.IsInFallbackMode => $"In {active}{since}, because {why}; {(next.Length > 0 ? $"looking again {next}" : $"coming home as soon as {home} has peers")}.",
+            FallbackPhase.Fallback => $"On the way to global, because {why}.",
             FallbackPhase.Returning => $"In {active}; {home} has peers again{(next.Length > 0 ? $", going home {next}" : ", going home")}.",
+            FallbackPhase.Thin when status.Fallback.UnreachableHomePeers > 0 => $"Without a link{since}: {why}.",
             FallbackPhase.Thin when !status.AllowGlobalFallback => $"Alone in {home}{since}. Fallback is off, so this peer waits here.",
             FallbackPhase.Thin when !status.Hub.Connected => $"Alone in {home}{since}. The hub cannot be reached, so nobody knows who else is there.",
             FallbackPhase.Thin => $"Alone in {home}{since}{(next.Length > 0 ? $"; goes to global {next}, unless somebody comes" : "")}.",
@@ -51,7 +55,14 @@ internal static class StatusWords
 
     /// <summary>The hub connection in words.</summary>
     public static string Hub(MeshStatus status) =>
-        status.Hub.Connected ? "Hub connected" : !status.IsActive ? "Disconnected" : "Hub unreachable, trying again";
+        status.Hub.Connected ? "Hub connected"
+        : !status.IsActive ? "Disconnected"
+        : status.Hub.IsOwnAddress ? "Waiting for others"
+        : "Hub unreachable, trying again";
+
+    /// <summary>A round-trip time; a dash if it is unknown.</summary>
+    public static string RoundTrip(double? milliseconds) =>
+        milliseconds is { } known ? string.Create(CultureInfo.InvariantCulture, $"{Math.Round(known, known < 10 ? 1 : 0)} ms") : "–";
 
     /// <summary>A number with its noun.</summary>
     public static string Count(long number, string one, string? many = null) =>

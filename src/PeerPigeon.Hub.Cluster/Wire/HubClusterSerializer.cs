@@ -57,6 +57,10 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
         HubNews.Networks => "networks",
         HubNews.GetAll => "get-all",
         Presence => "presence",
+        RelayMessages.Bound => "relay-bound",
+        RelayMessages.Found => "relay-found",
+        RelayMessages.Data => "relay-data",
+        RelayMessages.Ack => "relay-ack",
         _ => throw new ArgumentException($"{o.GetType()} is no message of a hub's cluster", nameof(o)),
     };
 
@@ -107,6 +111,10 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
             "networks" => new HubNews.Networks(ReadAll(ref wire, ReadListing), ReadAll(ref wire, static (ref WireReader wire) => wire.ReadNetwork())),
             "get-all" => HubNews.GetAll.Instance,
             "presence" => new Presence(wire.ReadFlag(), wire.ReadText(), (int)wire.ReadNumber()),
+            "relay-bound" => new RelayMessages.Bound(ReadRelayEnd(ref wire)),
+            "relay-found" => new RelayMessages.Found(ReadRelayEnd(ref wire)),
+            "relay-data" => new RelayMessages.Data(wire.ReadNetwork(), wire.ReadBytes(), wire.ReadNumber()),
+            "relay-ack" => new RelayMessages.Ack(wire.ReadNumber()),
             _ => throw new SerializationException($"'{manifest}' is no message of a hub's cluster that this version knows"),
         };
     }
@@ -149,6 +157,10 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
                 static (wire, name) => wire.Add(name)),
             HubNews.GetNetworks or HubNews.GetAll => wire,
             Presence m => wire.Add(m.IsInHub).Add(m.First).Add(m.Members),
+            RelayMessages.Bound m => Add(wire, m.End),
+            RelayMessages.Found m => Add(wire, m.End),
+            RelayMessages.Data m => wire.Add(m.Network).Add(m.Frame).Add(m.Position),
+            RelayMessages.Ack m => wire.Add(m.Position),
             _ => throw new ArgumentException($"{message.GetType()} is no message of a hub's cluster", nameof(message)),
         };
     }
@@ -186,6 +198,10 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
     private static WireWriter Add(WireWriter wire, PeerId? peer) => peer is { } id ? wire.Add(true).Add(id) : wire.Add(false);
 
     private static PeerId? ReadPeerOrNull(ref WireReader wire) => wire.ReadFlag() ? wire.ReadPeer() : null;
+
+    private static WireWriter Add(WireWriter wire, RelayEnd end) => wire.Add(end.Network).Add((long)(ulong)(end.Key >> 64)).Add((long)(ulong)end.Key);
+
+    private static RelayEnd ReadRelayEnd(ref WireReader wire) => new(wire.ReadNetwork(), new((ulong)wire.ReadNumber(), (ulong)wire.ReadNumber()));
 
     private static NetworkListing ReadListing(ref WireReader wire) =>
         new(wire.ReadNetwork(), (int)wire.ReadNumber(), (int)wire.ReadNumber(), (int)wire.ReadNumber());

@@ -12,6 +12,9 @@ namespace PeerPigeon.Hub;
 /// <param name="log">Hears why there was no answer.</param>
 internal sealed partial class AdmissionDesk(IHubAdmission admission, IScheduler time, TimeSpan patience, ILogger log)
 {
+    /// <summary>Whether only clients with the hub's shared token are admitted.</summary>
+    public bool ChecksToken => admission is SharedTokenAdmission;
+
     /// <summary>Whether the sender of a request may use the hub.</summary>
     public async Task<HubVerdict> AdmitAsync(HttpContext http, HubVisitor visitor)
     {

@@ -12,13 +12,19 @@ internal sealed class HubPass(AdmissionDesk desk, HubVisitor visitor, DateTimeOf
     /// <summary>Whether the session is to end.</summary>
     public bool HasEnded(DateTimeOffset now) => now >= until;
 
+    /// <summary>Whether the client proved who it is, or that it has the hub's token. Another admission may let strangers in.</summary>
+    public bool IsAuthenticated => desk.ChecksToken || visitor.User.Identities.Any(identity => identity.IsAuthenticated);
+
+    /// <summary>Asks for one network.</summary>
+    public Task<HubVerdict> AskAsync(NetworkName network) => desk.AdmitAsync(visitor, network);
+
     /// <summary>Asks for each network; the session hears the first refusal, or that all let it in.</summary>
     public async Task AskAsync(Announcement announcement, IEnumerable<NetworkName> networks, IActorRef session)
     {
         HubVerdict verdict = HubVerdict.Admitted;
         foreach (NetworkName network in networks)
         {
-            verdict = await desk.AdmitAsync(visitor, network);
+            verdict = await AskAsync(network);
             if (!verdict.IsAdmitted)
                 break;
         }

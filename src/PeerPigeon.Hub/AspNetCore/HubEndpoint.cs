@@ -14,10 +14,17 @@ internal sealed class HubEndpoint(Func<HubGate> gate, HubEntrance entrance, Time
 
     /// <summary>The branch behind the endpoint: our view of the upgrade first, so that the WebSocket is made on top of it.</summary>
     public RequestDelegate Build(IEndpointRouteBuilder endpoints) => endpoints.CreateApplicationBuilder()
+        .Use(Relay)
         .Use(Watch)
         .UseWebSockets()
         .Use(Serve)
         .Build();
+
+    private RequestDelegate Relay(RequestDelegate next)
+    {
+        RelayEndpoint relay = new(gate, entrance);
+        return http => RelayEndpoint.Matches(http) ? relay.ConnectAsync(http) : next(http);
+    }
 
     private RequestDelegate Watch(RequestDelegate next) => http =>
     {

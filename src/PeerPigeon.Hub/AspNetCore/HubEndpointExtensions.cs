@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -52,6 +54,7 @@ public static class HubEndpointExtensions
                 gate.Value.StopAsync().GetAwaiter().GetResult();
         });
 
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() => OnListening(services, gate, time));
         HubEntrance entrance = new(
             () => gate.Value, services.GetService<IHubAdmission>(),
             services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Hub") ?? NullLogger.Instance);
@@ -77,6 +80,15 @@ public static class HubEndpointExtensions
         if (endpoints is IApplicationBuilder app && pattern is "/" or AnyPath)
             app.Use(next => request => IsSocketAtRoot(request) ? sockets(request) : next(request));
         return Map(endpoints, pattern, sockets);
+    }
+
+    // A hub that has nothing to start here is still created by its first request.
+    private static void OnListening(IServiceProvider services, Lazy<HubGate> gate, TimeProvider time)
+    {
+        if (services.GetService<ActorSystem>() is { } system && HubSettings.From(system.Settings.Config) is { Stun: null, IceServers: null })
+            return;
+        IEnumerable<string> addresses = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+        gate.Value.OnListening(addresses, hasAdmission: services.GetService<IHubAdmission>() is not null, time);
     }
 
     private static bool IsSocketAtRoot(HttpContext http) =>

@@ -231,6 +231,14 @@ internal static class HubMetrics
         One(text, "counts_coalesced_total", "counter", "Changes of counts that waited for counts-interval.", hub.Counters.CountsCoalesced);
         One(text, "contacts_forgotten_total", "counter", "Times that introductions.contacts was hit.", hub.Counters.ContactsForgotten);
         One(text, "unlisted_forgotten_total", "counter", "Times that limits.unlisted-names was hit.", hub.Counters.UnlistedForgotten);
+        TraversalCounters traversal = hub.Counters.Traversal;
+        One(text, "stun_responses_total", "counter", "STUN requests answered.", traversal.StunResponses);
+        One(text, "relay_connections", "gauge", "Open relay connections.", traversal.RelayConnections);
+        One(text, "relay_bytes_total", "counter", "Bytes relayed.", traversal.RelayBytes);
+        One(text, "relay_throttled_total", "counter", "Relay frames that waited for a rate limit.", traversal.RelayThrottled);
+        Head(text, "relay_dropped_total", "counter", "Relay frames dropped, by reason.");
+        foreach ((RelayDrop reason, string name) in TraversalCounters.DropReasons)
+            text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_relay_dropped_total{{reason=\"{name}\"}} {traversal.Dropped(reason)}\n");
         Head(text, "refused_total", "counter", "What was refused, by reason.");
         foreach ((string reason, long count) in hub.Counters.Refused)
             text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_refused_total{{reason=\"{reason}\"}} {count}\n");

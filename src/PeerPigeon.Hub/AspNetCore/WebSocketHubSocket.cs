@@ -38,6 +38,9 @@ internal sealed class WebSocketHubSocket(
 
     public string? RemoteAddress => http.Connection.RemoteIpAddress?.ToString();
 
+    /// <summary>The port that the client connected to.</summary>
+    public int LocalPort { get; } = http.Connection.LocalPort;
+
     public long PendingBytes => Volatile.Read(ref _pending);
 
     /// <summary>Completes when the close frame was written, or nothing can be written any more.</summary>

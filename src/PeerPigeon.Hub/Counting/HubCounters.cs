@@ -43,6 +43,8 @@ public sealed class HubCounters
     /// <summary>Times that <c>limits.unlisted-names</c> was hit.</summary>
     public long UnlistedForgotten => Volatile.Read(ref _unlistedForgotten);
 
+    internal TraversalCounters Traversal { get; } = new();
+
     /// <summary>How often something was refused for this reason.</summary>
     public long Of(Refusal reason) => Volatile.Read(ref _refused[(int)reason]);
 

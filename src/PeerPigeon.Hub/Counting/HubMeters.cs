@@ -24,6 +24,17 @@ public static class HubMeters
         Counter("peerpigeon.hub.counts_coalesced", "{change}", "Changes of counts that waited for counts-interval", hub => hub.CountsCoalesced);
         Counter("peerpigeon.hub.contacts_forgotten", "{contact}", "Times that introductions.contacts was hit", hub => hub.ContactsForgotten);
         Counter("peerpigeon.hub.unlisted_forgotten", "{network}", "Times that limits.unlisted-names was hit", hub => hub.UnlistedForgotten);
+        Counter("peerpigeon.hub.stun_responses", "{response}", "STUN requests answered", hub => hub.Traversal.StunResponses);
+        Meter.CreateObservableUpDownCounter(
+            "peerpigeon.hub.relay.connections", () => Sum(hub => hub.Traversal.RelayConnections), "{connection}", "Open relay connections");
+        Counter("peerpigeon.hub.relay.bytes", "By", "Bytes relayed", hub => hub.Traversal.RelayBytes);
+        Counter("peerpigeon.hub.relay.throttled", "{frame}", "Relay frames that waited for a rate limit", hub => hub.Traversal.RelayThrottled);
+        Meter.CreateObservableCounter(
+            "peerpigeon.hub.relay.dropped",
+            () => TraversalCounters.DropReasons.Select(drop => new Measurement<long>(
+                Sum(hub => hub.Traversal.Dropped(drop.Reason)), new KeyValuePair<string, object?>("reason", drop.Name))),
+            "{frame}",
+            "Relay frames dropped, by reason");
         Meter.CreateObservableCounter(
             "peerpigeon.hub.refused",
             () => Enum.GetValues<Refusal>().Select(reason => new Measurement<long>(

@@ -116,4 +116,13 @@ public enum Refusal
 
     /// <summary>A connection to a process that has not joined the others of its hub, or was cut off from them.</summary>
     NoCluster,
+
+    /// <summary>A relay connection to a hub that does not relay.</summary>
+    NoRelay,
+
+    /// <summary>Limit <c>relay.connections</c>, <c>relay.connections-per-address</c> or <c>relay.global-share</c>.</summary>
+    RelayConnections,
+
+    /// <summary>A relay connection that broke the relay's protocol, or sent something else than the packets of an encrypted link.</summary>
+    RelayProtocol,
 }

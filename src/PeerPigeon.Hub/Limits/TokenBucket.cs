@@ -18,13 +18,13 @@ internal struct TokenBucket(int perSecond, int burst)
         return _tokens >= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(-_tokens / perSecond);
     }
 
-    /// <summary>Charges one, if there is one: for what is refused and not put off.</summary>
-    public bool TryTake(DateTimeOffset now)
+    /// <summary>Charges <paramref name="cost"/> only if that much is left: for what is refused and not put off.</summary>
+    public bool TryTake(DateTimeOffset now, int cost = 1)
     {
         Refill(now);
-        if (_tokens < 1)
+        if (_tokens < cost)
             return false;
-        _tokens--;
+        _tokens -= cost;
         return true;
     }
 

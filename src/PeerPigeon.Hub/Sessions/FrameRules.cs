@@ -11,6 +11,7 @@ internal enum FrameAction
     Relay,
     Goodbye,
     Pong,
+    IceServers,
 }
 
 /// <summary>The decision about one message.</summary>
@@ -42,6 +43,7 @@ internal static class FrameRules
             SignalKind.ConnectionRejected when MayReject(message.Data) => Route(message, self, network, announced),
             SignalKind.Goodbye => JudgeGoodbye(message, self, network, announced),
             SignalKind.Ping => new(FrameAction.Pong),
+            SignalKind.IceServers => new(FrameAction.IceServers),
             SignalKind.Cleanup or SignalKind.CleanupAll or SignalKind.Proof => new(FrameAction.Ignore),
             SignalKind.PeerDiscovered => isHub ? new(FrameAction.Ignore) : Refuse(Refusal.NotAHub, error: null),
             _ => Refuse(Refusal.Unroutable, HubFrames.Unroutable(message.Type)),

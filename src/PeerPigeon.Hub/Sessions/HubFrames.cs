@@ -25,6 +25,8 @@ internal static class HubFrames
     public static byte[] NetworkCounts(NetworkName network, NetworkCountsData counts, long now) =>
         Encode(SignalKind.NetworkCounts, counts.ToJson(), now, network);
 
+    public static byte[] IceServers(IceServersData servers, long now) => Encode(SignalKind.IceServers, servers.ToJson(), now);
+
     public static byte[] Challenge(string nonce, long now) => Encode(SignalKind.Challenge, new ChallengeData(nonce).ToJson(), now);
 
     /// <summary>1.1.3's members, plus the reason for programs, plus the network without which 1.1.3's clients would drop it.</summary>

@@ -23,6 +23,9 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
 
     public IHubSocket Socket { get; } = socket;
 
+    /// <summary>Read at the start: the web server reuses a request's context once its connection has ended.</summary>
+    public string? RemoteAddress { get; } = socket.RemoteAddress;
+
     /// <summary>Tells it from others with its id, where only a number can be sent.</summary>
     public long Number { get; init; }
 

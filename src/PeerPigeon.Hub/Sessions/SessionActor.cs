@@ -189,6 +189,9 @@ internal sealed class SessionActor : UntypedActor
             case FrameAction.Pong:
                 _session.Send(HubFrames.Pong(_network ?? NetworkName.Global, _session.Peer, Timestamp));
                 break;
+            case FrameAction.IceServers:
+                _session.Send(HubFrames.IceServers(_context.IceServersFor(_session, now), Timestamp));
+                break;
             case FrameAction.Refuse:
                 Refuse(verdict.Reason, verdict.Error);
                 break;

@@ -55,6 +55,15 @@ public sealed record HubSettings
     /// <summary>Who is refused for a while.</summary>
     public BanRules Bans { get; init; } = new();
 
+    /// <summary>Null: the hub does not answer STUN.</summary>
+    internal StunSettings? Stun { get; init; }
+
+    /// <summary>Null: the hub does not relay.</summary>
+    internal RelaySettings? Relay { get; init; }
+
+    /// <summary>Null: the hub names no other STUN or TURN servers.</summary>
+    internal IceServerSettings? IceServers { get; init; }
+
     /// <summary>The hub's version in <c>connected</c>.</summary>
     public static string Version { get; } =
         typeof(HubSettings).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
@@ -83,6 +92,9 @@ public sealed record HubSettings
             AdmissionWait = Read.Time(hub, "admission-wait"),
             Introductions = IntroductionRules.From(Read.Section(hub, "introductions")),
             Bans = BanRules.From(Read.Section(hub, "bans")),
+            Stun = StunSettings.From(hub),
+            Relay = RelaySettings.From(hub),
+            IceServers = IceServerSettings.From(hub),
             Limits = HubLimits.From(Read.Section(hub, "limits")),
         };
         settings.Check();

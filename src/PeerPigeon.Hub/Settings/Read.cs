@@ -26,6 +26,15 @@ internal static class Read
             : throw Refuse(key, value, string.Create(CultureInfo.InvariantCulture, $"{least} to {most} bytes"));
     }
 
+    /// <summary>Reads on, off or auto.</summary>
+    public static bool Switch(HoconSettings config, string key, bool auto) => config.GetString(key) switch
+    {
+        "auto" => auto,
+        "on" or "true" or "yes" => true,
+        "off" or "false" or "no" => false,
+        var other => throw Refuse(key, $"'{other}'", "on, off or auto"),
+    };
+
     public static TimeSpan Time(HoconSettings config, string key)
     {
         TimeSpan value = config.GetTimeSpan(key);

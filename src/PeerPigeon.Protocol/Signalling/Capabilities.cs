@@ -61,7 +61,13 @@ public static class Capabilities
     /// <summary>Has all documents of its home network: <see cref="Subtypes.Document"/>, <see cref="RecordMessage.Documents"/>.</summary>
     public const string Documents = "storage/1";
 
+    /// <summary>A hub: replies to <see cref="SignalKind.IceServers"/>.</summary>
+    public const string IceServers = "ice-servers/1";
+
+    /// <summary>A hub: relays the encrypted packets of links that have no direct path.</summary>
+    public const string Relay = "relay/1";
+
     internal static readonly MemberNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
-        LinkRecords, Hpke, Documents, Newcomers);
+        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay);
 }

@@ -6,6 +6,9 @@ public static class CloseReasons
     /// <summary>Another connection has the id and is alive. As 1.1.3's hub says it.</summary>
     public const string AlreadyConnected = "Peer already connected";
 
+    /// <summary>A member's hub for newcomers refuses that member itself, which may have its own address among its hubs.</summary>
+    public const string OwnAddress = "this is the peer's own address; name that of another member, or of a hub";
+
     /// <summary>A later connection has shown the id's key, or this one seemed to be dead.</summary>
     public const string Replaced = "Replaced by a newer connection";
 }

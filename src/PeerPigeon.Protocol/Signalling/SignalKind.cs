@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>The types of signalling messages: those of 1.1.3 (docs/wire-protocol.md, "Messages between peer and hub"), and three of ours.</summary>
+/// <summary>The types of signalling messages: those of 1.1.3 (docs/wire-protocol.md, "Messages between peer and hub"), and four of ours.</summary>
 public enum SignalKind
 {
     /// <summary>A type that we do not know; its name is kept.</summary>
@@ -68,4 +68,7 @@ public enum SignalKind
 
     /// <summary><c>network-counts</c>: our hub tells a peer how many there are of its home network.</summary>
     NetworkCounts,
+
+    /// <summary><c>ice-servers</c>: a peer requests the STUN and TURN servers of a native hub, and the hub replies.</summary>
+    IceServers,
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
@@ -78,7 +79,14 @@ public sealed record IceCandidateData(string Candidate, string? SdpMid = null, i
     /// <summary>Longest candidate line, in UTF-16 units.</summary>
     public const int MaxCandidateLength = 4096;
 
-    private static readonly MemberNames Names = new("candidate", "sdpMid", "sdpMLineIndex", "usernameFragment");
+    private const int MaxCandidates = 64;
+
+    private static readonly MemberNames Names = new("candidate", "sdpMid", "sdpMLineIndex", "usernameFragment", "candidates");
+
+    /// <summary>
+    /// All current candidates of a native peer whose link is open, in place of those it sent before. <see cref="Candidate"/> is then empty.
+    /// </summary>
+    public ImmutableArray<string> Candidates { get; init; } = [];
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out IceCandidateData? data, out Rejection rejection)
@@ -90,6 +98,7 @@ public sealed record IceCandidateData(string Candidate, string? SdpMid = null, i
             members.OptionalInt("sdpMLineIndex", 0, ushort.MaxValue),
             members.OptionalText("usernameFragment", 256))
         {
+            Candidates = members.Texts("candidates", MaxCandidates, MaxCandidateLength),
             Extra = members.Extra(),
         };
         return members.Done(ref data, out rejection);
@@ -101,5 +110,7 @@ public sealed record IceCandidateData(string Candidate, string? SdpMid = null, i
         output.Text("sdpMid"u8, SdpMid);
         output.Integer("sdpMLineIndex"u8, SdpMLineIndex);
         output.Text("usernameFragment"u8, UsernameFragment);
+        if (!Candidates.IsEmpty)
+            output.Texts("candidates"u8, Candidates);
     }
 }

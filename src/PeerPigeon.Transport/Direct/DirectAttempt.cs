@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>One side of one direct handshake: a single flow, so that the observer hears one thing at a time.</summary>
-internal sealed class DirectAttempt : ILinkAttempt
+internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
 {
     private readonly TaskCompletionSource<DirectAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop;
@@ -15,6 +15,8 @@ internal sealed class DirectAttempt : ILinkAttempt
     private readonly string _id;
     private int _over;
     private DirectLink? _opened;
+    private volatile string? _fault;
+    private bool _isOffer;
 
     public DirectAttempt(DirectLinkTransport transport, LinkHandshake handshake, ILinkAttemptObserver observer)
     {
@@ -26,7 +28,11 @@ internal sealed class DirectAttempt : ILinkAttempt
         _stopping = _stop.Token;   // for good: the source may be gone before the flow is at its end
     }
 
-    public void Offer() => _ = RunAsync(OfferAsync);
+    public void Offer()
+    {
+        _isOffer = true;
+        _ = RunAsync(OfferAsync);
+    }
 
     public void Answer(RawJson offer) => _ = RunAsync(() => AnswerAsync(offer));
 
@@ -37,6 +43,9 @@ internal sealed class DirectAttempt : ILinkAttempt
         if (DirectAnswer.TryRead(data, out DirectAnswer? answer, out _) && answer.Attempt == _id)
             _answer.TrySetResult(answer);
     }
+
+    public LinkDiagnosis Diagnose() =>
+        _isOffer && _fault is null && !_answer.Task.IsCompleted ? LinkDiagnosis.NoAnswer : DirectLinkTransport.Diagnose(_fault);
 
     public void Dispose()
     {
@@ -68,7 +77,7 @@ internal sealed class DirectAttempt : ILinkAttempt
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            fault = e.Message;   // whatever it was, a fault of the application's code too: whoever waits for the link is told
+            _fault = fault = e.Message;   // whatever it was, a fault of the application's code too: whoever waits for the link is told
         }
 
         bool isOurs = TryEnd();
@@ -138,7 +147,7 @@ internal sealed class DirectAttempt : ILinkAttempt
         {
             if (ticket is null)
             {
-                Emit(SignalKind.Answer, new DirectAnswer(offer.Attempt, Accepted: false) { Reason = "unreachable" });
+                Emit(SignalKind.Answer, new DirectAnswer(offer.Attempt, Accepted: false) { Reason = DirectLinkTransport.UnreachableReason });
                 throw new IOException($"the offerer cannot be called ({reason})");
             }
 

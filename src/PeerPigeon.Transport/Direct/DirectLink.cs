@@ -8,6 +8,7 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
     private readonly SocketChannel _channel;
     private readonly DirectLinkCounters _counters;
     private ILinkReceiver? _receiver;
+    private long _roundTripTicks;
 
     public DirectLink(
         OpenSocket socket, LinkHandshake handshake, bool isProven, MessageSeal? seal,
@@ -55,7 +56,16 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
 
     public long FullSends => _channel.FullSends;
 
+    public TimeSpan? RoundTrip => Volatile.Read(ref _roundTripTicks) is > 0 and var ticks ? TimeSpan.FromTicks(ticks) : null;
+
     public Task Completion => _channel.Completion;
+
+    /// <summary>Takes a sample from the link's owner: .NET's WebSocket does not expose the timing of its own pings.</summary>
+    public void OnRoundTrip(TimeSpan sample)
+    {
+        long ticks = Math.Max(1, sample.Ticks), before = _roundTripTicks;
+        Volatile.Write(ref _roundTripTicks, before == 0 ? ticks : ((3 * before) + ticks) / 4);
+    }
 
     public void Start(ILinkReceiver receiver)
     {

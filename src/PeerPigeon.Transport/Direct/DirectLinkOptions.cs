@@ -13,7 +13,7 @@ public sealed record DirectLinkOptions
     public Uri? Listen { get; init; } = new("http://127.0.0.1:0");
 
     /// <summary>What others call, ws or wss, at most four; a path is kept. Empty (default): the address that is listened on.</summary>
-    /// <remarks>Needed behind a proxy that ends TLS, and when listening on every address (<c>0.0.0.0</c>, <c>[::]</c>).</remarks>
+    /// <remarks>Needed behind a NAT or a proxy that ends TLS. Without it, <c>0.0.0.0</c> and <c>[::]</c> stand for the machine's addresses.</remarks>
     public ImmutableArray<Uri> Advertise { get; init; } = [];
 
     /// <summary>Asked before a URL that a stranger offered is called; null (default) allows every one.</summary>

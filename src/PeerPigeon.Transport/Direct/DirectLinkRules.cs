@@ -5,12 +5,12 @@ namespace PeerPigeon.Transport;
 /// <summary>What <see cref="DirectLinkOptions"/> must hold, and the words when they do not.</summary>
 internal static class DirectLinkRules
 {
-    private const int MaxAdvertised = 4;
+    public const int MaxAdvertised = 4;
 
     public static void Check(DirectLinkOptions options)
     {
         if (options.Listen is { } listen)
-            CheckListen(listen, isAdvertised: !options.Advertise.IsDefaultOrEmpty);
+            CheckListen(listen);
         if (!options.Advertise.IsDefaultOrEmpty)
         {
             Require(
@@ -39,14 +39,12 @@ internal static class DirectLinkRules
             "max-waiting, max-half-open and max-connections must be at least 1");
     }
 
-    private static void CheckListen(Uri listen, bool isAdvertised)
+    private static void CheckListen(Uri listen)
     {
         Require(listen.IsAbsoluteUri && listen.Scheme is "http" && listen.PathAndQuery is "/",
             $"listen URL '{listen}' must be http://IP:PORT or http://localhost:PORT; TLS belongs to a proxy, whose wss URL is advertised");
-        bool isAddress = IPAddress.TryParse(listen.DnsSafeHost, out IPAddress? ip);
+        bool isAddress = IPAddress.TryParse(listen.DnsSafeHost, out _);
         Require(isAddress || listen.Host is "localhost", $"listen URL '{listen}' must name an IP address or localhost, not a host name");
-        Require(isAdvertised || !(IPAddress.Any.Equals(ip) || IPAddress.IPv6Any.Equals(ip)),
-            $"listen URL '{listen}' is every address of this machine, which nobody can call; say in advertise what others call");
     }
 
     private static void Positive(TimeSpan value, string name) => Require(value > TimeSpan.Zero, $"{name} ({value}) must be more than 0");

@@ -18,6 +18,9 @@ public sealed class DirectLinkTransport : ILinkTransport
     /// <summary>The <see cref="Kind"/> of these links.</summary>
     public const string KindName = "direct";
 
+    /// <summary>The reason in the answer of a peer that can neither call nor be called.</summary>
+    internal const string UnreachableReason = "unreachable";
+
     private readonly ConcurrentDictionary<DirectLink, byte> _links = new();
     private readonly ConcurrentDictionary<DirectAttempt, byte> _attempts = new();
     private readonly Lock _starting = new();
@@ -51,6 +54,9 @@ public sealed class DirectLinkTransport : ILinkTransport
     public IReadOnlyCollection<ILink> Links => [.. _links.Keys];
 
     internal DirectLinkOptions Options { get; }
+
+    /// <summary>Whether it listens, but only peers of this machine can call it.</summary>
+    internal bool IsLoopbackOnly => Options.Listen is { } listen && (Options.Advertise.IsDefaultOrEmpty ? [listen] : Options.Advertise).All(url => url.IsLoopback);
 
     internal TimeProvider Time { get; }
 
@@ -108,6 +114,10 @@ public sealed class DirectLinkTransport : ILinkTransport
 
         Dialer.Dispose();
     }
+
+    internal static LinkDiagnosis Diagnose(string? fault) => new(
+        $"no direct link could be opened{(fault is null ? "" : $": {fault}")}",
+        "have one peer listen on an address that the other can reach (--direct-listen, peerpigeon.direct.listen), or use webrtc links");
 
     /// <summary>The listener; null where there is none by choice.</summary>
     internal async Task<DirectListener?> ListenerAsync()

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -64,7 +65,7 @@ internal sealed class DirectListener : IAsyncDisposable
         }
 
         listener._bases = options.Advertise.IsDefaultOrEmpty
-            ? [.. listener._app.Urls.Select(u => WebSocketUpgrade.WithScheme(new(u), secure: "wss", plain: "ws"))]
+            ? [.. listener._app.Urls.SelectMany(url => Callable(WebSocketUpgrade.WithScheme(new(url), secure: "wss", plain: "ws")))]
             : options.Advertise;
         return listener;
     }
@@ -143,6 +144,20 @@ internal sealed class DirectListener : IAsyncDisposable
         _counters.Refuse(reason);
         context.Response.StatusCode = status;
         context.Response.Headers.Connection = "close";
+    }
+
+    // Nobody can call a wildcard address. IPv4 comes first, because a machine often has an IPv6 address that others cannot reach.
+    private static IEnumerable<Uri> Callable(Uri bound)
+    {
+        if (!IPAddress.TryParse(bound.DnsSafeHost, out IPAddress? ip) || !(ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
+            return [bound];
+        return WebRtc.HostCandidates.ListAddresses()
+            .Where(own => !IPAddress.IsLoopback(own) && !WebRtc.HostCandidates.IsLinkLocal(own))
+            .Where(own => own.AddressFamily == AddressFamily.InterNetwork || ip.AddressFamily == AddressFamily.InterNetworkV6)
+            .OrderBy(own => own.AddressFamily == AddressFamily.InterNetworkV6)
+            .DefaultIfEmpty(IPAddress.Loopback)
+            .Take(DirectLinkRules.MaxAdvertised)
+            .Select(own => new Uri($"ws://{new IPEndPoint(own, bound.Port)}"));
     }
 
     private static void Listen(Microsoft.AspNetCore.Server.Kestrel.Core.KestrelServerOptions kestrel, Uri address)

@@ -28,7 +28,7 @@ internal sealed class OutboundProxy(IWebProxy? given = null) : IWebProxy
         ? $" through the proxy {proxy.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)} (no_proxy={destination.IdnHost} goes around it)"
         : "";
 
-    private static bool IsThisMachine(Uri host) =>
+    public static bool IsThisMachine(Uri host) =>
         host.IsLoopback
         || host.IdnHost.TrimEnd('.') is var name
             && (name.Equals("localhost", StringComparison.OrdinalIgnoreCase) || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase))

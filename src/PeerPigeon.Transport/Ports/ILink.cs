@@ -45,6 +45,12 @@ public interface ILink
     /// <summary>Whether what comes here is the remote's own: it is proven, and whoever carries the link can neither read nor change it.</summary>
     bool IsSealed => false;
 
+    /// <summary>Whether a hub or a TURN server relays the link now. It can change while the link is open.</summary>
+    bool IsRelayed => false;
+
+    /// <summary>The smoothed round-trip time of the link's current path; null while it has not been measured.</summary>
+    TimeSpan? RoundTrip => null;
+
     /// <summary>Bytes accepted and not yet handed to the network, a fixed cost per frame included, so that empty frames are bounded too.</summary>
     long PendingBytes { get; }
 

@@ -21,6 +21,9 @@ public sealed record LinkHandshake(
 {
     /// <summary>Proves that both ends are members of a private network; null: the network is open.</summary>
     public NetworkCipher? Members { get; init; }
+
+    /// <summary>What the local peer's hub offers to get through NATs. With it a WebRTC link is an <see cref="IRoamingLink"/>.</summary>
+    internal NatTraversal? Traversal { get; init; }
 }
 
 /// <summary>One kind of link. Shared by all meshes of a process; members may be called from any thread.</summary>

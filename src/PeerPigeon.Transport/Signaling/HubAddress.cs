@@ -30,6 +30,9 @@ internal static class HubAddress
         }.Uri;
     }
 
+    /// <summary>Where the hub relays: the URL of a session with one more parameter, so that a proxy needs no rule of its own for it.</summary>
+    public static Uri RelayOf(Uri hub, PeerId self) => new($"{WithPeer(hub, self).AbsoluteUri}&{RelayFrame.QueryParameter}=1");
+
     /// <summary>The URL as logs and errors have it: without the token that a browser's has.</summary>
     public static string Shown(Uri hub)
     {

@@ -42,8 +42,12 @@ public sealed record WebSocketSignalingOptions
 }
 
 /// <summary>Reaches hubs over WebSockets (docs/wire-protocol.md, "The hub connection"). One instance serves all meshes of a process.</summary>
-public sealed class WebSocketSignalingConnector : ISignalingConnector, IDisposable
+public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayConnector, IDisposable
 {
+    // Most relay connections only stand by, so they are pinged rarely. A link that needs one verifies it at once.
+    private static readonly TimeSpan RelayKeepAlive = TimeSpan.FromSeconds(20);
+    private const long RelaySendLimit = 2 << 20;
+
     private readonly WebSocketSignalingOptions _options;
     private readonly TimeProvider _time;
     private readonly OutboundProxy _proxy;
@@ -78,17 +82,31 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IDisposab
         return new WithTokens(this, new(hubs, token));
     }
 
+    Task<SocketChannel> IRelayConnector.ConnectToRelayAsync(Uri hub, PeerId self, CancellationToken stop) => ConnectToRelayAsync(hub, self, null, stop);
+
     private async Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, HubTokenSource? tokens, CancellationToken stop)
     {
         Check(hub);
+        OpenSocket socket = await OpenAsync(hub, HubAddress.WithPeer(hub, self), (_options.KeepAliveInterval, _options.KeepAliveTimeout), tokens, stop);
+        return new WebSocketSignalingConnection(new(socket.Socket, socket.Stream, _options.Limits, _time));
+    }
+
+    private async Task<SocketChannel> ConnectToRelayAsync(Uri hub, PeerId self, HubTokenSource? tokens, CancellationToken stop)
+    {
+        Check(hub);
+        OpenSocket socket = await OpenAsync(hub, HubAddress.RelayOf(hub, self), (RelayKeepAlive, RelayKeepAlive), tokens, stop);
+        return new(socket.Socket, socket.Stream, _options.Limits with { MaxMessageBytes = RelayFrame.MaxBytes, SendLimit = RelaySendLimit }, _time);
+    }
+
+    private async Task<OpenSocket> OpenAsync(
+        Uri hub, Uri address, (TimeSpan Interval, TimeSpan Timeout) keepAlive, HubTokenSource? tokens, CancellationToken stop)
+    {
         using var patience = new CancellationTokenSource(_options.ConnectTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
         try
         {
             string? token = tokens is null ? null : await tokens.ReadAsync(hub, either.Token);
-            OpenSocket socket = await WebSocketUpgrade.ConnectAsync(
-                _http, HubAddress.WithPeer(hub, self), _options.KeepAliveInterval, _options.KeepAliveTimeout, either.Token, token);
-            return new WebSocketSignalingConnection(new(socket.Socket, socket.Stream, _options.Limits, _time));
+            return await WebSocketUpgrade.ConnectAsync(_http, address, keepAlive.Interval, keepAlive.Timeout, either.Token, token);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
@@ -133,8 +151,11 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IDisposab
             throw new SignalingException($"hub URL '{Describe(hub)}' must start with ws://, wss://, http:// or https://");
     }
 
-    private sealed class WithTokens(WebSocketSignalingConnector connector, HubTokenSource tokens) : ISignalingConnector
+    private sealed class WithTokens(WebSocketSignalingConnector connector, HubTokenSource tokens) : ISignalingConnector, IRelayConnector
     {
+        public Task<SocketChannel> ConnectToRelayAsync(Uri hub, PeerId self, CancellationToken stop) =>
+            connector.ConnectToRelayAsync(hub, self, tokens, stop);
+
         public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) =>
             connector.ConnectAsync(hub, self, tokens, stop);
 

@@ -13,10 +13,13 @@ internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
     /// <summary>Whether the description is known.</summary>
     public bool IsOpen => Volatile.Read(ref _connection) is not null;
 
-    public void Add(IceCandidateData candidate)
+    /// <summary>Takes the data of a signal; a malformed one is ignored.</summary>
+    public void Add(RawJson data)
     {
+        if (!IceCandidateData.TryRead(data, out IceCandidateData? candidate, out _))
+            return;
         // Empty means that no more come, which nobody waits for.
-        if (candidate.Candidate.Length == 0)
+        if (candidate is { Candidate.Length: 0, Candidates.IsEmpty: true })
             return;
         lock (_gate)
         {
@@ -44,9 +47,11 @@ internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
     private void Pass(IceCandidateData candidate, IRtcConnection connection)
     {
         string? ufrag = candidate.UsernameFragment ?? SdpFacts.UfragOf(candidate.Candidate);
-        if (_remote.Owns(ufrag))
+        if (!_remote.Owns(ufrag))
+            counters.Refuse(WebRtcRefusal.StaleCandidate);
+        else if (candidate.Candidate.Length > 0)
             connection.AddCandidate(candidate.Candidate, ufrag);
         else
-            counters.Refuse(WebRtcRefusal.StaleCandidate);
+            (connection as RtcStackConnection)?.ReplaceCandidates(candidate.Candidates);
     }
 }

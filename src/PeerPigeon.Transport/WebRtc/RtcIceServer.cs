@@ -13,21 +13,27 @@ namespace PeerPigeon.Transport;
 public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp, string? Username, string? Password)
 {
     private const int DefaultPort = 3478;
+    private const int DefaultTlsPort = 5349;
+
+    /// <summary>Whether the server is reached by TLS over TCP (<c>turns:</c>); TURN only.</summary>
+    public bool IsTls { get; init; }
 
     /// <summary>
-    /// Reads <c>stun:HOST[:PORT]</c> or <c>turn:USER:PASSWORD@HOST[:PORT][?transport=udp|tcp]</c>; user and password percent-encoded.
+    /// Reads <c>stun:HOST[:PORT]</c>, <c>turn:USER:PASSWORD@HOST[:PORT][?transport=udp|tcp]</c> or <c>turns:USER:PASSWORD@HOST[:PORT]</c>;
+    /// user and password percent-encoded.
     /// </summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out RtcIceServer? server, [NotNullWhen(false)] out string? error)
     {
         ArgumentNullException.ThrowIfNull(text);
         server = null;
-        error = "an ICE server must be stun:HOST[:PORT] or turn:USER:PASSWORD@HOST[:PORT][?transport=udp|tcp]";
-        bool isTurn = text.StartsWith("turn:", StringComparison.Ordinal);
+        error = "an ICE server must be stun:HOST[:PORT], turn:USER:PASSWORD@HOST[:PORT][?transport=udp|tcp] or turns:USER:PASSWORD@HOST[:PORT]";
+        bool isTls = text.StartsWith("turns:", StringComparison.Ordinal);
+        bool isTurn = isTls || text.StartsWith("turn:", StringComparison.Ordinal);
         if (!isTurn && !text.StartsWith("stun:", StringComparison.Ordinal))
             return false;
 
-        string rest = text["turn:".Length..];
-        string transport = "udp";
+        string rest = text[(isTls ? "turns:" : "turn:").Length..];
+        string transport = isTls ? "tcp" : "udp";
         if (rest.IndexOf("?transport=", StringComparison.Ordinal) is >= 0 and var query)
         {
             transport = rest[(query + "?transport=".Length)..];
@@ -43,8 +49,8 @@ public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp
             rest = rest[(at + 1)..];
         }
 
-        if (!TrySplit(rest, out string host, out int port)
-            || transport is not ("udp" or "tcp") || (!isTurn && (user is not null || transport == "tcp")))
+        if (!TrySplit(rest, isTls ? DefaultTlsPort : DefaultPort, out string host, out int port)
+            || transport is not ("udp" or "tcp") || (isTls && transport == "udp") || (!isTurn && (user is not null || transport == "tcp")))
             return false;
         if (isTurn && (string.IsNullOrEmpty(user) || string.IsNullOrEmpty(password)))
         {
@@ -53,17 +59,29 @@ public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp
         }
 
         error = null;
-        server = new(isTurn, host, port, transport == "tcp", user, password);
+        server = new(isTurn, host, port, transport == "tcp", user, password) { IsTls = isTls };
         return true;
     }
 
     /// <summary>Without user and password, which stay out of logs.</summary>
-    public override string ToString() => $"{(IsTurn ? "turn" : "stun")}:{Host}:{Port}{(IsTcp ? "?transport=tcp" : "")}";
+    public override string ToString() => Url(login: "");
 
-    // [v6]:port, v4:port or name:port; the port may be left out.
-    private static bool TrySplit(string text, out string host, out int port)
+    /// <summary>The text that <see cref="TryParse"/> reads, with user and password.</summary>
+    internal string ToUrlWithCredentials() => Url(IsTurn ? $"{Uri.EscapeDataString(Username!)}:{Uri.EscapeDataString(Password!)}@" : "");
+
+    internal WebRtc.IceServer ToIceServer() => new(ToString()) { Username = Username, Credential = Password };
+
+    private string Url(string login)
     {
-        port = DefaultPort;
+        string scheme = IsTls ? "turns" : IsTurn ? "turn" : "stun";
+        string host = Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host;
+        return string.Create(CultureInfo.InvariantCulture, $"{scheme}:{login}{host}:{Port}{(IsTcp && !IsTls ? "?transport=tcp" : "")}");
+    }
+
+    /// <summary>Reads [v6]:port, v4:port or name:port; the port may be left out.</summary>
+    internal static bool TrySplit(string text, int defaultPort, out string host, out int port)
+    {
+        port = defaultPort;
         int end = text.StartsWith('[') ? text.IndexOf(']', StringComparison.Ordinal) + 1 : text.IndexOf(':', StringComparison.Ordinal);
         host = (end > 0 ? text[..end] : text).Trim('[', ']');
         string tail = end > 0 ? text[end..] : "";

@@ -6,13 +6,9 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Transport;
 
 /// <summary>Links on our own WebRTC stack: one UDP socket per local peer.</summary>
-/// <remarks>
-/// Datagrams find their connection by the address they come from, so a second connection to the same peer (in another
-/// network, or the successor of a dying one) gets an endpoint of its own, on a port that the system picks.
-/// </remarks>
 public sealed class RtcStack : IRtcStack
 {
-    private readonly Dictionary<PeerId, List<RtcSocket>> _sockets = [];
+    private readonly Dictionary<PeerId, PeerEndpoints> _peers = [];
     private readonly Lock _gate = new();
     /// <summary>Bytes of one connection that may wait; links have a limit of their own, far below.</summary>
     private const long SendLimit = 64L << 20;
@@ -20,6 +16,7 @@ public sealed class RtcStack : IRtcStack
     private readonly RtcOptions _options;
     private readonly TimeProvider _time;
     private RtcEndpoint? _first;
+    private volatile Action? _firstPathSilent;
     private bool _isDisposed;
 
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
@@ -37,7 +34,10 @@ public sealed class RtcStack : IRtcStack
             IncludeLoopback = options.Loopback,
             SendLimit = SendLimit,
             Trouble = options.Trouble,
-            IceServers = [.. options.IceServers.Select(Server)],
+            IceServers = [.. options.IceServers.Select(server => server.ToIceServer())],
+            RelayOnly = options.RelayOnly,
+            HasPacketRelay = true,
+            PathSilent = () => _firstPathSilent?.Invoke(),
         };
         _time = time ?? TimeProvider.System;
         RtcEndpoint.EnsureSupported();
@@ -56,77 +56,43 @@ public sealed class RtcStack : IRtcStack
     public IRtcConnection Create(IRtcObserver observer, PeerId local, PeerId remote)
     {
         ArgumentNullException.ThrowIfNull(observer);
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (!_sockets.TryGetValue(local, out List<RtcSocket>? sockets))
-                _sockets[local] = sockets = [];
-            RtcSocket? socket = sockets.Find(candidate => candidate.Remotes.Add(remote));
-            if (socket is null)
-            {
-                socket = new(_first ?? new(_options with { Port = 0 }, _time));
-                _first = null;
-                socket.Remotes.Add(remote);
-                sockets.Add(socket);
-            }
-
-            try
-            {
-                return new RtcStackConnection(socket.Endpoint, observer, () => Leave(local, remote, socket));
-            }
-            catch
-            {
-                Leave(local, remote, socket);
-                throw;
-            }
-        }
+        return EndpointsOf(local).Create(observer, remote, roaming: null);
     }
 
     /// <summary>Ends every connection, and says so to the other sides.</summary>
     public async ValueTask DisposeAsync()
     {
-        List<RtcEndpoint> all;
+        PeerEndpoints[] peers;
         lock (_gate)
         {
             _isDisposed = true;
-            all = [.. _sockets.Values.SelectMany(sockets => sockets).Select(socket => socket.Endpoint)];
-            if (_first is not null)
-                all.Add(_first);
-            _sockets.Clear();
-            _first = null;
+            peers = [.. _peers.Values];
+            _peers.Clear();
         }
 
+        List<RtcEndpoint> all = [.. peers.SelectMany(peer => peer.TakeAll())];
+        if (Interlocked.Exchange(ref _first, null) is { } unused)
+            all.Add(unused);
         await Task.WhenAll(all.Select(endpoint => endpoint.DisposeAsync().AsTask()));
     }
 
-    private static IceServer Server(RtcIceServer server)
-    {
-        string host = server.Host.Contains(':', StringComparison.Ordinal) ? $"[{server.Host}]" : server.Host;
-        return server.IsTurn
-            ? new($"turn:{host}:{server.Port}?transport={(server.IsTcp ? "tcp" : "udp")}")
-            {
-                Username = server.Username, Credential = server.Password
-            }
-            : new($"stun:{host}:{server.Port}");
-    }
-
-    /// <summary>A connection is over. Its endpoint stays if it is the peer's first one, for its port may be known.</summary>
-    private void Leave(PeerId local, PeerId remote, RtcSocket socket)
+    internal PeerEndpoints EndpointsOf(PeerId local)
     {
         lock (_gate)
         {
-            socket.Remotes.Remove(remote);
-            if (socket.Remotes.Count > 0 || !_sockets.TryGetValue(local, out List<RtcSocket>? sockets) || sockets[0] == socket)
-                return;
-            sockets.Remove(socket);
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            if (!_peers.TryGetValue(local, out PeerEndpoints? endpoints))
+                _peers.Add(local, endpoints = new(Open));
+            return endpoints;
         }
-
-        _ = socket.Endpoint.DisposeAsync().AsTask();
     }
 
-    /// <summary>One endpoint, and whom it has connections to.</summary>
-    private sealed record RtcSocket(RtcEndpoint Endpoint)
+    // The endpoint with the configured port goes to the local peer that connects first.
+    private RtcEndpoint Open(Action pathSilent)
     {
-        public HashSet<PeerId> Remotes { get; } = [];
+        if (Interlocked.Exchange(ref _first, null) is not { } first)
+            return new(_options with { Port = 0, PathSilent = pathSilent }, _time);
+        _firstPathSilent = pathSilent;
+        return first;
     }
 }

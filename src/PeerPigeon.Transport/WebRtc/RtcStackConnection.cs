@@ -11,11 +11,11 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
     private volatile DataChannel? _channel;
     private int _isGone;
 
-    public RtcStackConnection(RtcEndpoint endpoint, IRtcObserver observer, Action gone)
+    public RtcStackConnection(RtcEndpoint endpoint, IRtcObserver observer, Roaming? roaming, Action gone)
     {
         _observer = observer;
         _gone = gone;
-        _connection = endpoint.CreateConnection(this);
+        _connection = endpoint.CreateConnection(this, roaming);
     }
 
     public long BufferedBytes => _connection.BufferedBytes;
@@ -23,6 +23,12 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
     public ReadOnlyMemory<byte> LocalFingerprint => _connection.LocalFingerprint;
 
     public ReadOnlyMemory<byte> RemoteFingerprint => _channel is null ? default : _connection.RemoteFingerprint;
+
+    /// <inheritdoc cref="PeerConnection.Path" />
+    public PathStatus? Path => _connection.Path;
+
+    /// <inheritdoc cref="PeerConnection.ReplaceCandidates" />
+    public void ReplaceCandidates(IEnumerable<string> candidates) => _connection.ReplaceCandidates(candidates);
 
     public void Offer(string label)
     {

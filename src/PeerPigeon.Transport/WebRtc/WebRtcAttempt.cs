@@ -1,10 +1,11 @@
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
 /// <summary>One side of one WebRTC handshake; when the channel opens, what it hears goes to the link.</summary>
 /// <remarks>The stack, the time-out and a fault found at once may all end it; the gate keeps the observer's calls apart.</remarks>
-internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
+internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObserver
 {
     private const string ChannelLabel = "messages";
 
@@ -18,6 +19,8 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
     private string? _attempt;
     private bool _isOffer;
     private SdpFacts _remote;
+    private volatile RemoteStack _remoteStack;
+    private volatile string? _refusal;
     private bool _isProven;
     private bool _isDescribed;
     private bool _isOver;
@@ -60,8 +63,8 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
 
     public void OnSignal(SignalKind kind, RawJson data)
     {
-        if (kind == SignalKind.IceCandidate && IceCandidateData.TryRead(data, out IceCandidateData? candidate, out _))
-            _candidates.Add(candidate);
+        if (kind == SignalKind.IceCandidate)
+            _candidates.Add(data);
         else if (kind == SignalKind.Answer && _isOffer)
             OnAnswer(data);
     }
@@ -80,6 +83,19 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
         }
 
         _connection.Dispose();
+    }
+
+    public LinkDiagnosis Diagnose() =>
+        _refusal is { } refusal ? new($"the handshake was refused: {refusal}", "check the log of the other peer")
+        : !_candidates.IsOpen ? LinkDiagnosis.NoAnswer
+        : _handshake.Traversal?.Diagnose(_handshake.Network, _remoteStack)
+            ?? PathDiagnosis.Explain(UdpStatus.Unknown, _remoteStack, RelayStatus.TurnedOff, relayFault: null);
+
+    /// <summary>Sends all current candidates of the open link.</summary>
+    public void Announce(string ufrag, ImmutableArray<string> candidates)
+    {
+        if (_link is not null && !candidates.IsEmpty)
+            _observer.OnEmit(SignalKind.IceCandidate, new IceCandidateData("", UsernameFragment: ufrag) { Candidates = candidates }.ToJson());
     }
 
     public void FailLater(WebRtcRefusal refusal, string reason) =>
@@ -135,7 +151,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
             if (_isOver)
                 return;
             End();
-            _link = new(_connection, _handshake, _isProven, maxMessageBytes, _transport.Options, _transport.Counters);
+            _link = new(_connection, _candidates, _handshake, _isProven, maxMessageBytes, _transport.Options, _transport.Counters);
             _transport.Adopt(_link);
             _observer.OnOpened(_link);
         }
@@ -194,6 +210,9 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
     private bool TryAccept(SessionDescription description)
     {
         _remote = SdpFacts.Read(description.Sdp);
+        _remoteStack = description.Attempt is null ? RemoteStack.Legacy
+            : description.Sdp.Contains(WebRtc.SdpExtensions.RoamingAttribute, StringComparison.Ordinal) ? RemoteStack.Roaming
+            : RemoteStack.NativeWithoutRelay;
         WebRtcRefusal? refusal = LinkProof.Check(
             description, _handshake, _remote.Fingerprint, _isOffer ? _connection.LocalFingerprint : default, _attempt, _transport.Verifier,
             out _isProven);
@@ -217,6 +236,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IRtcObserver
                 return;
             End();
             _transport.Counters.Refuse(refusal);
+            _refusal = refusal is WebRtcRefusal.Timeout or WebRtcRefusal.Broken ? null : reason;
             _observer.OnFailed(reason);
         }
 

@@ -3,11 +3,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The data channel of one peer connection, once it is open and the remote has proved what it must.</summary>
-internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IFrameOwner
+internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoamingLink, IFrameOwner
 {
     private const int MaxRenegotiations = 8;
 
     private readonly IRtcConnection _connection;
+    private readonly CandidateQueue _candidates;
     private readonly WebRtcLinkOptions _options;
     private readonly WebRtcLinkCounters _counters;
     private readonly List<Action<string>> _renegotiations = [];
@@ -26,10 +27,11 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IFrame
     private long _fullSends;
 
     public WebRtcLink(
-        IRtcConnection connection, LinkHandshake handshake, bool isProven, int maxMessageBytes, WebRtcLinkOptions options,
-        WebRtcLinkCounters counters)
+        IRtcConnection connection, CandidateQueue candidates, LinkHandshake handshake, bool isProven, int maxMessageBytes,
+        WebRtcLinkOptions options, WebRtcLinkCounters counters)
     {
         _connection = connection;
+        _candidates = candidates;
         _options = options;
         _counters = counters;
         Local = handshake.Local;
@@ -52,6 +54,14 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IFrame
 
     public bool IsSealed => IsProven;     // by DTLS, whose certificate the proof names
 
+    public bool IsRelayed => Path is { IsRelayed: true };
+
+    public TimeSpan? RoundTrip => Path?.RoundTrip;
+
+    public bool IsRecovering => Path is { IsRecovering: true };
+
+    public int PathChanges => Path?.Changes ?? 0;
+
     public int MaxFrameBytes { get; }
 
     public long SendLimit => _options.SendLimit;
@@ -70,6 +80,10 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IFrame
 
     /// <summary>Done when the connection is over.</summary>
     public Task Completion => _completion.Task;
+
+    private WebRtc.PathStatus? Path => (_connection as RtcStackConnection)?.Path;
+
+    public void OnCandidates(RawJson data) => _candidates.Add(data);
 
     public void Start(ILinkReceiver receiver)
     {

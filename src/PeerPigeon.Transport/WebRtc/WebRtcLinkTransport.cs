@@ -92,7 +92,13 @@ public sealed class WebRtcLinkTransport : ILinkTransport
         await _stack.DisposeAsync();
     }
 
-    internal IRtcConnection Connect(IRtcObserver observer, LinkHandshake handshake) => _stack.Create(observer, handshake.Local, handshake.Remote);
+    /// <summary>The endpoints of a local peer; null on another stack than ours.</summary>
+    internal PeerEndpoints? EndpointsOf(PeerId local) => (_stack as RtcStack)?.EndpointsOf(local);
+
+    internal IRtcConnection Connect(WebRtcAttempt attempt, LinkHandshake handshake) =>
+        handshake.Traversal is { } traversal && EndpointsOf(handshake.Local) is { } endpoints
+            ? endpoints.Create(attempt, handshake.Remote, new(traversal.RelayFor(handshake.Network), attempt.Announce))
+            : _stack.Create(attempt, handshake.Local, handshake.Remote);
 
     internal string NewToken()
     {

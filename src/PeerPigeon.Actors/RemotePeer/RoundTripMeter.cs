@@ -1,0 +1,43 @@
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Measures the round trip of a direct link with pings. A WebRTC link measures its own.</summary>
+/// <param name="remote">The neighbour.</param>
+/// <param name="output">Sends the pings.</param>
+/// <param name="clock">The time.</param>
+internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActorClock clock)
+{
+    // Above the nonces of probes, and below those of LinkPace, which takes a pong as the answer to all of its lower nonces.
+    private const long FirstNonce = 1L << 39;
+    private const string Timer = "round-trip";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private long _nonce = FirstNonce;
+    private DateTimeOffset _sentAt;
+
+    /// <summary>A link opened.</summary>
+    public void Start()
+    {
+        if (remote.Link is not DirectLink)
+            return;
+        clock.Every(Timer, Interval, Ping);
+        Ping();
+    }
+
+    public void Stop() => clock.Cancel(Timer);
+
+    public void OnPong(LinkControl.Pong pong)
+    {
+        if (pong.Nonce == _nonce && remote.Link is DirectLink link)
+            link.OnRoundTrip(clock.Now - _sentAt);
+    }
+
+    private void Ping()
+    {
+        _sentAt = clock.Now;
+        output.Say(new LinkControl.Ping(++_nonce));
+    }
+}

@@ -1,0 +1,52 @@
+namespace PeerPigeon.Cli.Doctor;
+
+/// <summary>What the tests of NAT and relay mean for links with peers on other networks.</summary>
+internal static class ReachFindings
+{
+    private const string GetRelay = "use a hub that relays (pigeon hub without --no-relay), or name a TURN server with --ice-server";
+
+    /// <summary>Whether UDP gets out, and through which type of NAT.</summary>
+    public static IReadOnlyList<Finding> Of(NatResult nat) => nat.Type switch
+    {
+        NatType.Untested =>
+        [
+            Finding.Warning(
+                "nat", "no STUN server is available, so UDP and the NAT type are untested, and fewer links will be direct",
+                "have the hub answer STUN on a public address (pigeon hub --stun-listen [::]:3478), or name a server with --ice-server"),
+        ],
+        NatType.UdpBlocked =>
+        [
+            Finding.Warning(
+                "udp", "no STUN server answers: this network blocks UDP, or the hub's UDP port is closed; links may have to be relayed",
+                "allow outgoing UDP here, and open the hub's port for UDP as well as TCP"),
+        ],
+        _ => [Finding.Ok("udp", $"UDP reaches the STUN server, which sees this machine as {nat.Mapped}"), Finding.Ok("nat", Describe(nat.Type))],
+    };
+
+    /// <summary>Whether peers elsewhere could connect.</summary>
+    /// <param name="nat">The type of this machine's NAT.</param>
+    /// <param name="hasRelay">Whether the hub's relay or a TURN server works.</param>
+    public static Finding Verdict(NatType nat, bool hasRelay) => hasRelay
+        ? Finding.Ok("reach", nat switch
+        {
+            NatType.UdpBlocked => "peers on other networks can connect, through the relay",
+            NatType.Symmetric => "peers on other networks can connect, most of them through the relay",
+            _ => "peers on other networks can connect: directly where the networks allow it, otherwise through the relay",
+        })
+        : Finding.Warning("reach", nat switch
+        {
+            NatType.None => "peers in networks that block UDP could not connect, because there is no relay",
+            NatType.EndpointIndependent or NatType.Unknown => "peers behind a symmetric NAT or a strict firewall could not connect, because there is no relay",
+            NatType.Symmetric => "only peers with a public address could connect from other networks, because there is no relay",
+            NatType.UdpBlocked => "peers on other networks could not connect, because UDP does not get through and there is no relay",
+            _ => "peers on other networks could not connect unless one side has a public address, because there is neither STUN nor a relay",
+        }, GetRelay);
+
+    private static string Describe(NatType type) => type switch
+    {
+        NatType.None => "no NAT",
+        NatType.EndpointIndependent => "a NAT with one public port for all destinations (endpoint-independent mapping), which allows direct links",
+        NatType.Symmetric => "a symmetric NAT, with another public port for each destination, which prevents most direct links",
+        _ => "a NAT of unknown type: only one STUN port answers; name a second server with --ice-server to compare",
+    };
+}

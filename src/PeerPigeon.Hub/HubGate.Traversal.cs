@@ -1,0 +1,35 @@
+using System.Net;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Hub;
+
+/// <content>The hub's STUN server and relay.</content>
+public sealed partial class HubGate
+{
+    /// <summary>Where the hub answers STUN; empty if it does not, or before its web server has started.</summary>
+    public IReadOnlyList<IPEndPoint> StunAddresses => [.. _context.Stun?.Addresses ?? []];
+
+    /// <summary>Whether the hub relays links that have no direct path.</summary>
+    public bool Relays => Relay is not null;
+
+    internal RelayServer? Relay => _context.Relay;
+
+    /// <summary>The web server listens, so its addresses are known.</summary>
+    internal void OnListening(IEnumerable<string> addresses, bool hasAdmission, TimeProvider time)
+    {
+        _context.Stun?.Start(addresses, _log, time);
+        if (!hasAdmission && Settings.IceServers is { HasTurn: true, ServesAnonymous: false })
+            HubLog.TurnUnused(_log);
+    }
+
+    internal RelayAccess RelayAccessOf(string? address, PeerId peer, HubPass? pass) => new(
+        network => pass?.AskAsync(network) ?? Task.FromResult(HubVerdict.Admitted),
+        () => _context.Door.IsBanned(address, peer, _time.Now) ? Refusal.Banned : pass?.HasEnded(_time.Now) == true ? Refusal.AdmissionEnded : null,
+        Settings.Limits.HalfOpen + Settings.AdmissionWait);
+
+    private void StopTraversal()
+    {
+        _context.Stun?.Dispose();
+        _context.Relay?.Dispose();
+    }
+}

@@ -1,0 +1,165 @@
+using System.Net;
+using PeerPigeon.Protocol;
+using PeerPigeon.WebRtc;
+
+namespace PeerPigeon.Transport;
+
+/// <summary>Which help of its hub a peer accepts.</summary>
+/// <param name="UsesRelay">Whether links may go through the hub's relay.</param>
+/// <param name="UsesIceServers">Whether to use the STUN and TURN servers that the hub names.</param>
+internal sealed record NatTraversalOptions(bool UsesRelay, bool UsesIceServers);
+
+/// <summary>Applies what the hub of one local peer offers (STUN, TURN, its relay) to that peer's WebRTC links. Thread-safe.</summary>
+internal sealed class NatTraversal : IDisposable
+{
+    private readonly Dictionary<NetworkName, RelayClient> _relays = [];
+    private readonly Lock _gate = new();
+    private readonly PeerId _self;
+    private readonly PeerEndpoints? _endpoints;
+    private readonly IRelayConnector _connector;
+    private readonly NatTraversalOptions _options;
+    private readonly NetworkMonitor? _monitor;
+    private readonly TimeProvider _time;
+    private ProvidedServers _provided = ProvidedServers.None;
+    private Uri? _hub;
+    private bool _hubHasRelay;
+    private bool _isDisposed;
+
+    /// <param name="self">The local peer.</param>
+    /// <param name="endpoints">Its WebRTC endpoints; null if it has no links on our own stack.</param>
+    /// <param name="connector">Reaches the relay.</param>
+    /// <param name="options">Which help it accepts.</param>
+    /// <param name="monitor">Reports changes of this machine's addresses.</param>
+    /// <param name="time">Drives retries.</param>
+    public NatTraversal(
+        PeerId self, PeerEndpoints? endpoints, IRelayConnector connector, NatTraversalOptions options, NetworkMonitor? monitor, TimeProvider time)
+    {
+        (_self, _endpoints, _connector, _options, _monitor, _time) = (self, endpoints, connector, options, monitor, time);
+        endpoints?.PathSilent += OnPathSilent;
+        monitor?.Changed += OnNetworkChanged;
+    }
+
+    /// <summary>The peer's address may have changed, so its signalling connection may be dead. True: the machine's own addresses did.</summary>
+    public event Action<bool>? HubSuspected;
+
+    /// <summary>Whether the hub's <see cref="IceServersData"/> would be used.</summary>
+    public bool WantsIceServers => _endpoints is not null && _options.UsesIceServers;
+
+    /// <summary>A hub has accepted the peer.</summary>
+    /// <param name="hub">Its URL.</param>
+    /// <param name="description">What it offers; null for a legacy hub.</param>
+    public void OnHubJoined(Uri hub, HubDescription? description)
+    {
+        bool isRejoin;
+        lock (_gate)
+        {
+            isRejoin = _hub is not null;
+            (_hub, _hubHasRelay) = (hub, description?.Capabilities.Contains(Capabilities.Relay) == true);
+            foreach (RelayClient relay in _relays.Values)
+                relay.UseHub(_hubHasRelay ? hub : null);
+        }
+
+        if (description?.Capabilities.Contains(Capabilities.IceServers) != true)
+            Provide(ProvidedServers.None);
+        // A broken connection often means a new address, and candidates that were sent meanwhile are lost.
+        if (isRejoin)
+            _endpoints?.OnNetworkChanged();
+    }
+
+    /// <summary>The hub has named its servers. Entries that this version cannot use are skipped.</summary>
+    public void OnIceServers(Uri hub, IceServersData data)
+    {
+        IEnumerable<RtcIceServer> servers = StunServersOf(hub, data).Take(1).Concat(OtherServersOf(data));
+        Provide(new(
+            [.. servers.Select(server => server.ToIceServer()).Where(server => server.IsValid())],
+            IPAddress.TryParse(data.Address, out IPAddress? address) ? address : null));
+    }
+
+    /// <summary>The peer disconnects: STUN stops. Relays stay, because closing links still send their goodbyes through them.</summary>
+    public void OnHubLeft()
+    {
+        lock (_gate)
+            Provide(new([.. _provided.Servers.Where(server => server.Username is not null)], PublicAddress: null));
+    }
+
+    /// <summary>The relay for links of one network; null if the peer uses none.</summary>
+    public IPacketRelay? RelayFor(NetworkName network)
+    {
+        lock (_gate)
+        {
+            if (!_options.UsesRelay || _isDisposed)
+                return null;
+            if (!_relays.TryGetValue(network, out RelayClient? relay))
+            {
+                _relays.Add(network, relay = new(_connector, _self, network, _time));
+                relay.UseHub(_hubHasRelay ? _hub : null);
+            }
+
+            return relay;
+        }
+    }
+
+    /// <summary>Explains why two peers that exchanged their descriptions found no path.</summary>
+    public LinkDiagnosis Diagnose(NetworkName network, RemoteStack remote)
+    {
+        lock (_gate)
+        {
+            RelayClient? relay = _relays.GetValueOrDefault(network);
+            UdpStatus udp = _endpoints?.IsMapped == true ? UdpStatus.Works : _provided.Servers.IsEmpty ? UdpStatus.Unknown : UdpStatus.Blocked;
+            RelayStatus status = !_options.UsesRelay || _endpoints is null ? RelayStatus.TurnedOff
+                : !_hubHasRelay ? RelayStatus.NotOffered
+                : relay is { IsConnected: true } ? RelayStatus.Connected
+                : RelayStatus.Failed;
+            return PathDiagnosis.Explain(udp, remote, status, relay?.Fault);
+        }
+    }
+
+    public void Dispose()
+    {
+        _endpoints?.PathSilent -= OnPathSilent;
+        _monitor?.Changed -= OnNetworkChanged;
+        lock (_gate)
+        {
+            _isDisposed = true;
+            foreach (RelayClient relay in _relays.Values)
+                relay.Dispose();
+        }
+    }
+
+    /// <summary>The hub's own STUN server, once for each of its ports.</summary>
+    public static IEnumerable<RtcIceServer> StunServersOf(Uri hub, IceServersData data) =>
+        data.StunPorts.Select(port => new RtcIceServer(IsTurn: false, data.StunHost ?? hub.IdnHost, port, IsTcp: false, null, null));
+
+    /// <summary>The other servers that the hub names, without those that this version cannot use.</summary>
+    public static IEnumerable<RtcIceServer> OtherServersOf(IceServersData data) => data.Servers
+        .Select(text => RtcIceServer.TryParse(text, out RtcIceServer? server, out _) && server.ToIceServer().IsValid() ? server : null)
+        .OfType<RtcIceServer>();
+
+    private void Provide(ProvidedServers servers)
+    {
+        lock (_gate)
+        {
+            _provided = servers;
+            _endpoints?.Provide(servers);
+        }
+    }
+
+    private void OnPathSilent() => Verify(hasNetworkChanged: false);
+
+    private void OnNetworkChanged()
+    {
+        _endpoints?.OnNetworkChanged();
+        Verify(hasNetworkChanged: true);
+    }
+
+    private void Verify(bool hasNetworkChanged)
+    {
+        lock (_gate)
+        {
+            foreach (RelayClient relay in _relays.Values)
+                relay.Verify(hasNetworkChanged);
+        }
+
+        HubSuspected?.Invoke(hasNetworkChanged);
+    }
+}

@@ -1,0 +1,70 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
+using PeerPigeon.WebRtc;
+
+namespace PeerPigeon.Transport;
+
+/// <summary>Reports that this machine gained or lost an IP address.</summary>
+internal sealed class NetworkMonitor : IDisposable
+{
+    // The system reports a change of network in several steps, and sets the routes after the addresses.
+    private static readonly TimeSpan SettleTime = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _gate = new();
+    private readonly ITimer _timer;
+    private HashSet<IPAddress>? _addresses = ListAddresses();
+
+    public NetworkMonitor(TimeProvider time)
+    {
+        _timer = time.CreateTimer(_ => Compare(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        try
+        {
+            NetworkChange.NetworkAddressChanged += OnNotified;
+        }
+        catch (Exception e) when (IsUnavailable(e))
+        {
+            // Some sandboxes forbid it. Links then notice a change by the silence of their path, a few seconds later.
+        }
+    }
+
+    /// <summary>Raised on the thread pool.</summary>
+    public event Action? Changed;
+
+    public void Dispose()
+    {
+        NetworkChange.NetworkAddressChanged -= OnNotified;
+        _timer.Dispose();
+    }
+
+    private static bool IsUnavailable(Exception e) =>
+        e is NetworkInformationException or PlatformNotSupportedException or SocketException or IOException or UnauthorizedAccessException;
+
+    // Link-local addresses come and go with every container that starts, and carry no link.
+    private static HashSet<IPAddress>? ListAddresses()
+    {
+        try
+        {
+            return [.. HostCandidates.ListAddresses().Where(address => !HostCandidates.IsLinkLocal(address))];
+        }
+        catch (Exception e) when (IsUnavailable(e))
+        {
+            return null;
+        }
+    }
+
+    private void OnNotified(object? sender, EventArgs args) => _timer.Change(SettleTime, Timeout.InfiniteTimeSpan);
+
+    private void Compare()
+    {
+        lock (_gate)
+        {
+            HashSet<IPAddress>? before = _addresses;
+            _addresses = ListAddresses();
+            if (before is not null && _addresses is not null && before.SetEquals(_addresses))
+                return;
+        }
+
+        Changed?.Invoke();
+    }
+}
