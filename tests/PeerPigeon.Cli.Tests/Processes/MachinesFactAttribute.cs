@@ -7,17 +7,23 @@ namespace PeerPigeon.Cli.Tests.Processes;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class MachinesFactAttribute : FactAttribute
 {
-    public MachinesFactAttribute()
+    // xUnit creates attributes on several threads, and two probes at once would collide on the name.
+    private static readonly Lazy<string?> Obstacle = new(Probe);
+
+    public MachinesFactAttribute() => Skip = Obstacle.Value;
+
+    private static string? Probe()
     {
         string probe = $"pigeon-probe-{Environment.ProcessId}";
         try
         {
             NetworkTool.RunAsync("ip", [], [$"netns add {probe}", $"netns del {probe}"]).GetAwaiter().GetResult();
             Tap.Create($"pr{Environment.ProcessId}").Dispose();
+            return null;
         }
         catch (LabFault refused)
         {
-            Skip = refused.Message;
+            return refused.Message;
         }
     }
 }
