@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Lab.Clients;
@@ -127,13 +128,14 @@ internal sealed class LabCast : IAsyncDisposable
     private string Settings(string name)
     {
         string file = Path.Combine(_directory, $"{name}.conf");
-        HoconValue ofMachine = HoconValue.Parse(Machines is null ? "" : $"peerpigeon.direct.listen = [\"http://{Machines.AddressOf(name)}:0\"]");
+        HoconValue ofMachine = HoconValue.Parse(
+            Machines is null ? "" : $"peerpigeon.direct.listen = [\"http://{new IPEndPoint(Machines.AddressOf(name), 0)}\"]");
         File.WriteAllText(file, _plan.Settings.MergeWith(ofMachine).ToString());
         return file;
     }
 
     private IEnumerable<string> Join(LabClients clients) =>
-        [ClientsCommand.Name, .. _hubs.Urls, "--count", $"{clients.Count}", "--networks", $"{clients.Networks}"];
+        [ClientsCommand.Name, .. _hubs.UrlsFor(clients), "--count", $"{clients.Count}", "--networks", $"{clients.Networks}"];
 
     private IEnumerable<string> Join(LabPeer peer) =>
     [

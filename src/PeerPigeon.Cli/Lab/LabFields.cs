@@ -45,6 +45,17 @@ internal sealed class LabFields(string file, string path, HoconValue value)
 
     public string? OptionalText(string name) => Has(name) ? Text(name) : null;
 
+    /// <summary>The value that a required field selects by name.</summary>
+    public T Choice<T>(string name, ImmutableArray<(string Name, T Value)> choices)
+    {
+        string[] known = [.. choices.Select(choice => choice.Name)];
+        if (At(name)?.GetString() is not { } given)
+            throw Fault(name, $"{(Has(name) ? "is not a single value" : "is missing")}; write one of {string.Join(", ", known)}");
+        return Array.IndexOf(known, given) is >= 0 and var index
+            ? choices[index].Value
+            : throw Fault(name, $"'{Values.Shown(given)}' is not known here; write one of {string.Join(", ", known)}");
+    }
+
     /// <summary>One text, or a list of them.</summary>
     public ImmutableArray<string> Texts(string name)
     {

@@ -5,6 +5,7 @@ using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Lab.Clients;
 using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Cli.Lab.Routers;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
 using PeerPigeon.Hub;
@@ -45,7 +46,7 @@ internal static class LabFile
     {
         LabFields root = new(
             file, "lab", text.GetChildObject("lab") ?? throw LabFields.Fault(file, "lab", "is missing; a lab file holds one object of that name"));
-        root.Only("description", "settings", "hubs", "peers", "clients", "machines", "steps");
+        root.Only("description", "settings", "hubs", "peers", "clients", "routers", "machines", "steps");
 
         LabNames names = new();
         ImmutableArray<LabHub> hubs = root.Has("hubs")
@@ -60,26 +61,32 @@ internal static class LabFile
             ? [.. root.Objects("clients").Select(group => ReadClients(group.Name, group.Fields, names))]
             : [];
         string[] peerNames = [.. peers.Select(peer => peer.Name)];
+        ImmutableArray<LabRouter> routers = LabRouterReader.Read(root);
         ImmutableArray<LabMachine> machines = LabMachineReader.Read(
-            root, names, peerNames, [.. hubs.Select(hub => hub.Name), .. peerNames, .. clients.Select(group => group.Name)]);
+            root, names, peerNames, [.. hubs.Select(hub => hub.Name), .. peerNames, .. clients.Select(group => group.Name)], routers);
         if (machines.IsEmpty && hubs.FirstOrDefault(hub => hub.Cluster is not null) is { } clustered)
             throw root.Fault("hubs", $"have {clustered.Name} in a cluster, which needs machines; describe them in lab.machines");
+        if (machines.IsEmpty && hubs.FirstOrDefault(hub => hub.Port is not null) is { } pinned)
+            throw root.Fault("hubs", $"give {pinned.Name} port {pinned.Port}, which needs machines; describe them in lab.machines");
+        HubPlacement placement = new(hubs, machines);
+        placement.Check(root);
 
-        LabStepReader reader = new(names);
+        LabStepReader reader = new(names, new(placement, machines, routers));
         ImmutableArray<LabStep> steps = [.. root.List("steps").Take(MaxSteps + 1).Select(reader.Read)];
         if (steps.Length is 0 or > MaxSteps)
             throw root.Fault("steps", $"must hold 1 to {MaxSteps} steps");
         return new(Path.GetFileNameWithoutExtension(file), root.OptionalText("description") ?? "", ReadSettings(root), peers, steps)
         {
-            Hubs = hubs, Clients = clients, Machines = machines
+            Hubs = hubs, Clients = clients, Machines = machines, Routers = routers
         };
     }
 
     private static IEnumerable<LabHub> ReadHubs(string name, LabFields fields, LabNames names)
     {
-        fields.Only("count", "cluster");
+        fields.Only("count", "cluster", "port");
         string? cluster = fields.Flag("cluster") ? name : null;
-        return names.Group(name, fields.Number("count", 1, 1, MaxHubs), fields, isHubs: true).Select(member => new LabHub(member, cluster));
+        int? port = fields.Has("port") ? fields.Number("port", 0, 1, ushort.MaxValue) : null;
+        return names.Group(name, fields.Number("count", 1, 1, MaxHubs), fields, isHubs: true).Select(member => new LabHub(member, cluster, port));
     }
 
     private static LabClients ReadClients(string name, LabFields fields, LabNames names)

@@ -66,10 +66,16 @@ internal sealed class LabNames
     /// <summary>All machines but these.</summary>
     public ImmutableArray<string> Others(ImmutableArray<string> machines) => [.. _machines.Except(machines, StringComparer.Ordinal)];
 
-    private void Add(string name, ImmutableArray<string> means, LabFields fields)
+    /// <summary>Refuses a name that cannot be part of the name of a file or a network namespace.</summary>
+    public static void CheckSpelling(string name, LabFields fields)
     {
         if (name.Length is 0 or > MaxLength || !name.All(character => char.IsAsciiLetterOrDigit(character) || character == '-'))
             throw fields.Fault($"is no name: use 1 to {MaxLength} letters, digits and -");
+    }
+
+    private void Add(string name, ImmutableArray<string> means, LabFields fields)
+    {
+        CheckSpelling(name, fields);
         if (!_means.TryAdd(name, means))
             throw fields.Fault($"makes a second '{name}'; choose another name");
     }

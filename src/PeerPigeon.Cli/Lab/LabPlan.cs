@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using PeerPigeon.Cli.Lab.Clients;
 using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Cli.Lab.Routers;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 
@@ -29,6 +30,9 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
     /// <summary>Where they run; none: all on this machine, at its loopback address.</summary>
     public ImmutableArray<LabMachine> Machines { get; init; } = [];
 
+    /// <summary>The routers that the machines are behind; if there are none, all machines are in one LAN.</summary>
+    public ImmutableArray<LabRouter> Routers { get; init; } = [];
+
     /// <summary>The homes of the peers, and "global", where each may go that is not strict.</summary>
     public ImmutableArray<string> Networks => [
         .. Peers.Select(peer => peer.Network.Value)
@@ -42,7 +46,8 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
 /// <summary>A hub, a process of its own.</summary>
 /// <param name="Name">Its name: that of its group, with a number where the group has several.</param>
 /// <param name="Cluster">The group whose members are one hub together; null: it is a hub by itself.</param>
-internal sealed record LabHub(string Name, string? Cluster = null);
+/// <param name="Port">The port that it listens on; null: the lab chooses one.</param>
+internal sealed record LabHub(string Name, string? Cluster = null, int? Port = null);
 
 /// <summary>A peer, a process of its own.</summary>
 /// <param name="Name">Its name: that of its group, with a number where the group has several.</param>
@@ -84,6 +89,12 @@ internal abstract record LabStep(string Text)
     /// <summary>They arrive again.</summary>
     public sealed record Heal(string Text, ImmutableArray<string> Machines, ImmutableArray<string> From) : LabStep(Text);
 
+    /// <summary>A machine moves to the LAN of another router.</summary>
+    public sealed record Move(string Text, LabMachine Machine, LabRouter To) : LabStep(Text);
+
+    /// <summary>A router gets another external IPv4 address and loses its NAT mappings.</summary>
+    public sealed record Renumber(string Text, LabRouter Router) : LabStep(Text);
+
     /// <summary>Time passes.</summary>
     public sealed record Wait(string Text, TimeSpan Time) : LabStep(Text);
 
@@ -92,6 +103,9 @@ internal abstract record LabStep(string Text)
 
     /// <summary>None of these peers has lost a link since it was ready.</summary>
     public sealed record Unbroken(string Text, ImmutableArray<string> Peers) : LabStep(Text);
+
+    /// <summary>Every two of these peers have a link on this path, and it stays on that path.</summary>
+    public sealed record Path(string Text, string Name, ImmutableArray<string> Between, TimeSpan Lasts) : LabStep(Text);
 
     /// <summary>Clients are connected.</summary>
     public sealed record Connected(string Text, ImmutableArray<string> Names) : LabStep(Text);

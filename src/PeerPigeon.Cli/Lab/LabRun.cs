@@ -84,13 +84,22 @@ internal sealed class LabRun
             case LabStep.Heal heal:
                 await _cast.Machines!.ConnectAsync(heal.Machines, heal.From, isConnected: true);
                 return null;
+            case LabStep.Move move:
+                await _cast.Machines!.Routers!.MoveAsync(move.Machine, move.To);
+                return null;
+            case LabStep.Renumber renumber:
+                await _cast.Machines!.Routers!.RenumberAsync(renumber.Router);
+                return null;
             case LabStep.Wait wait:
-                return await _watch.HoldsAsync(static () => null, wait.Time);
+                return await _watch.HoldsAsync(static string? () => null, wait.Time);
             case LabStep.Linked linked:
                 return await _watch.UntilAsync(() => LabLinks.Lacking([.. _cast.Find(linked.Peers).Select(peer => peer.Node)]), linked.Within);
             case LabStep.Unbroken unbroken:
                 return Joined(_cast.Find(unbroken.Peers).Select(
                     static peer => peer.LostLinks is > 0 and var lost ? $"{peer.Name} has lost {Counted.Of(lost, "link")}" : null));
+            case LabStep.Path path:
+                return await _watch.UntilAsync(() => OffPathAsync(path), path.Within)
+                    ?? await _watch.HoldsAsync(() => OffPathAsync(path), path.Lasts);
             case LabStep.Connected connected:
                 return await _watch.UntilAsync(() => Lacking(connected.Names, report => report.NotConnected(now)), connected.Within);
             case LabStep.Served served:
@@ -121,6 +130,8 @@ internal sealed class LabRun
 
     private string? Lacking(IEnumerable<string> clients, Func<ClientsReport, string?> lacking) => Joined(_cast.Find(clients).Select(
         process => process.Clients is { } report ? lacking(report) : $"{process.Name} have said nothing yet"));
+
+    private Task<string?> OffPathAsync(LabStep.Path step) => LabPaths.LackingAsync(_cast.Find(step.Between), step.Name, _stop);
 
     private string? Elsewhere(LabStep.Network step) =>
         _cast.Find(step.Of).Select(peer => peer.Node).FirstOrDefault(peer => peer.Network != step.Name.Value) is { } other

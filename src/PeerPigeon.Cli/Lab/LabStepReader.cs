@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
+using PeerPigeon.Cli.Lab.Routers;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Lab;
 
 /// <summary>Reads the steps of a lab file: each an object with one of the verbs below, and what belongs to it.</summary>
 /// <param name="names">Whom a name means.</param>
-internal sealed class LabStepReader(LabNames names)
+/// <param name="routers">Reads the steps that need routers.</param>
+internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
 {
     /// <summary>Messages or records of one step at most.</summary>
     public const int MaxCount = 10_000;
@@ -25,9 +27,13 @@ internal sealed class LabStepReader(LabNames names)
         ("thaw", [], 0, "thaw = NAMES: SIGCONT"),
         ("cut", ["from"], 0, "cut = MACHINES, from = MACHINES: packets between them get lost; without from, those to and from all others"),
         ("heal", ["from"], 0, "heal = MACHINES, from = MACHINES: they arrive again"),
+        ("move", ["to"], 0, "move = MACHINE, to = ROUTER: the machine changes to that router's LAN and gets new addresses"),
+        ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
         ("wait", [], 0, "wait = TIME"),
         ("linked", [], 30, "linked = NAMES: all in one network and in one piece"),
         ("unbroken", [], 0, "unbroken = NAMES: none of these peers has lost a link since it was ready"),
+        ("path", ["between", "lasts"], 30,
+            "path = direct|relay, between = NAMES: every two of these peers have a link on that path, and keep it for lasts = TIME"),
         ("connected", [], 5, "connected = NAMES: all these clients have a hub"),
         ("served", [], 5, "served = NAMES: all these clients have a hub, and signal to each other by it"),
         ("counted", [], 30, "counted = NAMES: all these clients are told how many members their networks have"),
@@ -66,9 +72,13 @@ internal sealed class LabStepReader(LabNames names)
         "thaw" => new LabStep.Thaw(text, OnUnix(fields, verb)),
         "cut" when Sides(fields, verb) is var (these, those) => new LabStep.Cut(text, these, those),
         "heal" when Sides(fields, verb) is var (these, those) => new LabStep.Heal(text, these, those),
+        "move" => routers.Move(text, fields),
+        "renumber" => routers.Renumber(text, fields),
         "wait" => new LabStep.Wait(text, Time(fields, verb, TimeSpan.Zero)),
         "linked" => new LabStep.Linked(text, names.Peers(fields, verb)),
         "unbroken" => new LabStep.Unbroken(text, names.Peers(fields, verb)),
+        "path" => new LabStep.Path(
+            text, fields.Choice(verb, [.. LabPaths.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero)),
         "connected" => new LabStep.Connected(text, names.Clients(fields, verb)),
         "served" => new LabStep.Served(text, names.Clients(fields, verb)),
         "counted" => new LabStep.Counted(text, names.Clients(fields, verb)),
@@ -98,6 +108,14 @@ internal sealed class LabStepReader(LabNames names)
 
     private static IEnumerable<string> Numbered(LabFields fields, string text) =>
         fields.Has("count") ? Enumerable.Range(1, Count(fields)).Select(number => $"{text}-{number}") : [text];
+
+    private ImmutableArray<string> LinkEnds(LabFields fields)
+    {
+        ImmutableArray<string> peers = names.Peers(fields, "between");
+        return peers is [not LabPlan.Everybody]
+            ? throw fields.Fault("between", $"names only {peers[0]}, and a link needs two peers; write between = [A, B]")
+            : peers;
+    }
 
     private ImmutableArray<string> OnUnix(LabFields fields, string verb) =>
         OperatingSystem.IsWindows()

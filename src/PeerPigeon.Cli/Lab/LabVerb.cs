@@ -22,7 +22,7 @@ internal static class LabVerb
         LabLedger ledger = new(plan);
         List<LabOutcome> outcomes = [];
         IReadOnlyList<LabNote> notes;
-        await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, journal);
+        await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, journal, stop);
         view.Begin(plan, machines?.LinesBy);
         await using (LabCast cast = new(plan, ledger, journal, machines, report))
         {

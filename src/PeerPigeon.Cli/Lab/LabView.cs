@@ -12,8 +12,9 @@ internal sealed class LabView(Surroundings around, bool isJson)
     public void Begin(LabPlan plan, string? linesBy)
     {
         Say($"{plan.Name}{(plan.Description.Length > 0 ? ": " : "")}{Printable.Of(plan.Description)}");
+        string routers = plan.Routers.IsEmpty ? "" : $", {Counted.Of(plan.Routers.Length, "router")}";
         if (!plan.Machines.IsEmpty)
-            Say($"{Counted.Of(plan.Machines.Length, "machine")}{(linesBy is null ? "" : $"; delay and loss by {linesBy}")}");
+            Say($"{Counted.Of(plan.Machines.Length, "machine")}{routers}{(linesBy is null ? "" : $"; delay and loss by {linesBy}")}");
     }
 
     public void Add(LabOutcome outcome)

@@ -27,13 +27,16 @@ internal sealed class LabWatch(LabCast cast, CancellationToken stop)
 
     /// <summary>Lets time pass while nothing breaks.</summary>
     /// <returns>What broke; null: nothing.</returns>
-    public async Task<string?> HoldsAsync(Func<string?> broken, TimeSpan lasts)
+    public Task<string?> HoldsAsync(Func<string?> broken, TimeSpan lasts) => HoldsAsync(() => Task.FromResult(broken()), lasts);
+
+    /// <inheritdoc cref="HoldsAsync(Func{string?}, TimeSpan)" />
+    public async Task<string?> HoldsAsync(Func<Task<string?>> broken, TimeSpan lasts)
     {
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
             TimeSpan left = lasts - Stopwatch.GetElapsedTime(start);
-            string? fault = cast.Lost() ?? broken();
+            string? fault = cast.Lost() ?? await broken();
             if (fault is not null || left <= TimeSpan.Zero)
                 return fault;
             await Task.Delay(left < Look ? left : Look, stop);

@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using PeerPigeon.Cli.Lab.Routers;
 
 namespace PeerPigeon.Cli.Lab.Machines;
 
 /// <summary>A machine of its own, as far as networks go.</summary>
-/// <param name="Number">Its number, from 1; the last one of its address.</param>
+/// <param name="Number">Its number, from 1, which determines its address.</param>
 /// <param name="Name">Its name in the lab.</param>
 /// <param name="Runs">The hubs and peers on it.</param>
 /// <param name="Line">What lies between it and all others.</param>
-internal sealed record LabMachine(int Number, string Name, ImmutableArray<string> Runs, LabLine Line);
+/// <param name="Router">The router whose LAN it starts in; null in a lab without routers.</param>
+internal sealed record LabMachine(int Number, string Name, ImmutableArray<string> Runs, LabLine Line, LabRouter? Router = null);
 
 /// <summary>What happens to each packet that a machine sends or gets.</summary>
 /// <param name="Delay">How long it is under way; a packet between two machines takes the delays of both.</param>

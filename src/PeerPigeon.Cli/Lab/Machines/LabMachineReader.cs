@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Cli.Lab.Routers;
 
 namespace PeerPigeon.Cli.Lab.Machines;
 
@@ -11,12 +12,14 @@ internal static class LabMachineReader
     /// <param name="names">Whom names mean; machines are added.</param>
     /// <param name="peers">All peers.</param>
     /// <param name="processes">All hubs and peers: each runs on one machine.</param>
-    public static ImmutableArray<LabMachine> Read(LabFields root, LabNames names, IEnumerable<string> peers, IEnumerable<string> processes)
+    /// <param name="routers">All routers. If there are any, each machine is behind one.</param>
+    public static ImmutableArray<LabMachine> Read(
+        LabFields root, LabNames names, IEnumerable<string> peers, IEnumerable<string> processes, ImmutableArray<LabRouter> routers)
     {
         ImmutableArray<LabMachine> machines = [
-            .. root.Objects("machines").Select((machine, index) => Read(index + 1, machine.Name, machine.Fields, names, peers))];
+            .. root.Objects("machines").Select((machine, index) => Read(index + 1, machine.Name, machine.Fields, names, peers, routers))];
         if (machines.IsEmpty)
-            return machines;
+            return routers.IsEmpty ? machines : throw root.Fault("routers", "need machines behind them; describe those in lab.machines");
         if (machines.Length > LabMachines.Max)
             throw root.Fault("machines", $"are {machines.Length}; there must be {LabMachines.Max} at most");
         foreach (string process in processes)
@@ -33,13 +36,15 @@ internal static class LabMachineReader
         return machines;
     }
 
-    private static LabMachine Read(int number, string name, LabFields fields, LabNames names, IEnumerable<string> peers)
+    private static LabMachine Read(
+        int number, string name, LabFields fields, LabNames names, IEnumerable<string> peers, ImmutableArray<LabRouter> routers)
     {
-        fields.Only("runs", "delay", "jitter", "loss");
+        fields.Only("runs", "delay", "jitter", "loss", "behind");
         ImmutableArray<string> runs = [
             .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.Everybody ? peers : [one]).Distinct(StringComparer.Ordinal)];
         names.Machine(name, runs, fields);
         TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, LongestDelay);
-        return new(number, name, runs, new(delay, fields.Time("jitter", TimeSpan.Zero, TimeSpan.Zero, delay), fields.Percent("loss")));
+        LabRouter? router = fields.Has("behind") || !routers.IsEmpty ? LabRouterReader.Named(fields, "behind", routers) : null;
+        return new(number, name, runs, new(delay, fields.Time("jitter", TimeSpan.Zero, TimeSpan.Zero, delay), fields.Percent("loss")), router);
     }
 }

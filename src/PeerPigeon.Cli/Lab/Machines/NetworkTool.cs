@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Cli.Lab.Machines;
 
-/// <summary><c>ip</c> and <c>tc</c>, which make networks on Linux.</summary>
+/// <summary>Runs the tools that configure networks on Linux: <c>ip</c>, <c>tc</c>, <c>nft</c> and <c>conntrack</c>.</summary>
 internal static class NetworkTool
 {
     /// <param name="tool">Its name.</param>
@@ -11,9 +11,15 @@ internal static class NetworkTool
     /// <param name="lines">Commands for one run of it; null: <paramref name="arguments"/> are the command.</param>
     /// <returns>What it wrote.</returns>
     /// <exception cref="LabFault">It is missing, or refuses.</exception>
-    public static async Task<string> RunAsync(string tool, IReadOnlyList<string> arguments, IReadOnlyList<string>? lines = null)
+    public static Task<string> RunAsync(string tool, IReadOnlyList<string> arguments, IReadOnlyList<string>? lines = null) =>
+        PipeAsync(tool, lines is null ? arguments : [.. arguments, "-batch", "-"], string.Concat((lines ?? []).Select(line => $"{line}\n")));
+
+    /// <summary>Runs a tool with <paramref name="text"/> on its standard input.</summary>
+    /// <returns>What it wrote.</returns>
+    /// <exception cref="LabFault">It is missing, or refuses.</exception>
+    public static async Task<string> PipeAsync(string tool, IReadOnlyList<string> arguments, string text)
     {
-        ProcessStartInfo start = new(tool, lines is null ? arguments : [.. arguments, "-batch", "-"])
+        ProcessStartInfo start = new(tool, arguments)
         {
             UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true
         };
@@ -22,7 +28,7 @@ internal static class NetworkTool
             using Process process = Process.Start(start)!;
             Task<string> output = process.StandardOutput.ReadToEndAsync(), errors = process.StandardError.ReadToEndAsync();
             await using (StreamWriter input = process.StandardInput)
-                await input.WriteAsync(string.Concat((lines ?? []).Select(line => $"{line}\n")));
+                await input.WriteAsync(text);
             await process.WaitForExitAsync();
             return process.ExitCode == 0
                 ? await output

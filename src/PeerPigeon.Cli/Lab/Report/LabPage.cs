@@ -42,6 +42,7 @@ internal static class LabPage
         Element("section", Element("h2", "Promised all along"), Element("ul", Class("promises"), result.Promises.Select(Promise))),
         Element("section", Element("h2", "Who took part"), Processes(result.Plan)),
         result.Plan.Machines.IsEmpty ? null : Element("section", Element("h2", "Machines"), Machines(result)),
+        result.Plan.Routers.IsEmpty ? null : Element("section", Element("h2", "Routers"), Routers(result.Plan)),
         Element("footer", $"{result.Began.UtcDateTime.ToString("d MMMM yyyy, HH:mm", CultureInfo.InvariantCulture)} UTC · pigeon {Version} · {RuntimeInformation.OSDescription}, {Counted.Of(Environment.ProcessorCount, "processor")}"));
 
     private static string Version => Assembly.GetExecutingAssembly().GetName().Version!.ToString(3);
@@ -95,6 +96,12 @@ internal static class LabPage
             "p", Class("legend"),
             $"Each machine is a network namespace of its own.{(result.LinesBy is { } means ? $" Delay and loss, each way, are made by {means}." : "")}"),
     ];
+
+    private static XElement Routers(LabPlan plan) => Table(
+        ["router", "kind", "addresses", "uplink", "machines at the start"],
+        plan.Routers.Select(router => Row(
+            router.Name, router.KindName, router.FamilyNames, router.Uplink!.Name,
+            string.Join(", ", plan.Machines.Where(machine => machine.Router == router).Select(machine => machine.Name)))));
 
     private static string YesNo(bool value) => value ? "yes" : "no";
 

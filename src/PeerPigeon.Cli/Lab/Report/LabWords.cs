@@ -20,9 +20,14 @@ internal static class LabWords
         LabStep.Thaw thaw => $"Let {Names(thaw.Names)} go on",
         LabStep.Cut cut => $"Cut {Names(cut.Machines)} off from {Names(cut.From)}",
         LabStep.Heal heal => $"Connect {Names(heal.Machines)} with {Names(heal.From)} again",
+        LabStep.Move move => $"Move {move.Machine.Name} behind router {move.To.Name}",
+        LabStep.Renumber renumber => $"Give router {renumber.Router.Name} another address",
         LabStep.Wait wait => $"Wait {Time(wait.Time)}",
         LabStep.Linked linked => $"Expect {Names(linked.Peers)} to be linked, in one piece",
         LabStep.Unbroken unbroken => $"Expect {Names(unbroken.Peers)} to have kept all their links",
+        LabStep.Path path =>
+            $"Expect the links between {Names(path.Between)} to be on path “{path.Name}”"
+            + (path.Lasts > TimeSpan.Zero ? $" for {Time(path.Lasts)}" : ""),
         LabStep.Connected connected => $"Expect the clients of {Names(connected.Names)} to have a hub",
         LabStep.Served served => $"Expect the clients of {Names(served.Names)} to reach each other by their hub",
         LabStep.Counted counted => $"Expect the clients of {Names(counted.Names)} to be told how many they are",
