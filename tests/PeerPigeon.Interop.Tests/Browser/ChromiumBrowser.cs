@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 namespace PeerPigeon.Interop.Tests.Browser;
 
 /// <summary>Debian's Chromium without a window, for the tests of one class.</summary>
-public sealed class ChromiumBrowser : IAsyncLifetime
+public sealed class ChromiumBrowser : ITabBrowser, IAsyncLifetime
 {
     private static readonly string[] Flags =
     [
@@ -46,13 +46,11 @@ public sealed class ChromiumBrowser : IAsyncLifetime
             await _page.DisposeAsync();
     }
 
-    /// <summary>A tab with a mesh that is not connected yet.</summary>
-    /// <param name="network">Its network.</param>
-    /// <param name="peerId">40 hex digits; null for one that the package makes.</param>
-    /// <param name="maxPeers">The option of that name.</param>
-    internal async Task<Tab> OpenAsync(string network, string? peerId = null, int maxPeers = 3)
+    async Task<IBrowserPage> ITabBrowser.OpenPageAsync()
     {
         IPage page = await _context!.NewPageAsync();
-        return await Tab.LoadAsync(page, _page!.Address, network, peerId, maxPeers);
+        ChromiumPage opened = new(page);
+        await page.GotoAsync(_page!.Address);
+        return opened;
     }
 }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Microsoft.Playwright;
 using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
@@ -12,23 +11,22 @@ internal sealed class Tab : IMember
 
     private const int ConsoleLines = 25;
 
-    private readonly IPage _page;
-    private bool _crashed;
+    private readonly IBrowserPage _page;
 
-    private Tab(IPage page, string network)
-    {
-        (_page, Network) = (page, network);
-        _page.Crash += (_, _) => _crashed = true;
-    }
+    private Tab(IBrowserPage page, string network) => (_page, Network) = (page, network);
 
     public string PeerId { get; private set; } = "";
 
     public string Network { get; }
 
-    public static async Task<Tab> LoadAsync(IPage page, string address, string network, string? peerId, int maxPeers)
+    /// <summary>Opens a tab with a mesh that is not connected yet.</summary>
+    /// <param name="browser">The browser to open it in.</param>
+    /// <param name="network">Its network.</param>
+    /// <param name="peerId">40 hex digits; null for one that the package makes.</param>
+    /// <param name="maxPeers">The option of that name.</param>
+    public static async Task<Tab> OpenAsync(ITabBrowser browser, string network, string? peerId = null, int maxPeers = 3)
     {
-        Tab tab = new(page, network);
-        await page.GotoAsync(address);
+        Tab tab = new(await browser.OpenPageAsync(), network);
         tab.PeerId = await tab.AskAsync<string>(
             "open", MemberPatience.Start, "options => tab.open(options)", new { peerId, networkName = network, maxPeers });
         return tab;
@@ -44,6 +42,10 @@ internal sealed class Tab : IMember
 
     /// <summary>Offers that it began so far.</summary>
     public Task<int> OffersAsync() => AskAsync<int>("offers", MemberPatience.Event, "() => tab.offers()");
+
+    /// <summary>Whether the current link with a peer was established from this tab's offer.</summary>
+    public Task<bool> IsOffererAsync(string peer) =>
+        AskAsync<bool>($"role in the link with {Short(peer)}", MemberPatience.Event, "id => tab.isOfferer(id)", peer);
 
     /// <summary>Links that it lost or gave up so far.</summary>
     public Task<int> LostLinksAsync() => AskAsync<int>("lost links", MemberPatience.Event, "() => tab.state.gone.length");
@@ -119,16 +121,7 @@ internal sealed class Tab : IMember
         AskAsync<Dictionary<string, string>?>($"read of record '{key}'", MemberPatience.Event, "key => tab.get(key)", key);
 
     /// <summary>Its script stands still while the browser goes on taking what comes on its links; until disposed.</summary>
-    public async Task<IAsyncDisposable> FreezeAsync()
-    {
-        ICDPSession debugger = await _page.Context.NewCDPSessionAsync(_page);
-        TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        debugger.Event("Debugger.paused").OnEvent += (_, _) => stopped.TrySetResult();
-        await debugger.SendAsync("Debugger.enable");
-        await debugger.SendAsync("Debugger.pause");
-        await stopped.Task.WaitAsync(MemberPatience.Event);
-        return new Frozen(debugger);
-    }
+    public Task<IAsyncDisposable> FreezeAsync() => _page.FreezeAsync();
 
     /// <summary>The tab closes. What it calls after the others then reaches nobody in a network with a name, which it leaves out.</summary>
     public Task VanishAsync() => _page.CloseAsync();
@@ -143,13 +136,13 @@ internal sealed class Tab : IMember
 
     public async Task<string> DescribeAsync()
     {
-        if (_page.IsClosed || _crashed)
-            return $"{this}: {(_crashed ? "crashed" : "closed")}";
+        if (_page.IsClosed || _page.HasCrashed)
+            return $"{this}: {(_page.HasCrashed ? "crashed" : "closed")}";
         try
         {
-            return $"{this}: {await _page.EvaluateAsync<string>("lines => JSON.stringify(tab.describe(lines), null, 1)", ConsoleLines).WaitAsync(Grace)}";
+            return $"{this}: {await _page.EvaluateAsync("lines => JSON.stringify(tab.describe(lines), null, 1)", ConsoleLines).WaitAsync(Grace)}";
         }
-        catch (Exception mute) when (mute is TimeoutException or PlaywrightException)
+        catch (Exception mute) when (mute is TimeoutException or BrowserException)
         {
             return $"{this}: does not answer ({mute.Message})";
         }
@@ -165,21 +158,12 @@ internal sealed class Tab : IMember
     {
         try
         {
-            string json = await _page.EvaluateAsync<string>($"async argument => JSON.stringify(await ({script})(argument)) ?? 'null'", argument).WaitAsync(within + Grace);
+            string json = await _page.EvaluateAsync($"async argument => JSON.stringify(await ({script})(argument)) ?? 'null'", argument).WaitAsync(within + Grace);
             return JsonSerializer.Deserialize<T>(json, JsonSerializerOptions.Web)!;
         }
-        catch (Exception failure) when (failure is TimeoutException or PlaywrightException)
+        catch (Exception failure) when (failure is TimeoutException or BrowserException)
         {
             throw new TimeoutException($"{this}: no '{what}' within {within.TotalSeconds:0} s: {failure.Message}", failure);
-        }
-    }
-
-    private sealed class Frozen(ICDPSession debugger) : IAsyncDisposable
-    {
-        public async ValueTask DisposeAsync()
-        {
-            await debugger.SendAsync("Debugger.disable");
-            await debugger.DetachAsync();
         }
     }
 }

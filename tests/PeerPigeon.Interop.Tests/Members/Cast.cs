@@ -6,15 +6,15 @@ namespace PeerPigeon.Interop.Tests.Members;
 /// <summary>A hub, and everybody whom a test brings onto it. What fails in a phase is told with the state of all.</summary>
 internal sealed class Cast : IAsyncDisposable
 {
-    private readonly ChromiumBrowser _chromium;
+    private readonly ITabBrowser _browser;
     private readonly HubInUse _hub;
     private readonly List<IMember> _members = [];
 
-    private Cast(ChromiumBrowser chromium, HubInUse hub) => (_chromium, _hub) = (chromium, hub);
+    private Cast(ITabBrowser browser, HubInUse hub) => (_browser, _hub) = (browser, hub);
 
-    /// <param name="chromium">Where tabs open.</param>
+    /// <param name="browser">Where tabs open.</param>
     /// <param name="original">1.1.3's hub; null for one of ours.</param>
-    public static async Task<Cast> StartAsync(ChromiumBrowser chromium, OriginalHub? original) => new(chromium, await HubInUse.StartAsync(original));
+    public static async Task<Cast> StartAsync(ITabBrowser browser, OriginalHub? original) => new(browser, await HubInUse.StartAsync(original));
 
     /// <summary>How long a process of ours and another member may take to link on this hub.</summary>
     public TimeSpan LinkPatience => _hub.IsOriginal ? MemberPatience.MeshOfOriginals : MemberPatience.Mesh;
@@ -22,7 +22,7 @@ internal sealed class Cast : IAsyncDisposable
     /// <summary>A tab that is connected with the hub, or with another one.</summary>
     public async Task<Tab> TabAsync(string network, string? peerId = null, Uri? hub = null)
     {
-        Tab tab = await _chromium.OpenAsync(network, peerId);
+        Tab tab = await Tab.OpenAsync(_browser, network, peerId);
         Add(tab);
         await tab.ConnectAsync(hub ?? _hub.Address);
         return tab;

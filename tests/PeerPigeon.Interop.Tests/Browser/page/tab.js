@@ -100,6 +100,7 @@ window.tab = (() => {
     links: () => mesh.getConnectedPeerIds(),
     isOffering: () => offering.length > 0,
     offers: () => offers,
+    isOfferer: id => mesh.connectionManager.peers.get(id).isInitiator,
     broadcast: content => mesh.sendMessage(content),
     direct: (to, content) => mesh.sendDirectMessage(to, content),
     encrypted: (to, content) => mesh.sendEncryptedMessage(to, content),
