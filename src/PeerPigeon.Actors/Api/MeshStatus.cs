@@ -105,7 +105,7 @@ public sealed record UnreachablePeer(PeerId PeerId, NetworkName NetworkName, str
 /// <param name="NextCheck">When the phase may change without news, milliseconds since the Unix epoch; null: only news can change it.</param>
 public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? Since, long? NextCheck)
 {
-    /// <summary>Peers that are in the home network, but are left out of <see cref="HomePeers"/> because no link to them opened.</summary>
+    /// <summary>Peers of the home network that are left out of <see cref="HomePeers"/> because no link to them opened.</summary>
     public int UnreachableHomePeers { get; init; }
 }
 

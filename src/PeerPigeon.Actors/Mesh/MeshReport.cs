@@ -140,7 +140,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     {
         ImmutableArray<UnreachablePeer> before = _unreachable;
         _unreachable = [.. before.Where(peer => peer.NetworkName != told.Network), .. told.Peers];
-        UnreachablePeer[] added = [.. told.Peers.Where(peer => !before.Any(known => (known.PeerId, known.NetworkName) == (peer.PeerId, peer.NetworkName)))];
+        UnreachablePeer[] added = [.. told.Peers.Where(peer => !before.Any(known => known.PeerId == peer.PeerId))];
         foreach (UnreachablePeer peer in added)
         {
             MeshLog.PeerUnreachable.To(log, peer.PeerId, peer.NetworkName, peer.Cause, peer.Remedy);

@@ -292,7 +292,7 @@ internal sealed class TextCommands
         _show($"{status.PeerId.ToShortString()} in {Printable.Of(status.NetworkName.Value)}, {hub} {Printable.Of(status.SignalingUrl?.OriginalString ?? "no hub")}, "
             + $"{status.ConnectedCount} of {status.MinPeers} to {status.MaxPeers} links, peers known: {status.DiscoveredCount}");
         _show($"The network is {status.Privacy}.");
-        foreach (UnreachablePeer peer in status.UnreachablePeers)
+        foreach (UnreachablePeer peer in status.UnreachablePeers.DistinctBy(peer => peer.PeerId))
             _show($"{_paint.Name(peer.PeerId)} cannot be reached: {Printable.Of(peer.Cause)}. To fix it, {peer.Remedy}.");
     }
 

@@ -40,11 +40,11 @@ public sealed class HomeCensus
     /// <param name="HasLink">Whether a link is open in home.</param>
     public readonly record struct Numbers(bool IsKnown, int Home, int Return, bool HasLink);
 
-    /// <summary>Peers that are in home at <paramref name="now"/>, but are left out of the numbers because no link to them opened.</summary>
+    /// <summary>Peers of home, there or away like ourselves, that are left out of the numbers because no link to them opened.</summary>
     public int CountUnreachable(DateTimeOffset now)
     {
         var moment = new Moment(now);
-        return _roll.Peers.Count(peer => peer.IsPresent(moment) && !peer.IsReachable(moment));
+        return _roll.Peers.Count(peer => !peer.IsReachable(moment) && (peer.IsPresent(moment) || peer.IsElsewhere(moment)));
     }
 
     /// <summary>Peers of home as the hub counts them, this one included; null where it does not count.</summary>

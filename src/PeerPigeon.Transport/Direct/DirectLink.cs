@@ -64,7 +64,7 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
     public void OnRoundTrip(TimeSpan sample)
     {
         long ticks = Math.Max(1, sample.Ticks), before = _roundTripTicks;
-        Volatile.Write(ref _roundTripTicks, before == 0 ? ticks : ((3 * before) + ticks) / 4);
+        Volatile.Write(ref _roundTripTicks, before == 0 ? ticks : Math.Min(ticks, (before + ticks) / 2));
     }
 
     public void Start(ILinkReceiver receiver)

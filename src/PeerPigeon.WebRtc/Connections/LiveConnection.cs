@@ -100,7 +100,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
 
     /// <summary>Takes all current candidates of the other side.</summary>
     public void ReplaceCandidates(long now, IEnumerable<string> candidates) =>
-        _session?.Ice.ReplaceRemotes(now, candidates.Select(line => IceCandidate.TryParse(line)).OfType<IceCandidate>());
+        _session?.Ice.ReplaceRemotes(now, [.. candidates.Select(line => IceCandidate.TryParse(line)).OfType<IceCandidate>()]);
 
     public void OnRelayReady(long now) => _session?.Ice.OnPacketRelayReady(now);
 

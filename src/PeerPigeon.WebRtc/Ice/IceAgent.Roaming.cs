@@ -52,11 +52,14 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>The other side searches for a path and sent its current candidates. Our checks open our NAT for its checks.</summary>
-    public void ReplaceRemotes(long now, IEnumerable<IceCandidate> candidates)
+    public void ReplaceRemotes(long now, IReadOnlyList<IceCandidate> candidates)
     {
         if (!IsRoaming)
             return;
+        UdpAddress[] unknown = [.. candidates.Select(candidate => candidate.Address).Where(address => !_remotes.Contains(address))];
         _remotes.Replace(candidates);
+        // A side with a new address was offline for a moment, and may have missed our candidates.
+        _mustAnnounce |= unknown.Any(_remotes.Contains);
         _pairs.RemoveWhere(path => !_remotes.Contains(path.Remote), _selection.Selected);
         PairNewRemotes();
         Search(now);
@@ -70,7 +73,7 @@ internal sealed partial class IceAgent
         if (pair.State != IcePairState.Succeeded)
             _checks.Retry(pair);
         else if (pair == _selection.InUse)
-            _consent.CheckNow(now);
+            _consent.CheckBy(now);
         _isStale = true;
     }
 
@@ -112,6 +115,6 @@ internal sealed partial class IceAgent
         }
 
         _selection.CheckOthers();
-        _consent.CheckNow(now);
+        _consent.CheckBy(now);
     }
 }

@@ -54,11 +54,11 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
         ? Math.Max(Deadline.Micros(options.RoamingDisconnectedAfter), 3 * RoundTrip)
         : Deadline.Micros(options.DisconnectedAfter);
 
-    /// <summary>The path may have died: checks it now, unless a check is under way.</summary>
-    public void CheckNow(long now)
+    /// <summary>Checks the path no later than <paramref name="time"/>, unless a check is under way.</summary>
+    public void CheckBy(long time)
     {
         if (Unanswered == 0)
-            _checkAt = Math.Min(_checkAt, now);
+            _checkAt = Math.Min(_checkAt, time);
     }
 
     /// <summary>The other side gave a sign of life.</summary>

@@ -3,6 +3,9 @@ namespace PeerPigeon.WebRtc;
 /// <summary>Where the agent is, as its pair in use comes, goes silent and returns.</summary>
 internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
 {
+    /// <summary>Microseconds until a new path is measured again: its first sample includes the work of the handshake.</summary>
+    private const long RemeasureAfter = 1_000_000;
+
     public IceState State { get; private set; }
 
     /// <summary>Why <see cref="State"/> is failed, in words.</summary>
@@ -59,6 +62,8 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
         consent.Renew(now);
         consent.Hear(now);
         Reconnect();
+        if (selection.IsRoaming)
+            consent.CheckBy(now + RemeasureAfter);
     }
 
     /// <summary>An authentic check or answer came over a pair.</summary>

@@ -77,7 +77,8 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
         return at >= 0;
     }
 
-    public void Measure(long roundTrip) => RoundTrip = RoundTrip == 0 ? Math.Max(roundTrip, 1) : ((RoundTrip * 7) + roundTrip) / 8;
+    // Samples come seconds apart, and a busy process only ever inflates them: a lower one is taken at once, a higher one by half.
+    public void Measure(long roundTrip) => RoundTrip = Math.Max(1, RoundTrip == 0 ? roundTrip : Math.Min(roundTrip, (RoundTrip + roundTrip) / 2));
 
     /// <summary>Begins anew, to be checked as soon as its turn comes.</summary>
     public void Reset(IcePairState state, long firstRetransmit)
