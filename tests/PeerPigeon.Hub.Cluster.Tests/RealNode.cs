@@ -3,8 +3,10 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Akka.Remote.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
@@ -18,26 +20,32 @@ public sealed class Orders : UntypedActor
 /// <summary>A service that is a member of an Akka.Cluster, with real sockets on loopback, and has a hub.</summary>
 public sealed class RealNode : IAsyncDisposable
 {
-    private readonly IHost _host;
+    private readonly WebApplication _host;
 
-    private RealNode(IHost host) => _host = host;
+    private RealNode(WebApplication host) => _host = host;
 
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
     public HubGate Gate => HubExtension.Of(System);
 
+    public string Url => _host.Urls.First();
+
     /// <summary>Starts a service and joins the cluster of another, or begins one.</summary>
     public static async Task<RealNode> StartAsync(RealNode? seed = null)
     {
-        HostApplicationBuilder builder = Host.CreateApplicationBuilder();
+        WebApplicationBuilder builder = WebApplication.CreateBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
         builder.Services.AddAkka("service", akka => akka
             .AddHocon(HoconConfig.Parse("akka { loglevel = WARNING, stdout-loglevel = OFF }"), HoconAddMode.Prepend)
             .WithRemoting("127.0.0.1", 0)
             .WithClustering()
             .WithShardRegion<Orders>(
                 "orders", _ => Props.Create<Orders>(), new OrderExtractor(), new ShardOptions { StateStoreMode = StateStoreMode.DData })
-            .WithPeerPigeonHubCluster());
+            .WithPeerPigeonHubCluster()
+            .WithHubNatTraversal());
         RealNode node = new(builder.Build());
+        node._host.MapPeerPigeonHub();
         await node._host.StartAsync();
         var cluster = Akka.Cluster.Cluster.Get(node.System);
         await cluster.JoinAsync(seed is null ? cluster.SelfAddress : Akka.Cluster.Cluster.Get(seed.System).SelfAddress);
@@ -51,7 +59,7 @@ public sealed class RealNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _host.StopAsync();
-        _host.Dispose();
+        await _host.DisposeAsync();
     }
 
     private sealed class OrderExtractor() : HashCodeMessageExtractor(maxNumberOfShards: 10)

@@ -51,6 +51,10 @@ public sealed class SerializerTests : IDisposable
         (new HubNews.Networks([new(Gaming, 1, 2, 3)], [Work]), "networks", "010667616d696e67010203010577c3b6726b"),
         (HubNews.GetAll.Instance, "get-all", ""),
         (new Presence(IsInHub: true, "a", Members: 3), "presence", "01016103"),
+        (new RelayMessages.Bound(new(Gaming, new(1, 2))), "relay-bound", "0667616d696e670102"),
+        (new RelayMessages.Found(new(Gaming, new(ulong.MaxValue, 3))), "relay-found", "0667616d696e67ffffffffffffffffff0103"),
+        (new RelayMessages.Data(Gaming, Frame, Position: 7), "relay-data", "0667616d696e67027b7d07"),
+        (new RelayMessages.Ack(7), "relay-ack", "07"),
     ];
 
     private readonly ActorSystem _system = ActorSystem.Create("serializer");

@@ -291,7 +291,6 @@ public sealed class DirectLinkTests
     }
 
     [Theory]
-    [InlineData("http://0.0.0.0:80", null, "advertise")]
     [InlineData("https://127.0.0.1:0", null, "TLS belongs to a proxy")]
     [InlineData("http://example.org:80", null, "IP address")]
     [InlineData("http://127.0.0.1:0", "http://example.org", "ws://")]

@@ -87,7 +87,7 @@ public sealed record MeshStatus
 /// <param name="HomeCount">Peers of the home network as the hub counts them, this one included; null where the hub does not count.</param>
 public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 {
-    /// <summary>Whether the address that was tried last is this peer's own: it is the first of a network without a hub, and waits for others.</summary>
+    /// <summary>Whether the address tried last is this peer's own: it is the first peer of a network without a hub.</summary>
     public bool IsOwnAddress { get; init; }
 }
 

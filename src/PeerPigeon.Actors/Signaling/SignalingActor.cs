@@ -394,7 +394,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             MeshLog.HubLost.To(_log, WebSocketSignalingConnector.Describe(hub), reason);
         _isLossTold = true;
         Uri next = _wanted.Value!.Hub;
-        Context.Parent.Tell(new HubLost(hub, reason, pause) { IsRivalled = isRivalled, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
+        Context.Parent.Tell(
+            new HubLost(hub, reason, pause) { IsRivalled = isRivalled, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
     }
 
     // Whoever leaves has left, whatever becomes of the last word.

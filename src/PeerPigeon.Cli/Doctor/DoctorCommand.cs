@@ -129,7 +129,9 @@ internal static class DoctorCommand
         List<(RtcIceServer Server, Finding Finding)> given = [];
         foreach (string text in servers)
         {
-            RtcIceServer server = RtcIceServer.TryParse(text, out RtcIceServer? read, out string? error) ? read : throw new UnreachableException(error);
+            RtcIceServer server = RtcIceServer.TryParse(text, out RtcIceServer? read, out string? error)
+                ? read
+                : throw new UnreachableException(error);
             given.Add((server, await IceChecks.RunAsync(server, around.Time, stop)));
             yield return given[^1].Finding;
         }

@@ -38,7 +38,8 @@ internal static class NatProbe
             return new(NatType.Untested, null);
         using IDatagramSocket socket = DatagramSockets.Bind(new(IPAddress.IPv6Any, 0), DatagramSocketKind.Plain);
         IPEndPoint[][] resolved = await Task.WhenAll(servers.Select(server => ResolveAsync(server, stop)));
-        Probes probes = new([.. resolved.SelectMany(all => all).Distinct().Select(where => new StunProbe(UdpAddress.From(where), RandomNumberGenerator.Fill))]);
+        Probes probes = new(
+            [.. resolved.SelectMany(all => all).Distinct().Select(where => new StunProbe(UdpAddress.From(where), RandomNumberGenerator.Fill))]);
         long start = time.GetTimestamp();
         for (TimeSpan now = TimeSpan.Zero; now < Timeout && !probes.IsDone; now = time.GetElapsedTime(start))
         {

@@ -26,8 +26,11 @@ internal sealed class ReachChecks(Uri hub, HubOffer offer, NetworkName network, 
 
         var servers = given.Concat(named).ToArray();
         NatResult nat = await NatProbe.RunAsync(
-            [.. NatTraversal.StunServersOf(hub, offer.IceServers), .. servers.Select(entry => entry.Server).Where(server => !server.IsTcp)], time, stop);
-        bool hasRelay = (offer.HasRelay && relay.Severity == Severity.Ok) || servers.Any(entry => entry is { Server.IsTurn: true, Finding.Severity: Severity.Ok });
+            [.. NatTraversal.StunServersOf(hub, offer.IceServers), .. servers.Select(entry => entry.Server).Where(server => !server.IsTcp)],
+            time,
+            stop);
+        bool hasRelay = (offer.HasRelay && relay.Severity == Severity.Ok)
+            || servers.Any(entry => entry is { Server.IsTurn: true, Finding.Severity: Severity.Ok });
         return [.. findings, .. ReachFindings.Of(nat), relay, ReachFindings.Verdict(nat.Type, hasRelay)];
     }
 }

@@ -18,7 +18,8 @@ internal static class RelayCheck
         Uri hub, NetworkName network, Func<CancellationToken, ValueTask<string?>>? token, TimeProvider time, CancellationToken stop)
     {
         using WebSocketSignalingConnector connector = new(time: time);
-        using RelayClient relay = new((IRelayConnector)connector.With(hub, token), PeerId.FromBytes(RandomNumberGenerator.GetBytes(20)), network, time);
+        PeerId self = PeerId.FromBytes(RandomNumberGenerator.GetBytes(20));
+        using RelayClient relay = new((IRelayConnector)connector.With(hub, token), self, network, time);
         UInt128 key = BinaryPrimitives.ReadUInt128BigEndian(RandomNumberGenerator.GetBytes(16));
         Echo echo = new(time);
         relay.UseHub(hub);

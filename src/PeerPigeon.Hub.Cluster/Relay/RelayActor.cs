@@ -23,7 +23,8 @@ internal sealed class RelayActor(RelayServer relay, Func<IReadOnlyCollection<Act
 
     /// <param name="relay">The relay of this process.</param>
     /// <param name="others">The actors of this kind at the other processes that can be reached.</param>
-    public static Props Props(RelayServer relay, Func<IReadOnlyCollection<ActorSelection>> others) => Akka.Actor.Props.Create<RelayActor>(relay, others);
+    public static Props Props(RelayServer relay, Func<IReadOnlyCollection<ActorSelection>> others) =>
+        Akka.Actor.Props.Create<RelayActor>(relay, others);
 
     protected override void PreStart() => Akka.Cluster.Cluster.Get(Context.System)
         .Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.MemberRemoved));

@@ -40,7 +40,12 @@ internal sealed class IceServerSettings
         var granted = _servers.Where(entry => !entry.Server.IsTurn || isAuthenticated || ServesAnonymous).ToArray();
         return reply with
         {
-            Servers = [.. granted.Select(entry => (entry.UsesSecret ? WithCredentials(entry.Server, client, now) : entry.Server).ToUrlWithCredentials())],
+            Servers =
+            [
+                .. granted
+                    .Select(entry => entry.UsesSecret ? WithCredentials(entry.Server, client, now) : entry.Server)
+                    .Select(server => server.ToUrlWithCredentials()),
+            ],
             RefreshAfter = granted.Any(entry => entry.UsesSecret) ? Math.Max(1, (int)(_lifetime.TotalSeconds / 2)) : null,
         };
     }

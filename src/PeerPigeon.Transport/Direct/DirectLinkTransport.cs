@@ -56,7 +56,8 @@ public sealed class DirectLinkTransport : ILinkTransport
     internal DirectLinkOptions Options { get; }
 
     /// <summary>Whether it listens, but only peers of this machine can call it.</summary>
-    internal bool IsLoopbackOnly => Options.Listen is { } listen && (Options.Advertise.IsDefaultOrEmpty ? [listen] : Options.Advertise).All(url => url.IsLoopback);
+    internal bool IsLoopbackOnly =>
+        Options.Listen is { } listen && (Options.Advertise.IsDefaultOrEmpty ? [listen] : Options.Advertise).All(url => url.IsLoopback);
 
     internal TimeProvider Time { get; }
 

@@ -306,7 +306,8 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
             }
 
             ReadOnlySpan<byte> frame = payload.Span;
-            if (RelayFrame.TypeOf(frame) == RelayFrameType.Data && client._channels.TryGetValue(RelayFrame.KeyOf(frame), out IRelayReceiver? receiver))
+            if (RelayFrame.TypeOf(frame) == RelayFrameType.Data
+                && client._channels.TryGetValue(RelayFrame.KeyOf(frame), out IRelayReceiver? receiver))
                 receiver.OnDatagrams(MemoryMarshal.AsMemory(payload)[RelayFrame.DataHeaderBytes..], RelayFrame.SegmentOf(frame));
         }
 

@@ -82,12 +82,14 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
         return new WithTokens(this, new(hubs, token));
     }
 
-    Task<SocketChannel> IRelayConnector.ConnectToRelayAsync(Uri hub, PeerId self, CancellationToken stop) => ConnectToRelayAsync(hub, self, null, stop);
+    Task<SocketChannel> IRelayConnector.ConnectToRelayAsync(Uri hub, PeerId self, CancellationToken stop) =>
+        ConnectToRelayAsync(hub, self, null, stop);
 
     private async Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, HubTokenSource? tokens, CancellationToken stop)
     {
         Check(hub);
-        OpenSocket socket = await OpenAsync(hub, HubAddress.WithPeer(hub, self), (_options.KeepAliveInterval, _options.KeepAliveTimeout), tokens, stop);
+        OpenSocket socket = await OpenAsync(
+            hub, HubAddress.WithPeer(hub, self), (_options.KeepAliveInterval, _options.KeepAliveTimeout), tokens, stop);
         return new WebSocketSignalingConnection(new(socket.Socket, socket.Stream, _options.Limits, _time));
     }
 

@@ -111,7 +111,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         _engine.Touch(this);
     }
 
-    /// <summary>These are our candidates now. New ones are trickled during the handshake; an open connection that roams restarts its checks.</summary>
+    /// <summary>Sets the local candidates. New ones are trickled during the handshake; an open, roaming connection checks again.</summary>
     public void Announce(long now, ImmutableArray<IceCandidate> candidates)
     {
         if (_session is null || _isOver)
@@ -254,7 +254,8 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     private void ShowPath(IceAgent ice)
     {
         var roundTrip = TimeSpan.FromMicroseconds(ice.RoundTrip);
-        if (_path is not { } path || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes) != (ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges))
+        if (_path is not { } path
+            || (path.IsRelayed, path.RoundTrip, path.IsRecovering, path.Changes) != (ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges))
             _path = new(ice.IsRelayed, roundTrip, ice.IsRecovering, ice.PathChanges);
     }
 

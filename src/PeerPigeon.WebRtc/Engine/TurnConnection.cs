@@ -59,7 +59,8 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
         {
             ended($"no TLS connection: {e.Message.TrimEnd('.')}; check that its certificate is for {tlsHost}, and that this machine trusts it");
         }
-        catch (Exception e) when (e is SocketException or IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception e)
+            when (e is SocketException or IOException or InvalidDataException or OperationCanceledException or ObjectDisposedException)
         {
             ended($"no TCP connection: {e.Message}");
         }

@@ -1,6 +1,8 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What a description offers beyond standard WebRTC. Other stacks ignore both attributes, and an answer has them only if the offer did.</summary>
+/// <summary>
+/// What a description offers beyond standard WebRTC. Other stacks ignore both attributes, and an answer has them only if the offer did.
+/// </summary>
 /// <remarks>
 /// <c>a=x-pigeon-roaming</c> turns on <see cref="IceAgent.IsRoaming"/>. <c>a=x-pigeon-sctp-init</c> carries the body of our SCTP INIT, which
 /// saves the two round trips of the SCTP handshake. Its cookie defends against forged addresses, and DTLS already does that.

@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>The basic STUN server of RFC 8489 §12: answers a Binding request with the address that it came from.</summary>
 internal static class StunResponder
 {
-    /// <summary>Bytes that a buffer for the response must have. A response is at most 2.6 times as long as its request.</summary>
+    /// <summary>Bytes that a buffer for the response must have. A response is at most 2.2 times as long as its request.</summary>
     public const int MaxResponseBytes = Stun.HeaderBytes + 24 + 8;
 
     /// <summary>Writes the response to a datagram.</summary>

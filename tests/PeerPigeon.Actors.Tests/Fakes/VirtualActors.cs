@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using PeerPigeon.ActorKernel;
-using PeerPigeon.Core;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 using PeerPigeon.TestKit;
@@ -33,7 +32,7 @@ public sealed class VirtualActors : IDisposable
             Key = _key,
             Cipher = new([]),
             Verifier = new EcdsaSignatureVerifier(),
-            NewRandom = new SeededRandom(1).Fork,
+            NewRandom = new Core.SeededRandom(1).Fork,
             WallClock = () => Time.Now + ClockSkew,
         };
         Mesh = new(_key.Id, ports, MeshSettings.Parse(config, options ?? new()), new());

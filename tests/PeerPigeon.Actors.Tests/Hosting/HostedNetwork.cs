@@ -15,17 +15,26 @@ internal sealed class HostedNetwork : IAsyncDisposable
     public static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     private readonly List<IHost> _hosts = [];
-    private readonly HubServer _hub;
+    private readonly string _hubSettings;
+    private HubServer _hub;
 
-    private HostedNetwork(HubServer hub) => _hub = hub;
+    private HostedNetwork(HubServer hub, string hubSettings) => (_hub, _hubSettings) = (hub, hubSettings);
 
     public Uri Hub => new(_hub.Urls[0]);
 
-    public static async Task<HostedNetwork> StartAsync() =>
-        new(await HubServer.StartAsync(new()
-        {
-            Urls = ["http://127.0.0.1:0"], Config = HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }")
-        }));
+    /// <summary>Settings under <c>peerpigeon</c> for the hosts that start from now on.</summary>
+    public string Settings { get; set; } = "";
+
+    public static async Task<HostedNetwork> StartAsync(string hubSettings = "") =>
+        new(await StartHubAsync("http://127.0.0.1:0", hubSettings), hubSettings);
+
+    /// <summary>Stops the hub, and starts another at its address.</summary>
+    public async Task RestartHubAsync()
+    {
+        string url = _hub.Urls[0];
+        await _hub.DisposeAsync();
+        _hub = await StartHubAsync(url, _hubSettings);
+    }
 
     /// <summary>Starts a host with one mesh.</summary>
     /// <param name="options">Changes its options.</param>
@@ -35,7 +44,7 @@ internal sealed class HostedNetwork : IAsyncDisposable
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddAkka("backend", akka => akka
-            .AddHocon(HoconConfig.Parse(Quiet), HoconAddMode.Prepend)
+            .AddHocon(HoconConfig.Parse($"{Quiet}\npeerpigeon {{ {Settings} }}"), HoconAddMode.Prepend)
             .WithPeerPigeon(mesh =>
             {
                 mesh.NetworkName = "team";
@@ -86,4 +95,9 @@ internal sealed class HostedNetwork : IAsyncDisposable
 
         await _hub.DisposeAsync();
     }
+
+    private static Task<HubServer> StartHubAsync(string url, string settings) => HubServer.StartAsync(new()
+    {
+        Urls = [url], Config = HoconConfig.Parse($"akka {{ loglevel = OFF, stdout-loglevel = OFF }}\npeerpigeon.hub {{ {settings} }}"),
+    });
 }

@@ -42,7 +42,7 @@ public sealed class SecretTests : IDisposable
     [InlineData("hub --listen http://me:hunter2@127.0.0.1:0", "--listen 'http://…@127.0.0.1:0' holds a user and password")]
     [InlineData("join ws://HERE --network a turn:me:hunter2@HERE", "unexpected argument '…@HERE'")]
     [InlineData("join ws://HERE --network a --ice-servr=turn:me:hunter2@HERE", "unknown option '…@HERE'; did you mean --ice-server?")]
-    [InlineData("join ws://HERE --network a --ice-server turns:me:hunter2@HERE", "--ice-server: an ICE server must be")]
+    [InlineData("join ws://HERE --network a --ice-server stuns:me:hunter2@HERE", "--ice-server: an ICE server must be")]
     [InlineData("join ws://HERE --network a --http me:hunter2@HERE", "--http '…@HERE'")]
     public async Task An_error_does_not_repeat_a_password(string arguments, string said)
     {

@@ -49,7 +49,7 @@ public sealed class UnusableArgumentsTests : IDisposable
     [InlineData("join ws://HERE --network a --link carrier", "use webrtc or direct")]
     [InlineData("join ws://HERE --network a --udp everywhere", "--udp 'everywhere' must be IP:PORT")]
     [InlineData("join ws://HERE --network a --udp 127.0.0.1:70000", "--udp '127.0.0.1:70000' must be IP:PORT")]
-    [InlineData("join ws://HERE --network a --ice-server http://HERE", "must be stun:HOST[:PORT] or turn:USER:PASSWORD@HOST[:PORT]")]
+    [InlineData("join ws://HERE --network a --ice-server http://HERE", "must be stun:HOST[:PORT], turn:USER:PASSWORD@HOST[:PORT]")]
     [InlineData("join ws://HERE --network a --ice-server turn:HERE", "needs a user and a password")]
     [InlineData("join ws://HERE --network a --http 65536", "--http '65536' must be a whole number of a TCP port from 0 to 65535")]
     [InlineData("join ws://HERE --network a --newcomers", "--newcomers and --newcomer-token-file are for the port of --http; give it too")]

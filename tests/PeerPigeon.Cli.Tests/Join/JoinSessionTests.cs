@@ -79,7 +79,7 @@ public sealed class JoinSessionTests : IDisposable
 
         (string Typed, string Shown)[] dialogue =
         [
-            ("/peers", "bbbb0000  gaming        direct   outgoing  connected  js/1"),
+            ("/peers", "bbbb0000  gaming        direct   outgoing  connected  direct        -  js/1"),
             ("/members", "about 1000 in gaming, this peer included"),
             ("/members", "bbbb0000  here  ours/1"),
             ("/members", "aaaaaaaa  may be gone  unproven"),

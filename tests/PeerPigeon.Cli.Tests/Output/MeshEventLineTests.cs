@@ -81,9 +81,10 @@ public sealed class MeshEventLineTests : IDisposable
         Assert.Equal(
             ["peerId", "connected", "signalingUrl", "networkName", "originalNetworkName", "isInFallbackMode", "allowGlobalFallback", "connectedCount", "totalPeerCount",
                 "minPeers", "maxPeers", "discoveredCount", "autoConnect", "autoDiscovery", "evictionStrategy", "xorRouting", "isPrivate", "privacy",
-                "fallback", "hub"],
+                "fallback", "hub", "unreachablePeers"],
             status.Properties().Select(property => property.Name));
-        Assert.Equal(["state", "homePeers", "since", "nextCheck"], ((JObject)status["fallback"]!).Properties().Select(property => property.Name));
-        Assert.Equal(["connected", "url", "homeCount"], ((JObject)status["hub"]!).Properties().Select(property => property.Name));
+        Assert.Equal(
+            ["state", "homePeers", "unreachableHomePeers", "since", "nextCheck"], ((JObject)status["fallback"]!).Properties().Select(property => property.Name));
+        Assert.Equal(["connected", "url", "homeCount", "isOwnAddress"], ((JObject)status["hub"]!).Properties().Select(property => property.Name));
     }
 }

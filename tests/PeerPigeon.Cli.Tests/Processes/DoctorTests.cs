@@ -17,9 +17,10 @@ public class DoctorTests
 
             Assert.Equal(0, await doctor.ExitAsync(Patience.End));
             Assert.Equal(
-                ["openssl", "udp", "http", "state", "disk", "hub", "clock", "session"],
+                ["openssl", "udp", "ipv6", "http", "state", "disk", "hub", "clock", "session", "relay", "reach"],
                 Checks(doctor).Select(finding => (string?)finding["check"]).Where(check => check != "files"));
             Assert.All(Checks(doctor), finding => Assert.NotEqual("error", (string?)finding["severity"]));
+            Assert.Contains(Checks(doctor), finding => ((string)finding["message"]!).Contains("relay returns a packet", StringComparison.Ordinal));
             Assert.Equal(0, (int)doctor.Events[^1]["errors"]!);
         }
         finally

@@ -56,7 +56,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
         Assert.Equal(0, await RunAsync("status"));
         Assert.Equal(["peer      " + _mesh.PeerId, "network   gaming"], _out.Lines.Take(2));
         Assert.Equal(0, await RunAsync("peers"));
-        Assert.Equal($"{Other}  gaming   connected   direct   outgoing      1.5 kB        2 B  ours/1", _out.Lines[1]);
+        Assert.Equal($"{Other}  gaming   connected   direct   direct        -  outgoing      1.5 kB        2 B  ours/1", _out.Lines[1]);
         Assert.Equal(0, await RunAsync("send", "good morning"));
         Assert.Equal(["sent in gaming"], _out.Lines);
         Assert.Equal(0, await RunAsync("dm", "bbcc", "psst"));

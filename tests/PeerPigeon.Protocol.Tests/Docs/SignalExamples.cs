@@ -18,6 +18,8 @@ internal static class SignalExamples
         SignalKind.NetworkCounts => Known(Read<NetworkCountsData>(data, NetworkCountsData.TryRead)),
         SignalKind.Challenge => Known(Read<ChallengeData>(data, ChallengeData.TryRead)),
         SignalKind.Proof => Known(Read<KeyProof>(data, KeyProof.TryRead)),
+        SignalKind.IceServers => Known(Read<IceServersData>(data, IceServersData.TryRead)),
+        SignalKind.IceCandidate => Known(Read<IceCandidateData>(data, IceCandidateData.TryRead)),
         SignalKind.Offer when DirectOffer.Matches(data) => Known(Read<DirectOffer>(data, DirectOffer.TryRead)),
         SignalKind.Answer when DirectAnswer.Matches(data) => Known(Read<DirectAnswer>(data, DirectAnswer.TryRead)),
         SignalKind.Offer or SignalKind.Answer => Known(Read<SessionDescription>(data, SessionDescription.TryRead)),

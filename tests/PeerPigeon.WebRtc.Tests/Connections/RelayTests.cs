@@ -88,10 +88,10 @@ public sealed class RelayTests
     {
         FormatException refused = Assert.Throws<FormatException>(() => new RtcEndpoint(new()
         {
-            Bind = IPAddress.Loopback, IceServers = [new("turns:example.org")]
+            Bind = IPAddress.Loopback, IceServers = [new("stuns:example.org")]
         }));
 
-        Assert.Contains("turn:…?transport=tcp", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("use stun:", refused.Message, StringComparison.Ordinal);
     }
 
     private static void Allocate(Socket socket, Coturn coturn, string user)

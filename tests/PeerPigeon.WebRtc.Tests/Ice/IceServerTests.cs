@@ -12,19 +12,22 @@ public sealed class IceServerTests
     [InlineData("turn:example.org:80?transport=udp", "turn example.org 80 udp")]
     [InlineData("turn:example.org?transport=tcp", "turn example.org 3478 tcp")]
     [InlineData("turn:[::1]:80?transport=TCP", "turn ::1 80 tcp")]
+    [InlineData("turns:example.org", "turn example.org 5349 tls")]
+    [InlineData("turns:example.org:443?transport=tcp", "turn example.org 443 tls")]
     public void A_URL_is_read(string url, string expected)
     {
         IceServerAddress address = Assert.Single(new IceServer(url) { Username = "u", Credential = "c" }.Parse());
 
-        Assert.Equal(expected, $"{(address.IsTurn ? "turn" : "stun")} {address.Host} {address.Port} {(address.IsTcp ? "tcp" : "udp")}");
+        string transport = address switch { { IsTls: true, IsTcp: true } => "tls", { IsTcp: true } => "tcp", _ => "udp" };
+        Assert.Equal(expected, $"{(address.IsTurn ? "turn" : "stun")} {address.Host} {address.Port} {transport}");
     }
 
     [Theory]
-    [InlineData("", "must begin with stun: or turn:")]
-    [InlineData("example.org", "must begin with stun: or turn:")]
-    [InlineData("http://example.org", "must begin with stun: or turn:")]
-    [InlineData("stuns:example.org", "asks for TLS")]
-    [InlineData("turns:example.org?transport=tcp", "turn:…?transport=tcp")]
+    [InlineData("", "must begin with stun:, turn: or turns:")]
+    [InlineData("example.org", "must begin with stun:, turn: or turns:")]
+    [InlineData("http://example.org", "must begin with stun:, turn: or turns:")]
+    [InlineData("stuns:example.org", "asks STUN over TLS")]
+    [InlineData("turns:example.org?transport=udp", "TURN over DTLS")]
     [InlineData("stun:", "no usable host; write stun:host")]
     [InlineData("stun://example.org", "no usable host")]
     [InlineData("turn:a b", "no usable host; write turn:host")]

@@ -1,0 +1,88 @@
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>A probe must not close a link that is moving to another path.</summary>
+public sealed class LinkProbesTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    private readonly LinkBench _bench = new("");
+    private readonly LinkProbes _probes;
+    private readonly RoamingLink _link;
+
+    public LinkProbesTests()
+    {
+        _link = new(_bench.Link);
+        _bench.Remote.Attach(2, _link);
+        _probes = new(Timeout, _bench.Remote, _bench.Output, _bench.Clock, _bench.Ends.Add);
+    }
+
+    [Fact]
+    public void A_neighbour_that_does_not_answer_over_a_working_path_loses_its_link()
+    {
+        _probes.Probe();
+
+        _bench.Clock.Advance(Timeout);
+
+        Assert.Single(_bench.Ends);
+    }
+
+    [Fact]
+    public void The_probe_waits_while_the_link_recovers_and_once_more_after_it_has_moved()
+    {
+        _probes.Probe();
+        _link.IsRecovering = true;
+        _bench.Clock.Advance(5 * Timeout);
+        (_link.IsRecovering, _link.PathChanges) = (false, 1);
+
+        _bench.Clock.Advance(Timeout);
+        Assert.Empty(_bench.Ends);
+        _bench.Clock.Advance(Timeout);
+        Assert.Single(_bench.Ends);
+    }
+
+    [Fact]
+    public void A_neighbour_whose_hub_session_ended_gets_only_one_more_timeout_to_recover()
+    {
+        _link.IsRecovering = true;
+        _probes.Probe(hasLeftHub: true);
+
+        _bench.Clock.Advance(Timeout);
+        Assert.Empty(_bench.Ends);
+        _bench.Clock.Advance(Timeout);
+        Assert.Single(_bench.Ends);
+    }
+
+    private sealed class RoamingLink(FakeLink link) : ILink, IRoamingLink
+    {
+        public bool IsRecovering { get; set; }
+
+        public int PathChanges { get; set; }
+
+        public PeerId Local => link.Local;
+
+        public PeerId Remote => link.Remote;
+
+        public NetworkName Network => link.Network;
+
+        public string Kind => link.Kind;
+
+        public bool IsProven => link.IsProven;
+
+        public long PendingBytes => link.PendingBytes;
+
+        public long BytesIn => link.BytesIn;
+
+        public long BytesOut => link.BytesOut;
+
+        public void OnCandidates(RawJson data) => throw new NotSupportedException();
+
+        public void Start(ILinkReceiver receiver) => link.Start(receiver);
+
+        public SendOutcome TrySend(LinkFrame frame) => link.TrySend(frame);
+
+        public void Close(string reason) => link.Close(reason);
+    }
+}

@@ -1,0 +1,31 @@
+using System.Net;
+using PeerPigeon.Cli.Doctor;
+
+namespace PeerPigeon.Cli.Tests.Doctor;
+
+public sealed class NatFindingsTests
+{
+    [Theory]
+    [InlineData("", "UdpBlocked")]
+    [InlineData("192.0.2.1:5000 192.0.2.1:5000", "None")]
+    [InlineData("203.0.113.1:5000", "Unknown")]
+    [InlineData("203.0.113.1:6000 203.0.113.1:6000", "EndpointIndependent")]
+    [InlineData("203.0.113.1:6000 203.0.113.1:6001", "Symmetric")]
+    [InlineData("[2001:db8::1]:5000 203.0.113.1:6000 203.0.113.1:6000", "EndpointIndependent")]
+    [InlineData("[2001:db8::1]:5000 [2001:db8::1]:5000", "None")]
+    public void The_type_of_a_NAT_follows_from_what_the_servers_saw(string seen, string type)
+    {
+        IPEndPoint[] mapped = [.. seen.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPEndPoint.Parse)];
+
+        NatResult result = NatProbe.Classify(mapped, localPort: 5000, own: [IPAddress.Parse("192.0.2.1"), IPAddress.Parse("2001:db8::1")]);
+
+        Assert.Equal(type, result.Type.ToString());
+    }
+
+    [Fact]
+    public void Without_a_relay_every_type_of_NAT_gets_a_warning_with_a_remedy() => Assert.All(Enum.GetValues<NatType>(), type =>
+    {
+        Assert.Equal(Severity.Ok, ReachFindings.Verdict(type, hasRelay: true).Severity);
+        Assert.True(ReachFindings.Verdict(type, hasRelay: false) is { Severity: Severity.Warning, Remedy: not null });
+    });
+}
