@@ -13,13 +13,18 @@ internal sealed class Coturn : IDisposable
     private readonly Process _process;
 
     public Coturn(params string[] more)
+        : this(["--no-tls"], more)
+    {
+    }
+
+    private Coturn(string[] tls, string[] more)
     {
         Address = FindFree();
         string[] arguments =
         [
             "-n", "-a", "-u", "pigeon:secret", "-r", "example.org", "-L", "127.0.0.1", "-E", "127.0.0.1", "-p", $"{Address.Port}",
             "--allow-loopback-peers", "--no-cli",
-            "--no-tls", "--no-dtls", "--no-rfc5780", "-m", "1", "--simple-log", "-l", Path.Combine(_directory, "log"), "--no-stdout-log",
+            .. tls, "--no-dtls", "--no-rfc5780", "-m", "1", "--simple-log", "-l", Path.Combine(_directory, "log"), "--no-stdout-log",
             "--pidfile", Path.Combine(_directory, "pid"), "-b", Path.Combine(_directory, "db"), .. more,
         ];
         _process = Process.Start(new ProcessStartInfo("turnserver", arguments)
@@ -31,6 +36,10 @@ internal sealed class Coturn : IDisposable
     }
 
     public IPEndPoint Address { get; }
+
+    /// <summary>One that also takes TLS connections at <see cref="Address"/>.</summary>
+    public static Coturn WithTls(string certificateFile, string keyFile, params string[] more) =>
+        new(["--cert", certificateFile, "--pkey", keyFile, "--tls-listening-port", $"{FindFree().Port}"], more);
 
     public void Dispose()
     {

@@ -58,7 +58,8 @@ public sealed partial class SignalingActor
         Retry("no answer to a ping; this machine's address may have changed", TimeSpan.Zero, isRivalled: false);
     }
 
-    private sealed record HubSuspected(bool HasNetworkChanged) : IDeadLetterSuppression;
+    /// <inheritdoc cref="NatTraversal.HubSuspected" />
+    internal sealed record HubSuspected(bool HasNetworkChanged) : IDeadLetterSuppression;
 
     private sealed class PongOverdue
     {

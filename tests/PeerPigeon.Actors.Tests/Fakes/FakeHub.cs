@@ -16,6 +16,9 @@ public sealed class FakeHub : ISignalingConnector
 
     public bool IsDown { get; set; }
 
+    /// <summary>Why connections fail while it is down.</summary>
+    public string Fault { get; set; } = "connection refused";
+
     public FakeHubConnection Last => Attempts[^1] ?? throw new InvalidOperationException("the last connection was refused");
 
     public Task<ImmutableArray<NetworkListing>> ListNetworksAsync(Uri hub, CancellationToken stop) => IsDown
@@ -26,7 +29,7 @@ public sealed class FakeHub : ISignalingConnector
     {
         Attempts.Add(IsDown ? null : new());
         return IsDown
-            ? Task.FromException<ISignalingConnection>(new SignalingException("connection refused"))
+            ? Task.FromException<ISignalingConnection>(new SignalingException(Fault))
             : Task.FromResult<ISignalingConnection>(Last);
     }
 }

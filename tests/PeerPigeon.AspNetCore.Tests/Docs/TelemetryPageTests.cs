@@ -75,6 +75,7 @@ public sealed partial class TelemetryPageTests
     {
         "Histogram" => "histogram",
         "Counter" or "ObservableCounter" => "counter",
+        "ObservableGauge" => "gauge",
         _ => "up-down counter",
     };
 

@@ -60,6 +60,11 @@ public sealed class UnusableArgumentsTests : IDisposable
     [InlineData("hub --listen ws://127.0.0.1:3000", "must start with http:// or https://")]
     [InlineData("hub --listen http://localhost:0", "use http://127.0.0.1:0")]
     [InlineData("hub --listen http://127.0.0.1:3000/hub", "leave it out")]
+    [InlineData("hub --no-stun --stun-listen 127.0.0.1:0", "which --no-stun turns off")]
+    [InlineData("hub --listen http://127.0.0.1:0 --public-address http://hub", "'http://hub'")]
+    [InlineData("hub --listen http://127.0.0.1:0 --ice-server http://127.0.0.1", "stun:")]
+    [InlineData("hub --listen http://127.0.0.1:0 --ice-server turn:127.0.0.1", "secret")]
+    [InlineData("join ws://HERE --network a --direct-advertise example.org", "must be ws://HOST:PORT")]
     [InlineData("hub --cluster-dns localhost", "--cluster-dns is for a hub of several processes: give --cluster HOST:PORT too")]
     [InlineData(
         "hub --cluster 127.0.0.1:1 --cluster-dns localhost --cluster-member 127.0.0.1:1", "--cluster-member and --cluster-dns exclude one another")]

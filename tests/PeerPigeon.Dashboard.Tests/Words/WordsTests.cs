@@ -38,6 +38,25 @@ public sealed class WordsTests
         Assert.Equal(sentence, StatusWords.Of(status, Now, TimeZoneInfo.Utc));
     }
 
+    [Theory]
+    [InlineData(FallbackPhase.Thin, "Without a link: gaming has 2 peers that cannot be reached.")]
+    [InlineData(FallbackPhase.Fallback, "On the way to global, because gaming has 2 peers that cannot be reached.")]
+    public void A_home_with_unreachable_peers_is_not_called_empty(FallbackPhase phase, string sentence)
+    {
+        MeshStatus status = new()
+        {
+            PeerId = PeerId.Parse(new string('a', PeerId.TextLength)),
+            NetworkName = NetworkName.Parse("gaming"),
+            OriginalNetworkName = NetworkName.Parse("gaming"),
+            IsActive = true,
+            Fallback = new(phase, 0, null, null) { UnreachableHomePeers = 2 },
+        };
+        Assert.Equal(sentence, StatusWords.Of(status, Now, TimeZoneInfo.Utc));
+    }
+
+    [Theory, InlineData(null, "–"), InlineData(0.26, "0.3 ms"), InlineData(81.6, "82 ms")]
+    public void A_round_trip_is_rounded(double? milliseconds, string text) => Assert.Equal(text, StatusWords.RoundTrip(milliseconds));
+
     [Theory, InlineData(-1, "12:02:30"), InlineData(-24 * 60, "2026-02-28 12:03"), InlineData(12 * 60, "2026-03-02 00:03")]
     public void A_moment_of_another_day_has_its_date(int minutes, string words) =>
         Assert.Equal(words, StatusWords.Moment(Now.AddMinutes(minutes), Now, TimeZoneInfo.Utc));
