@@ -40,7 +40,7 @@ internal sealed class SharedSockets : IExtension
         : options.HubToken is { } token ? Signaling.WithToken(options.Hubs, _ => new(token))
         : Signaling;
 
-    /// <summary>What applies the help of a mesh's hub to its links; the mesh disposes it.</summary>
+    /// <summary>Creates what applies a hub's STUN servers and relay to the links of one mesh. The caller disposes it.</summary>
     /// <param name="self">The mesh.</param>
     /// <param name="links">The result of <see cref="LinksAsync"/>.</param>
     /// <param name="signaling">The result of <see cref="SignalingOf"/>.</param>

@@ -15,15 +15,14 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private bool _isProbing;
     private bool _isHeard;      // since the last probe
     private int _pathChanges;
-    private int? _extensionsLeft;      // null: as many as a recovering link needs
+    private bool _isPresumedDead;
 
     /// <summary>Asks the neighbour, unless it is being asked.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
     public void Probe(bool hasLeftHub = false)
     {
-        // Its process has probably ended. But a peer that changed its address replaces its session too, and needs a moment for the link.
-        if (hasLeftHub && remote.Link is not null)
-            _extensionsLeft ??= 1;
+        // Its process has probably ended, and messages are lost for as long as the link waits for another path.
+        _isPresumedDead |= hasLeftHub && remote.Link is not null;
         if (remote.Link is null || _isProbing)
             return;
         (_isProbing, _isHeard) = (true, false);
@@ -34,6 +33,9 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     /// <summary>The neighbour said something, whatever it was.</summary>
     public void OnHeard() => _isHeard = true;
 
+    /// <summary>A signal of the neighbour arrived. If its hub session ended, it has a new one, as after a change of address.</summary>
+    public void OnSignal() => _isPresumedDead = false;
+
     public void OnPong(LinkControl.Pong pong)
     {
         if (pong.Nonce == _nonce)
@@ -43,7 +45,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     /// <summary>No answer is awaited any more.</summary>
     public void Stop()
     {
-        (_isProbing, _extensionsLeft) = (false, null);
+        _isProbing = _isPresumedDead = false;
         clock.Cancel("probe");
     }
 
@@ -54,8 +56,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     }
 
     // A link that moves to another path delivers the ping and its answer late. If it finds no path, it closes by itself.
-    private bool IsMoving() => remote.Link is IRoamingLink link
-        && (link.PathChanges != _pathChanges || (link.IsRecovering && (_extensionsLeft is null || _extensionsLeft-- > 0)));
+    private bool IsMoving() => remote.Link is IRoamingLink link && (link.PathChanges != _pathChanges || (link.IsRecovering && !_isPresumedDead));
 
     private void OnExpired()
     {

@@ -64,7 +64,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case SendForReceipt m: _receipts.Send(m.Utf8, m.Message); break;
             case MakeOffer m: _handshakes.Offer(m); break;
             case TakeOffer m: _handshakes.Answer(m); break;
-            case TakeSignal m: _handshakes.OnSignal(m); break;
+            case TakeSignal m: _probes.OnSignal(); _handshakes.OnSignal(m); break;
             case AbandonHandshake m: _handshakes.Abandon(m.Reason); break;
             case LinkCallbacks.Emitted m: _handshakes.OnEmitted(m); break;
             case LinkCallbacks.Failed m: _handshakes.OnFailed(m); break;

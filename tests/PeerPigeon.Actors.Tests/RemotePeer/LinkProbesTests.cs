@@ -43,16 +43,17 @@ public sealed class LinkProbesTests
         Assert.Single(_bench.Ends);
     }
 
-    [Fact]
-    public void A_neighbour_whose_hub_session_ended_gets_only_one_more_timeout_to_recover()
+    [Theory, InlineData(false, 1), InlineData(true, 0)]
+    public void A_neighbour_whose_hub_session_ended_gets_time_to_recover_only_if_it_signals_again(bool signals, int ends)
     {
         _link.IsRecovering = true;
         _probes.Probe(hasLeftHub: true);
+        if (signals)
+            _probes.OnSignal();
 
         _bench.Clock.Advance(Timeout);
-        Assert.Empty(_bench.Ends);
-        _bench.Clock.Advance(Timeout);
-        Assert.Single(_bench.Ends);
+
+        Assert.Equal(ends, _bench.Ends.Count);
     }
 
     private sealed class RoamingLink(FakeLink link) : ILink, IRoamingLink

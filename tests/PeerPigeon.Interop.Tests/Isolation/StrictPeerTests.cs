@@ -41,7 +41,9 @@ public sealed class StrictPeerTests(OriginalHub original) : IClassFixture<Origin
             Assert.DoesNotContain(strict.Events, line => line["result"] is JObject result && result["messageId"] is not null);
             Assert.DoesNotContain(strict.Events, line => (string?)line["event"] is "network" or "peer-connected");
             Assert.NotEmpty(strictLine.ToHub);
-            Assert.All(strictLine.ToHub, message => Assert.Equal("gaming", (string?)JObject.Parse(message)["networkName"]));
+            Assert.All(
+                strictLine.ToHub.Where(message => message != """{"type":"ice-servers"}"""),
+                message => Assert.Equal("gaming", (string?)JObject.Parse(message)["networkName"]));
             Assert.All(strictLine.FromHub, message => Assert.DoesNotContain("global", message, StringComparison.Ordinal));
 
             // Neither its id nor its network's name nor its words.
