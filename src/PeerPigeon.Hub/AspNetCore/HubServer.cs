@@ -135,8 +135,9 @@ public sealed class HubServer : IAsyncDisposable
         });
 
         WebApplication web = builder.Build();
+        // Kestrel's "*" is "[::]" too, but falls back to 0.0.0.0 on a machine without IPv6.
         foreach (string url in options.Urls)
-            web.Urls.Add(url);
+            web.Urls.Add(url.Replace("://[::]", "://*", StringComparison.Ordinal));
         // A proxy on this machine says who called and by which name; others are not believed.
         web.UseForwardedHeaders(new()
         {
