@@ -14,7 +14,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
 {
     // A record that is stamped further ahead than five minutes is refused by everybody.
     private static readonly TimeSpan WorstSkew = TimeSpan.FromMinutes(5), LittleSkew = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan SlowHub = TimeSpan.FromSeconds(1), Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SlowHub = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(10);
 
     // Bytes of the object that /health answers, 1 MiB; it has a few hundred.
     private const int MaxHealthBytes = 1 << 20;
@@ -30,7 +30,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         try
         {
             DateTimeOffset before = time.GetUtcNow();
-            using HttpResponseMessage answer = await pages.GetAsync(hub, "health", Patience, stop);
+            using HttpResponseMessage answer = await pages.GetAsync(hub, "health", Timeout, stop);
             DateTimeOffset after = time.GetUtcNow();
             string body = await answer.Content.ReadAsStringAsync(stop);
             return [Health(pages.Describe(answer), answer, body), Clock(Told(answer, body), before, after)];
@@ -103,7 +103,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
                 hub, PeerId.FromBytes(RandomNumberGenerator.GetBytes(20)), stop);
             Greeting greeting = new();
             connection.Start(greeting);
-            SignalMessage? said = await greeting.Said.WaitAsync(Patience, time, stop);
+            SignalMessage? said = await greeting.Said.WaitAsync(Timeout, time, stop);
             TimeSpan took = time.GetElapsedTime(start);
             if (said is not null)
                 Offer = await AskOfferAsync(connection, greeting, said, stop);
@@ -117,7 +117,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         catch (Exception refused) when (refused is SignalingException or TimeoutException)
         {
             return Finding.Error(
-                "session", Printable.Of(refused is TimeoutException ? $"{hub} says nothing for {Patience.TotalSeconds:0} s" : refused.Message),
+                "session", Printable.Of(refused is TimeoutException ? $"{hub} says nothing for {Timeout.TotalSeconds:0} s" : refused.Message),
                 "start the hub (pigeon hub), check its address, and that proxies let WebSockets through");
         }
     }
@@ -128,7 +128,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         if (!capabilities.Contains(Capabilities.IceServers))
             return new(capabilities.Contains(Capabilities.Relay), new());
         connection.TrySend(SignalCodec.Encode(SignalMessage.Create(SignalKind.IceServers)));
-        return new(capabilities.Contains(Capabilities.Relay), await greeting.IceServers.WaitAsync(Patience, time, stop));
+        return new(capabilities.Contains(Capabilities.Relay), await greeting.IceServers.WaitAsync(Timeout, time, stop));
     }
 
     private sealed class Greeting : ISignalingReceiver

@@ -77,7 +77,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _fault = fault = e.Message;   // whatever it was, a fault of the application's code too: whoever waits for the link is told
+            _fault = fault = e.Message;   // the observer must learn of every failure, also one in the application's code
         }
 
         bool isOurs = TryEnd();
