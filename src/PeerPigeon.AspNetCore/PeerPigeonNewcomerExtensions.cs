@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -37,9 +36,8 @@ public static class PeerPigeonNewcomerExtensions
         return Map(endpoints, pattern, hub);
     }
 
-    /// <summary>Keeps tokens that browsers have in the URL out of the host's logs.</summary>
-    internal static IServiceCollection HideQueryTokens(this IServiceCollection services) =>
-        services.AddSingleton<IHttpContextFactory, TokenMovingContextFactory>();
+    /// <summary>Keeps tokens in URLs out of the logs of a host that has only our routes.</summary>
+    internal static void HideQueryTokens(IServiceProvider services) => QueryTokenFilter.Install(services, ownsHost: true);
 
     /// <summary>Maps the way to a hub for newcomers.</summary>
     internal static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, NewcomerHub hub)

@@ -16,6 +16,7 @@ public sealed class AttackTests
     [InlineData("spam", 30)]
     [InlineData("route-poison", 60)]
     [InlineData("forged-ack", 100)]      // among fewer, two who relay broadcasts cut the honest in two by chance: docs/security.md
+    [InlineData("impersonate", 30)]
     [InlineData("replay", 60)]
     [InlineData("replay", 16)]      // some peers have links with the adversaries alone
     public void The_honest_go_on_during_an_attack(string plan, int nodes)

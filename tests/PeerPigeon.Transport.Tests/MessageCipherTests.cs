@@ -57,7 +57,7 @@ public sealed class MessageCipherTests
         recipient.KeyAt(Now.AddDays(21));
 
         Assert.Null(Open(recipient, sent, "id"));
-        Assert.Equal([1, 2, 3, 3], saved);
+        Assert.Equal([1, 2, 3, 2, 3], saved);
         recipient.Dispose();
         recipient.KeyAt(Now.AddDays(22));
         Assert.Equal(4, saved.Count);

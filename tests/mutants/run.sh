@@ -24,6 +24,7 @@ scenarios() {
     no-damping | no-dwell) echo flapping soak ;;
     renewal-is-a-write) echo cut-off soak ;;
     private-in-clear) echo private ;;
+    any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
     own-documents-are-not-loaded | later-write-undoes-deletion | documents-are-not-compared | told-is-taken | owner-is-not-checked) echo storage ;;
     revoked-reader-stays | documents-of-any-network | count-begins-anew) echo storage ;;
     *) echo fallback soak ;;
@@ -40,7 +41,7 @@ for name in "${names[@]}"; do
   caught=
   for scenario in $(scenarios "$name"); do
     for ((seed = 1; seed <= seeds && ${#caught} == 0; seed++)); do
-      out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" --seed "$seed" --json 2>/dev/null) && continue
+      out=$(dotnet "$copy/src/PeerPigeon.Cli/bin/Release/net10.0/pigeon.dll" sim "$scenario" $([[ $scenario == attack ]] && echo --plan impersonate --nodes 30) --seed "$seed" --json 2>/dev/null) && continue
       [[ $out == *'"violation"'* ]] || { echo "$name: $scenario did not run" >&2; exit 1; }
       caught=$(grep -o '"checker":"[A-Za-z]*"' <<<"$out" | sort | uniq -c | sort -rn | sed 's/.*:"\(.*\)"/\1/' | paste -sd, - || true)
       echo "$name: $caught ($scenario, seed $seed)"

@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Timestamp">Clock of the sender, milliseconds since the Unix epoch.</param>
 /// <param name="Hops">Relays on the way; 0 from a neighbour.</param>
 /// <param name="Direct">Whether it was addressed to this peer alone.</param>
-/// <param name="Encrypted">Whether only its addressee could read it on the way. What a legacy peer encrypted is still so in the content.</param>
+/// <param name="Encrypted">Whether it was encrypted for this peer, or for a group whose key this peer has, and decrypted here.</param>
 /// <param name="Verified">Whether a valid signature by the key behind <paramref name="From"/> covers it.</param>
 public sealed record MeshMessage(
     PeerId From, [property: JsonConverter(typeof(ContentConverter))] JToken Content, NetworkName NetworkName,

@@ -128,6 +128,12 @@ public sealed record MeshPeer(
     /// <summary><c>direct</c>, or <c>relay</c> while the hub or a TURN server relays the link. It can change while the link is open.</summary>
     public string Path { get; init; } = DirectPath;
 
+    /// <summary>
+    /// Whether the peer proved its id with its key when the link opened. If not, binary messages and streams on this link may be another's:
+    /// legacy peers and peers with a given id have no key.
+    /// </summary>
+    public bool IsProven { get; init; }
+
     /// <summary>The smoothed round-trip time of the path, in milliseconds; null while it has not been measured.</summary>
     public double? RttMs { get; init; }
 }

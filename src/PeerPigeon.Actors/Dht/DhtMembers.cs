@@ -9,8 +9,8 @@ internal sealed class DhtMembers
 {
     private readonly PeerId _self;
     private readonly DhtNeighbours _neighbours;
-    private Dictionary<PeerId, MemberFact> _known = [];
-    private Dictionary<PeerId, MemberFact> _former = [];
+    private Dictionary<PeerIdentity, MemberFact> _known = [];
+    private Dictionary<PeerIdentity, MemberFact> _former = [];
     private List<PeerId> _others = [];
     private Holders? _holders;
 
@@ -64,10 +64,10 @@ internal sealed class DhtMembers
     private void Reckon()
     {
         var others = new List<PeerId>(_known.Count + _neighbours.Native.Count);
-        foreach ((PeerId peer, MemberFact member) in _known)
+        foreach (MemberFact member in _known.Values)
         {
             if (HoldsRecords(member))
-                others.Add(peer);
+                others.Add(member.Id);
         }
 
         foreach ((PeerId peer, ImmutableArray<string> capabilities) in _neighbours.Native)

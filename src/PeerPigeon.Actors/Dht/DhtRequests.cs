@@ -22,7 +22,7 @@ internal sealed class DhtRequests : IDhtWork
     private readonly Dictionary<long, Request> _sent = [];
     private readonly List<Request> _waiting = [];
     private readonly List<(DateTimeOffset Due, Request Request)> _putOff = [];      // to members that are busy
-    private readonly Dictionary<PeerId, DateTimeOffset> _unreachable = [];
+    private readonly Dictionary<PeerIdentity, DateTimeOffset> _unreachable = [];
     private int _inTime;        // of those that were sent, the ones that nobody is late with
 
     /// <summary>Nothing is asked.</summary>
@@ -109,7 +109,7 @@ internal sealed class DhtRequests : IDhtWork
 
         ResumePutOff(now);
         SendWaiting();
-        foreach (PeerId peer in _unreachable.Where(pair => pair.Value <= now).Select(pair => pair.Key).ToArray())
+        foreach (PeerIdentity peer in _unreachable.Where(pair => pair.Value <= now).Select(pair => pair.Key).ToArray())
             _unreachable.Remove(peer);
     }
 

@@ -42,7 +42,7 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
     public ProvenRecord? Best { get; private set; }
 
     /// <summary>What each of those who answered holds.</summary>
-    public Dictionary<PeerId, UInt128> Seen { get; } = [];
+    public Dictionary<PeerIdentity, UInt128> Seen { get; } = [];
 
     /// <summary>This is what we hold ourselves.</summary>
     public void SeeOwn(ProvenRecord? held)

@@ -16,7 +16,7 @@ internal sealed class HeardFrames(
     public void OnHeard(NetworkRouterProtocol.Heard heard)
     {
         GossipFrame frame = heard.Frame;
-        PeerId? maker = frame.Signature is not null && frame.From.SameBytes(heard.Via) ? heard.Via : null;
+        PeerId? maker = frame.IsSigned && frame.From == heard.Via ? heard.Via : null;
         bool isVerified = heard.Standing == FrameStanding.Verified;
         if (!TryRead(frame.Content, isVerified ? maker : null, out ImmutableArray<RecordMessage> messages))
             return;

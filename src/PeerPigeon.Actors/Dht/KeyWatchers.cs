@@ -6,12 +6,12 @@ namespace PeerPigeon.Actors;
 /// <summary>Members that watch keys of one shard, each until its lease is over.</summary>
 internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
 {
-    private readonly SortedDictionary<string, SortedDictionary<PeerId, DateTimeOffset>> _byKey = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SortedDictionary<PeerIdentity, DateTimeOffset>> _byKey = new(StringComparer.Ordinal);
 
     /// <summary>A member watches a key until then; it watches no more if that has passed.</summary>
     public void Watch(string key, PeerId peer, DateTimeOffset until, DateTimeOffset now)
     {
-        bool known = _byKey.TryGetValue(key, out SortedDictionary<PeerId, DateTimeOffset>? watchers);
+        bool known = _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, DateTimeOffset>? watchers);
         if (until <= now)
         {
             watchers?.Remove(peer);
@@ -37,16 +37,16 @@ internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
 
     /// <summary>Who watches a key now.</summary>
     public ImmutableArray<PeerId> Of(string key, DateTimeOffset now) =>
-        _byKey.Count > 0 && _byKey.TryGetValue(key, out SortedDictionary<PeerId, DateTimeOffset>? watchers)
-            ? [.. watchers.Where(watcher => watcher.Value > now).Select(watcher => watcher.Key)]
+        _byKey.Count > 0 && _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, DateTimeOffset>? watchers)
+            ? [.. watchers.Where(watcher => watcher.Value > now).Select(watcher => watcher.Key.Id)]
             : [];
 
     /// <summary>Forgets whose lease is over.</summary>
     public void Sweep(DateTimeOffset now)
     {
-        foreach ((string key, SortedDictionary<PeerId, DateTimeOffset> watchers) in _byKey.ToArray())
+        foreach ((string key, SortedDictionary<PeerIdentity, DateTimeOffset> watchers) in _byKey.ToArray())
         {
-            foreach (PeerId peer in watchers.Where(watcher => watcher.Value <= now).Select(watcher => watcher.Key).ToArray())
+            foreach (PeerIdentity peer in watchers.Where(watcher => watcher.Value <= now).Select(watcher => watcher.Key).ToArray())
                 watchers.Remove(peer);
             if (watchers.Count == 0)
                 _byKey.Remove(key);

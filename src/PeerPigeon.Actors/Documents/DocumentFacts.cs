@@ -15,7 +15,7 @@ internal static class DocumentFacts
             DocumentSecrecy.Show(held.Entry.Key, opened.Label), browsers?.Value ?? opened.Value.ToToken(), SpaceOf(held.Entry), held.Entry.Writer,
             held.Entry.Time, VersionOf(held.Entry), network, held.Proof.Level == ProofLevel.Verified)
         {
-            Readers = [.. opened.Readers?.Keys ?? []],
+            Readers = [.. opened.Readers?.Keys.Select(reader => reader.Id) ?? []],
             Metadata = browsers?.Metadata,
             History = held.Entry.Past,
         };

@@ -27,15 +27,15 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
     /// <param name="value">The value.</param>
     /// <param name="readers">Their ids and public keys.</param>
     /// <exception cref="MeshException">One of the keys is none.</exception>
-    public RawJson Seal(string name, RawJson value, IReadOnlyDictionary<PeerId, string> readers)
+    public RawJson Seal(string name, RawJson value, IReadOnlyDictionary<PeerIdentity, string> readers)
     {
         byte[] secret = new byte[KeyBytes], salt = new byte[SaltBytes];
         random.NextBytes(secret);
         random.NextBytes(salt);
         JObject parts = [];
-        foreach ((PeerId reader, string publicKey) in readers)
+        foreach ((PeerIdentity reader, string publicKey) in readers)
         {
-            byte[] wrapping = Agree(publicKey, salt, name, key.Id, reader)
+            byte[] wrapping = Agree(publicKey, salt, name, key.Id, reader.Id)
                 ?? throw new MeshException(MeshErrors.NotEncrypted, $"the key of peer {reader} cannot be used to encrypt");
             // The key stays with the document, so that it can be written anew for a reader who is not here.
             parts[reader.ToString()] = new JObject { ["key"] = publicKey, ["secret"] = Base64Url.EncodeToString(Encrypt(wrapping, secret)) };
@@ -67,11 +67,11 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
     }
 
     /// <summary>For whom a value is encrypted, and their public keys.</summary>
-    public static ImmutableSortedDictionary<PeerId, string> ReadersOf(RawJson encrypted)
+    public static ImmutableSortedDictionary<PeerIdentity, string> ReadersOf(RawJson encrypted)
     {
         if (!TryRead(encrypted, out _, out JObject? readers, out _))
-            return ImmutableSortedDictionary<PeerId, string>.Empty;
-        ImmutableSortedDictionary<PeerId, string>.Builder found = ImmutableSortedDictionary.CreateBuilder<PeerId, string>();
+            return ImmutableSortedDictionary<PeerIdentity, string>.Empty;
+        ImmutableSortedDictionary<PeerIdentity, string>.Builder found = ImmutableSortedDictionary.CreateBuilder<PeerIdentity, string>();
         foreach (JProperty reader in readers.Properties())
         {
             if (PeerId.TryParse(reader.Name, out PeerId id) && reader.Value is JObject part && part["key"] is JValue { Value: string publicKey })

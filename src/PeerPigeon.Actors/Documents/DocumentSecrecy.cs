@@ -38,7 +38,7 @@ internal sealed class DocumentSecrecy
     /// <param name="value">What is to be read.</param>
     /// <param name="readers">By whom; null: by every member.</param>
     /// <exception cref="MeshException">This peer has no key.</exception>
-    public RawJson SealFor(DhtKey key, RawJson value, IReadOnlyDictionary<PeerId, string>? readers) =>
+    public RawJson SealFor(DhtKey key, RawJson value, IReadOnlyDictionary<PeerIdentity, string>? readers) =>
         readers is null ? value
         : _readers is null ? throw new MeshException(
             MeshErrors.NotEncrypted,
@@ -69,7 +69,7 @@ internal sealed class DocumentSecrecy
 
         if (!entry.IsPrivate || entry.IsDeleted)
             return opened with { Value = value };
-        ImmutableSortedDictionary<PeerId, string> readers = DocumentReaders.ReadersOf(value);
+        ImmutableSortedDictionary<PeerIdentity, string> readers = DocumentReaders.ReadersOf(value);
         bool isForUs = _readers is not null && entry.Signature is { } signature
             && _readers.TryOpen(entry.Key.Stored, value, (entry.Writer, signature.Key), out value);
         return opened with { Value = isForUs ? value : default, Readers = readers };
@@ -103,5 +103,5 @@ internal sealed record OpenedEntry(string Label, string Item, RawJson Value)
     public bool IsArriving { get; init; }
 
     /// <summary>Who can read a private value, and their public keys.</summary>
-    public ImmutableSortedDictionary<PeerId, string>? Readers { get; init; }
+    public ImmutableSortedDictionary<PeerIdentity, string>? Readers { get; init; }
 }

@@ -44,7 +44,7 @@ internal sealed class DocumentWrites(MeshContext mesh, DocumentBook book, Docume
         if (key is null || Held(key) is not { Entry: { IsDeleted: false, IsPrivate: true } } held)
             throw new MeshException(MeshErrors.NotFound, $"there is no private document '{set.Name}' of this peer; others are read by everybody");
         RequireOwner(key, set.Name);
-        ImmutableSortedDictionary<PeerId, string> readers = ReadersAfter(held, set.Name);
+        ImmutableSortedDictionary<PeerIdentity, string> readers = ReadersAfter(held, set.Name);
         Document document = catalogue.Read(key)!;
         if (set.Reader.SameBytes(mesh.Self) || readers.ContainsKey(set.Reader) == set.MayRead)
         {
@@ -119,9 +119,9 @@ internal sealed class DocumentWrites(MeshContext mesh, DocumentBook book, Docume
             ? key
             : throw new MeshException(MeshErrors.BadKey, error.Replace("key ", "name ", StringComparison.Ordinal));
 
-    private ImmutableSortedDictionary<PeerId, string> Ourselves => _key is null
-        ? ImmutableSortedDictionary<PeerId, string>.Empty
-        : ImmutableSortedDictionary<PeerId, string>.Empty.Add(_key.Id, _key.PublicKey);
+    private ImmutableSortedDictionary<PeerIdentity, string> Ourselves => _key is null
+        ? ImmutableSortedDictionary<PeerIdentity, string>.Empty
+        : ImmutableSortedDictionary<PeerIdentity, string>.Empty.Add(_key.Id, _key.PublicKey);
 
     private string PublicKeyOf(PeerId peer)
     {
@@ -134,7 +134,7 @@ internal sealed class DocumentWrites(MeshContext mesh, DocumentBook book, Docume
     }
 
     // Who can read what is written over a private document: whoever could read that.
-    private ImmutableSortedDictionary<PeerId, string> ReadersAfter(ProvenEntry? held, string name)
+    private ImmutableSortedDictionary<PeerIdentity, string> ReadersAfter(ProvenEntry? held, string name)
     {
         if (held is not { Entry: { IsDeleted: false, IsPrivate: true } entry } || book.Open(entry) is not { } opened)
             return Ourselves;
@@ -209,7 +209,7 @@ internal sealed class DocumentWrites(MeshContext mesh, DocumentBook book, Docume
     }
 
     private void Write(
-        DhtKey key, string label, string name, RawJson value, IReadOnlyDictionary<PeerId, string>? readers, Action<object> end)
+        DhtKey key, string label, string name, RawJson value, IReadOnlyDictionary<PeerIdentity, string>? readers, Action<object> end)
     {
         ProvenEntry? held = Held(key);
         // Tabs go on reading what began as theirs.

@@ -21,6 +21,7 @@ internal sealed class MeshHost
     private SqliteRecordStorage? _records;
     private SqliteDocumentStorage? _documents;
     private MessageCipher? _cipher;
+    private ITimer? _keyExpiry;
     private readonly IDisposable _traced;
     private IDisposable? _metered;
 
@@ -29,27 +30,30 @@ internal sealed class MeshHost
         _options = options;
         _state = state;
         _key = key;
+        HubUrlTokens tokens = new();
+        Uri? hub = choices.Hub is null ? null : tokens.Remove(choices.Hub);
         _view = new(new()
         {
             PeerId = self,
             NetworkName = choices.Network,
             OriginalNetworkName = choices.Network,
             AllowGlobalFallback = choices.AllowGlobalFallback,
-            SignalingUrl = choices.Hub,
+            SignalingUrl = hub,
             MinPeers = options.MinPeers,
             MaxPeers = options.MaxPeers,
             AutoConnect = options.AutoConnect,
             EncryptsDirectMessages = key is not null,
-            Hub = new(Connected: false, choices.Hub, HomeCount: null),
+            Hub = new(Connected: false, hub, HomeCount: null),
         })
         {
             Handlers = _handlers,
+            HubTokens = tokens,
             Networks = options.NetworkKey is null ? null : new(MeshChoices.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),
         };
         _traced = MeshTracer.Watch(_view);
         if (state is not null)
         {
-            _keeper = new(state, TimeProvider.System, options.Hubs);
+            _keeper = new(state, TimeProvider.System, options.Hubs, tokens);
             _view.StatusNoted += _keeper.OnStatus;
         }
 
@@ -146,7 +150,9 @@ internal sealed class MeshHost
             }
 
             _cipher = _key is null ? null : OpenCipher(log);
-            ISignalingConnector signaling = sockets.SignalingOf(_options);
+            _keyExpiry = TimeProvider.System.CreateTimer(
+                _ => _cipher?.EraseExpired(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, TimeSpan.FromHours(1));
+            ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
             NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
             // Not with the mesh's other state: relayed links need it until the last of them has closed.
             system.RegisterOnTermination(traversal.Dispose);
@@ -167,7 +173,7 @@ internal sealed class MeshHost
             {
                 FormerIds = _state?.FormerIds(Mesh.PeerId) ?? [],
                 NetworkSecret = _options.NetworkSecret,
-                Hubs = _options.Hubs,
+                Hubs = [.. _options.Hubs.Select(_view.HubTokens.Remove).Distinct()],
             };
             bool unlisted = _options.Unlisted ?? (_view.Networks is not null || !_view.Status.AllowGlobalFallback);
             object answer = await supervisor.Ask<object>(
@@ -229,6 +235,7 @@ internal sealed class MeshHost
             await _records.DisposeAsync();
         if (_documents is not null)
             await _documents.DisposeAsync();
+        _keyExpiry?.Dispose();
         _cipher?.Dispose();
         _state?.Dispose();
     }

@@ -8,7 +8,7 @@ internal sealed class SuspicionLimits(int perMinute)
 {
     private const int Remembered = 256;
 
-    private readonly SortedDictionary<PeerId, RateLimit> _limits = [];
+    private readonly SortedDictionary<PeerIdentity, RateLimit> _limits = [];
     private readonly Queue<PeerId> _order = [];
 
     public bool TryTake(PeerId suspecter, DateTimeOffset now)

@@ -29,6 +29,8 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
         if (standing == FrameStanding.Forged)
             mesh.Counters.Drop(DropReason.ForgedSignature);
+        else if (!verified && mesh.IsKeyKnown(frame.From))
+            mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
         else if (bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
             MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.NameOf(frame.Network) };
@@ -60,9 +62,11 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
         RawJson said = deliver.Opened.IsAbsent ? frame.Content : deliver.Opened;
         bool isForGroup = groups.TryOpen(said, out RawJson opened);
         JToken content = (isForGroup ? opened : said).ToToken();
-        bool encrypted = deliver.IsForUsAlone || isForGroup || frame.Subtype == Subtypes.Encrypted
-            || content is JObject { } envelope && envelope["encrypted"]?.Type == JTokenType.Boolean && (bool)envelope["encrypted"]!;
-        return new(frame.From, content, frame.Network, frame.IdText, frame.Timestamp, frame.Hops, Direct: frame.To is not null, encrypted, verified)
+
+        // Only what this peer decrypted counts: any sender can label clear text as encrypted, or name an addressee in a broadcast.
+        return new(
+            verified ? frame.From.ToLowerCase() : frame.From, content, frame.Network, frame.IdText, frame.Timestamp, frame.Hops,
+            Direct: frame.Subtype == Subtypes.DirectMessage, Encrypted: deliver.IsForUsAlone || isForGroup, verified)
         {
             Bridged = BridgedMessages.Describe(trail),
         };

@@ -35,6 +35,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The public keys behind ids, for documents that only some can read.</summary>
     internal RecipientKeys PublicKeys { get; } = new();
 
+    /// <summary>Peers that proved their id in the handshake of a link.</summary>
+    internal ProvenPeers ProvenLinks { get; } = new();
+
     /// <summary>Who has the documents of the home network.</summary>
     internal StorageAddress Storage { get; } = new();
 
@@ -58,6 +61,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>What the peer's own clock shows, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
+
+    /// <summary>Whether the peer has shown the key behind its id, in any network. Nothing is then accepted in its name without that key.</summary>
+    internal bool IsKeyKnown(PeerIdentity peer) => ProvenLinks.Contains(peer) || PublicKeys.Find(peer) is not null;
 
     /// <summary>For an actor and those below it.</summary>
     internal MeshContext Guarded() => this with { Fault = new(Fault) };

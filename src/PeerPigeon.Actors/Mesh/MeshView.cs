@@ -81,6 +81,9 @@ public sealed class MeshView
     /// <summary>How far the mesh is from its end.</summary>
     internal MeshEnding Ending { get; } = new();
 
+    /// <summary>The tokens that were given in the URLs of hubs.</summary>
+    internal HubUrlTokens HubTokens { get; init; } = new();
+
     /// <summary>Where the events are raised.</summary>
     internal IHandlers Handlers { get; init; } = HandlersAtOnce.Instance;
 
@@ -180,6 +183,7 @@ public sealed class MeshView
             Peer, Network, "connected", IsOutgoing ? "outgoing" : "incoming", Link.Kind, OpenedAt.ToUnixTimeMilliseconds(), Agent, Link.BytesIn,
             Link.BytesOut)
         {
+            IsProven = Link.IsProven,
             Path = Link.IsRelayed ? MeshPeer.RelayPath : MeshPeer.DirectPath,
             RttMs = Link.RoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 2) : null,
         };

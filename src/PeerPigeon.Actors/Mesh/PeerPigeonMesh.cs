@@ -302,12 +302,16 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         string key, Action<DhtChange> changed, DhtGetOptions? options = null, CancellationToken cancellationToken = default) =>
         _records.SubscribeAsync(key, changed, options, cancellationToken);
 
+    /// <summary>The hub's URL with the token that <see cref="MeshStatus.SignalingUrl"/> leaves out.</summary>
+    internal Uri? HubUrlWithToken => _view.Status.SignalingUrl is { } hub ? _view.HubTokens.Restore(hub) : null;
+
     // Whoever gives up waiting for the answer does not change what comes of the order.
     private async Task ConnectToAsync(Uri? hub)
     {
         try
         {
-            await _calls.AskAsync<MeshProtocol.Done>(new MeshProtocol.ConnectMesh(hub), CancellationToken.None);
+            await _calls.AskAsync<MeshProtocol.Done>(
+                new MeshProtocol.ConnectMesh(hub is null ? null : _view.HubTokens.Remove(hub)), CancellationToken.None);
         }
         catch (MeshException)
         {

@@ -12,19 +12,19 @@ internal sealed class RecipientKeys
     private const int Generation = 16_384;
 
     private readonly Lock _gate = new();
-    private Dictionary<PeerId, string> _young = [];
-    private Dictionary<PeerId, string> _old = [];
-    private Dictionary<PeerId, string> _used = [];
-    private Dictionary<PeerId, string> _usedBefore = [];
+    private Dictionary<PeerIdentity, string> _young = [];
+    private Dictionary<PeerIdentity, string> _old = [];
+    private Dictionary<PeerIdentity, string> _used = [];
+    private Dictionary<PeerIdentity, string> _usedBefore = [];
 
-    public string? Find(PeerId peer)
+    public string? Find(PeerIdentity peer)
     {
         lock (_gate)
             return FindAny(peer);
     }
 
     /// <summary>The key for a message of ours to the peer.</summary>
-    public string? Use(PeerId peer)
+    public string? Use(PeerIdentity peer)
     {
         lock (_gate)
         {
@@ -36,7 +36,7 @@ internal sealed class RecipientKeys
     }
 
     /// <summary>The peer announced a key, and signed that.</summary>
-    public void Learn(PeerId peer, string key)
+    public void Learn(PeerIdentity peer, string key)
     {
         lock (_gate)
         {
@@ -46,10 +46,10 @@ internal sealed class RecipientKeys
         }
     }
 
-    private string? FindAny(PeerId peer) =>
+    private string? FindAny(PeerIdentity peer) =>
         _used.GetValueOrDefault(peer) ?? _young.GetValueOrDefault(peer) ?? _usedBefore.GetValueOrDefault(peer) ?? _old.GetValueOrDefault(peer);
 
-    private static void Add(ref Dictionary<PeerId, string> young, ref Dictionary<PeerId, string> old, PeerId peer, string key)
+    private static void Add(ref Dictionary<PeerIdentity, string> young, ref Dictionary<PeerIdentity, string> old, PeerIdentity peer, string key)
     {
         if (young.Count >= Generation && !young.ContainsKey(peer))
             (old, young) = (young, []);

@@ -31,7 +31,7 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
             _random.NextBytes(key);
         DateTimeOffset now = scheduler.Now;
         JObject keys = [];
-        foreach (PeerId reader in readers.Append(mesh.Self).Distinct())
+        foreach (PeerId reader in readers.Append(mesh.Self).Select(id => id.ToLowerCase()).Distinct())
         {
             string? recipient = reader.SameBytes(mesh.Self) ? cipher.KeyAt(now).PublicKey : mesh.Recipients.Use(reader);
             if (recipient is null || cipher.Seal(recipient, Info(mesh.Self, reader), key, Encoding.UTF8.GetBytes(label), now) is not { } shared)

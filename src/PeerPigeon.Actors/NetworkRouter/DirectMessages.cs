@@ -57,6 +57,7 @@ internal sealed class DirectMessages
     /// <summary>Sends a message for the first time. The asker is answered in any case, now or later.</summary>
     public void Send(PublishDirect command, IActorRef asker)
     {
+        command = command with { To = AddressOf(command.To) };
         if (_awaited.Count >= _settings.PendingDirect)
         {
             asker.Tell(new PublishFailed(
@@ -314,6 +315,9 @@ internal sealed class DirectMessages
 
     // Once known, it holds for the message: a flood of other peers' keys does not make it forgotten meanwhile.
     private bool MustSign(Awaited awaited) => awaited.MustSign |= HasKey(awaited.Command.To);
+
+    // Keys are bound to the lower-case id. Only a neighbour without a key is addressed as it spells its id.
+    private PeerId AddressOf(PeerIdentity peer) => HasKey(peer.Id) ? peer.Id : _neighbours.SpellingOf(peer) ?? peer.Id;
 
     private bool HasKey(PeerId peer) => _routes.MustSign(peer) || _secrecy.HasKey(peer);
 

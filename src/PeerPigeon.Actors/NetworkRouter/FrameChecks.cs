@@ -19,7 +19,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
             return DropReason.Duplicate;
         if (frame.Ttl <= 0)
             return DropReason.TtlSpent;
-        if (frame.Path.Contains(mesh.Self) || frame.From == mesh.Self)
+        if (frame.Path.Contains(mesh.Self) || frame.From.SameBytes(mesh.Self))
             return DropReason.PathLoop;
         if (frame.IsSigned && IsReplay(frame, now))
             return DropReason.Replayed;
@@ -27,7 +27,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
         // What fails from here on is not remembered: the true one may still come.
         if (IsForged(signature, via, now))
             return DropReason.ForgedSignature;
-        return !frame.IsSigned && routes.MustSign(frame.From) ? DropReason.SignatureMissing : null;
+        return signature.Known == FrameStanding.NotSigned && routes.MustSign(frame.From) ? DropReason.SignatureMissing : null;
     }
 
     /// <summary>Whether a frame that is not taken anyway is forged, too.</summary>

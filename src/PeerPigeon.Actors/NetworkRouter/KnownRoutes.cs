@@ -29,7 +29,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     public bool IsKeyed(PeerId peer) => _routes.IsProven(peer) || _routes.ClaimsKey(peer);
 
     /// <summary>Whether the peer signs whatever it says: without a signature it was said by somebody else.</summary>
-    public bool MustSign(PeerId peer) => _routes.IsProven(peer) || neighbours.Find(peer) is { Signs: true };
+    public bool MustSign(PeerId peer) => _routes.IsProven(peer) || mesh.IsKeyKnown(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
 
     /// <summary>A new frame came.</summary>
     public void Learn(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
@@ -37,7 +37,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
         // What answers a search comes back on the way that its flood found, so it is news; and somebody may answer for a neighbour.
         var found = frame.Subtype == Subtypes.Ack && RouteNotice.TryRead(frame.Content, out RouteNotice? notice) ? notice as RouteNotice.Found : null;
         // Whoever has a key signs what it says: this was said by somebody else.
-        bool isPretended = !frame.IsSigned && IsKeyed(frame.From);
+        bool isPretended = signature.Known == FrameStanding.NotSigned && IsKeyed(frame.From);
         if (signature.Known == FrameStanding.Verified && _routes.IsProven(frame.From) && neighbours.Tells(via))
             LearnFromSigned(frame, via, now);
         else if (!isPretended && _routes.Learn(frame.From, frame.Id, via, now, frame.IsSigned,
@@ -45,7 +45,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
             Count(RoutingEvent.HintLearned);
         if (found is null)
             return;
-        if (found.Peer != frame.From)
+        if (!found.Peer.SameBytes(frame.From))
             _routes.Learn(found.Peer, frame.Id, via, now, claimsKey: false, links: LinksTo(frame) + 1);
         else if (frame.IsSigned && _verifications.TryTake(now) && signature.IsVerified)
             Confirm(frame, via, now);

@@ -40,6 +40,21 @@ internal sealed class Neighbours
     /// <summary>Whose slot it is; null: it is free, or <see cref="LinkSet.None"/>.</summary>
     public Neighbour? InSlot(int slot) => slot == LinkSet.None ? null : _bySlot[slot];
 
+    /// <summary>The id under which a peer is linked; null if it is no neighbour.</summary>
+    public PeerId? SpellingOf(PeerIdentity peer) => (Find(peer.Id) ?? Array.Find(_all, neighbour => neighbour.Peer == peer))?.Peer;
+
+    /// <summary>Whether a link under this id, in any spelling, is not sealed.</summary>
+    public bool HasUnsealedLink(PeerIdentity peer)
+    {
+        foreach (Neighbour neighbour in _all)
+        {
+            if (!neighbour.IsSealed && neighbour.Peer == peer)
+                return true;
+        }
+
+        return false;
+    }
+
     public bool Contains(PeerId peer) => Find(peer) is not null;
 
     /// <summary>Whether it is a neighbour that said what it understands.</summary>

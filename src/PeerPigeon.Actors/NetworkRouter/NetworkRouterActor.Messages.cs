@@ -178,4 +178,7 @@ public static class NetworkRouterProtocol
 
     /// <summary>A beacon came again, over another link.</summary>
     public sealed record BeaconRepeated(FrameId Id, PeerId Via) : IEvent;
+
+    /// <summary>To the network's actor: the key behind a neighbour's id is known, and its link may not have proved it.</summary>
+    internal sealed record NeighbourKeyLearned;
 }

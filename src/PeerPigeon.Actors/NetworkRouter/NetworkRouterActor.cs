@@ -239,6 +239,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     {
         _routes.Learn(route);
         _direct.OnAnnounced(route.Origin);
+        if (_neighbours.HasUnsealedLink(route.Origin))
+            Context.Parent.Tell(new NeighbourKeyLearned());
     }
 
     private void OnHeardOnLink(HeardOnLink heard)
@@ -275,7 +277,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         Neighbour? link = _neighbours.Find(route.Via);
         link?.CountBrought(frame.Utf8.Length, now);
         var signature = new SignatureCheck(frame, _mesh.Ports.Verifier);
-        if (link is { IsSealed: true } && frame.From.SameBytes(route.Via) && EndsHere(frame))
+        // Only in the neighbour's own spelling: version 0.2.0 forwards frames that name it in another one.
+        if (link is { IsSealed: true } && frame.From == route.Via && EndsHere(frame))
             signature.Trust();
         if (_checks.Refuse(frame, signature, route.Via, now) is { } reason)
         {

@@ -45,5 +45,5 @@ internal sealed class ReceivedMessages(
 
     // Whoever relays a message knows its id, and could say something else under it before.
     private static FrameId SaidBy(GossipFrame frame, SignatureCheck signature) =>
-        FrameId.FromText($"{frame.From} {frame.Message ?? frame.Id} {signature.Known}");
+        FrameId.FromText($"{frame.From.ToLowerCase()} {frame.Message ?? frame.Id} {signature.Known}");
 }

@@ -54,7 +54,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
 
     private sealed record Tracked(IActorRef Asker, DateTimeOffset SentAt)
     {
-        public SortedSet<PeerId> Members { get; } = [];
+        public SortedSet<PeerIdentity> Members { get; } = [];
 
         public ImmutableArray<TimeSpan>.Builder After { get; } = ImmutableArray.CreateBuilder<TimeSpan>();
     }

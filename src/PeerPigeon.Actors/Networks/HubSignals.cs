@@ -120,6 +120,13 @@ internal sealed class HubSignals(
         }
 
         OfferHints hints = OfferHints.Read(offer);
+        // The handshake would fail for want of a proof. This way a peer that has lost its key learns why.
+        if (hints.IsNative && mesh.IsKeyKnown(peer) && peers.DeclaresNoKey(peer))
+        {
+            Send(peer, SignalKind.Answer, new LinkRefusal(MeshErrors.KeyMissing, []).ToAnswer(offer));
+            return;
+        }
+
         ImmutableArray<TopologyEffect> effects = topology.Offered(peer, hints);
         if (effects[0] is TopologyEffect.Accept)
         {

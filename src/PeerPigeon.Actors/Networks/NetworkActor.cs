@@ -105,6 +105,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case RemotePeerProtocol.BinaryHeard m: _meshActor.Tell(new BinaryArrived(_network, m.Peer, m.Bytes, m.Frame)); break;
             case RemotePeerProtocol.StreamHeard m: _meshActor.Tell(new StreamArrived(m.Stream)); break;
             case RemotePeerProtocol.MembersHeard m: _members.Tell(new MembersProtocol.Told(m.Peer, m.Told)); break;
+            case NetworkRouterProtocol.NeighbourKeyLearned: CloseImpostors(); break;
             case MembersProtocol.Departed: OnDeparted(); break;
             case MembersProtocol.ProbeWanted m when _topology.IsLinked(m.Peer): _peers.Find(m.Peer)?.Probe(); break;
             case MembersProtocol.ProbeWanted: break;
@@ -179,14 +180,27 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         _topology.Opened(opened.Peer);
         RemotePeer remote = _peers.GetOrAdd(opened.Peer);
-        remote.IsSealed = opened.Link.IsSealed;
+        (remote.IsSealed, remote.IsProven) = (opened.Link.IsSealed, opened.Link.IsProven);
+        if (remote.IsProven)
+            _mesh.ProvenLinks.Add(opened.Peer);
         _links.Add(remote);
+        CloseImpostors();
         _graylist.OnLinked(opened.Peer);
         _meshActor.Tell(new PeerJoined(_network, opened.Peer, opened.Link, opened.IsOutgoing));
         if (_isLeaving)
             remote.Actor.Tell(new RemotePeerProtocol.LeaveLink());
         _decisions.Decide();
         _counts.TellNew(opened.Peer);
+    }
+
+    // A link can open without a proof before the key behind its id is known.
+    private void CloseImpostors()
+    {
+        foreach (PeerId peer in _topology.State.Links.Keys)
+        {
+            if (_peers.Find(peer) is { IsProven: false } remote && _mesh.IsKeyKnown(peer))
+                remote.Actor.Tell(new RemotePeerProtocol.CloseLink(MeshErrors.KeyMissing, Notify: true));
+        }
     }
 
     private void OnLinkClosed(RemotePeerProtocol.LinkClosed closed)

@@ -24,6 +24,9 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
     /// <summary>Whether its link carries only what is its own.</summary>
     public bool IsSealed { get; set; }
 
+    /// <summary>Whether it proved its id when its link opened.</summary>
+    public bool IsProven { get; set; }
+
     /// <summary>Whether it is a native peer.</summary>
     public bool IsNative => Capabilities.Contains(Protocol.Capabilities.Topology);
 

@@ -48,6 +48,11 @@ internal sealed class RemotePeers(int mostKnown, ImmutableArray<string> leastOfN
             remote.Capabilities = capabilities;
     }
 
+    /// <summary>Whether the peer was introduced as a native peer without a key.</summary>
+    public bool DeclaresNoKey(PeerId peer) =>
+        _introduced.GetValueOrDefault(peer, []) is { IsEmpty: false } declared && declared != leastOfNative
+        && !declared.Contains(Capabilities.Signatures);
+
     /// <summary>A native peer named others like it: those that the hub did not introduce can do at least as much as each of them.</summary>
     public void IntroduceNamed(ImmutableArray<PeerId> named, Func<PeerId, bool> isKnown)
     {

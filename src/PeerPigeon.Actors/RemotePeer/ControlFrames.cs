@@ -46,6 +46,8 @@ internal sealed class ControlFrames(
                 network.Tell(new MembersHeard(remote.Id, control));
                 break;
             case LinkControl.Goodbye goodbye:
+                if (goodbye.Reason == MeshErrors.KeyMissing && !hasKey)
+                    network.Tell(new KeyMissed(remote.Id));
                 end(new(goodbye.Reason, OnPurpose: true, LeftNetwork: goodbye.Reason == LinkReasons.LeftNetwork));
                 break;
             case LinkControl.Have or LinkControl.Want or LinkControl.DontWant or LinkControl.Prune or LinkControl.Graft or LinkControl.Sync:

@@ -69,6 +69,8 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
 
         if (signal.Kind == SignalKind.Answer && LinkRefusal.TryRead(signal.Data, out LinkRefusal? refusal))
         {
+            if (refusal.Reason == MeshErrors.KeyMissing && mesh.Ports.Key is null)
+                network.Tell(new KeyMissed(remote.Id));
             HandshakeFailed failed = new(remote.Id, refusal.Reason, refusal.Try);
             network.Tell(refusal.Reason == DirectLinkTransport.UnreachableReason
                 ? failed with { Kind = _current.Kind, Diagnosis = DirectLinkTransport.Diagnose("the other peer cannot call this one, and does not listen") }
@@ -148,7 +150,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         NetworkCipher? members = mesh.Ports.Networks?.Find(remote.Network);
         return new(
             mesh.Self, remote.Id, remote.Network, mesh.Ports.Key,
-            RequireProof: members is not null || capabilities.Contains(Capabilities.Signatures), component)
+            RequireProof: members is not null || capabilities.Contains(Capabilities.Signatures) || mesh.IsKeyKnown(remote.Id), component)
         {
             Members = members,
             Traversal = mesh.Ports.Traversal,

@@ -121,7 +121,7 @@ public sealed record PeerPreferences
     /// <summary>Why a URL is none of a hub, a password in it left out.</summary>
     internal static string NoHub(Uri url) => url.IsAbsoluteUri && url.UserInfo.Length > 0
         ? $"the URL of {url.Host} holds a user and password, which hubs do not take; leave them out"
-        : $"'{url}' must begin with ws, wss, http or https";
+        : $"'{Transport.HubAddress.Shown(url)}' must begin with ws, wss, http or https";
 
     private static ImmutableArray<T> List<T>(JObject file, string name, int most, Func<JToken, T> read) =>
         file[name] is JArray items && items.Count <= most

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
@@ -10,6 +11,7 @@ internal sealed class PreferenceKeeper
     private readonly PeerState _state;
     private readonly TimeProvider _clock;
     private readonly ImmutableArray<Uri> _hubs;
+    private readonly HubUrlTokens _tokens;
     private readonly Lock _changing = new();
     private PeerPreferences _preferences;
     private PeerPreferences _tried;
@@ -20,8 +22,10 @@ internal sealed class PreferenceKeeper
     /// <param name="state">The directory, taken.</param>
     /// <param name="clock">Says when a network was used.</param>
     /// <param name="hubs">All hubs of the mesh, the preferred one first.</param>
-    public PreferenceKeeper(PeerState state, TimeProvider clock, ImmutableArray<Uri> hubs)
+    /// <param name="tokens">Has the tokens that the status leaves out of their URLs, and that the next start needs.</param>
+    public PreferenceKeeper(PeerState state, TimeProvider clock, ImmutableArray<Uri> hubs, HubUrlTokens? tokens = null)
     {
+        _tokens = tokens ?? new();
         _hubs = hubs;
         _state = state;
         _clock = clock;
@@ -40,7 +44,7 @@ internal sealed class PreferenceKeeper
     /// <summary>The mesh changed; a hub that accepted it is worth remembering, or the one for which it stands in.</summary>
     public void OnStatus(MeshStatusChanged change)
     {
-        Uri? hub = change.Status.SignalingUrl;
+        Uri? hub = change.Status.SignalingUrl is { } shown ? _tokens.Restore(shown) : null;
         if (change.Change == MeshStatusChange.Connected)
             Change(before => before.WithUse(
                 change.Status.OriginalNetworkName, hub is not null && _hubs.Contains(hub) ? _hubs[0] : hub, _clock.GetUtcNow()));

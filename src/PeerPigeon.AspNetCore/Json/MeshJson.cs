@@ -75,6 +75,7 @@ internal static partial class MeshJson
         ["bytesOut"] = peer.BytesOut,
         ["path"] = peer.Path,
         ["rttMs"] = peer.RttMs,
+        ["proven"] = peer.IsProven,
     };
 
     public static JObject Of(MeshMembers members) => new()

@@ -34,6 +34,8 @@ internal static class Printable
     /// <summary>The same of an address as somebody typed it, without what may be a user and a password before its host.</summary>
     public static string Address(string text)
     {
+        if (text.IndexOf("access_token=", StringComparison.OrdinalIgnoreCase) is >= 0 and var token)
+            text = $"{text[..token]}access_token=…";
         int at = text.LastIndexOf('@');
         if (at < 0)
             return Brief(text);

@@ -63,7 +63,8 @@ internal sealed record PeerBody(
     [property: Description("Bytes of frames received.")] long BytesIn,
     [property: Description("Bytes of frames sent.")] long BytesOut,
     [property: Description("direct, or relay while the hub or a TURN server relays the link.")] string Path,
-    [property: Description("Round-trip time of the path in ms; null while it has not been measured.")] double? RttMs);
+    [property: Description("Round-trip time of the path in ms; null while it has not been measured.")] double? RttMs,
+    [property: Description("Whether the peer proved its id with its key when the link opened.")] bool Proven);
 
 [Description("Who is in the active network, however many hops away.")]
 internal sealed record MembersBody(

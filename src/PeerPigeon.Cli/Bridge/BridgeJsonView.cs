@@ -3,6 +3,7 @@ using PeerPigeon.Actors;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Bridge;
 
@@ -16,7 +17,7 @@ internal sealed class BridgeJsonView(LineWriter output, TimeProvider time) : IBr
         {
             ["peer"] = mesh.PeerId.ToString(), ["networkName"] = mesh.OriginalNetworkName.Value
         }))),
-        ("hub", hub.OriginalString));
+        ("hub", HubAddress.WithoutToken(hub).OriginalString));
 
     public void Status(IPeerPigeonMesh mesh, MeshStatus status) => Write("status", mesh.PeerId, ("status", MeshJson.Of(status)));
 

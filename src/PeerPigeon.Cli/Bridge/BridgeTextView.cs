@@ -2,6 +2,7 @@ using PeerPigeon.Actors;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Bridge;
 
@@ -14,7 +15,7 @@ internal sealed class BridgeTextView(LineWriter output) : IBridgeView
     {
         foreach (IPeerPigeonMesh mesh in meshes)
             output.Write($"{mesh.PeerId} in {Printable.Of(mesh.OriginalNetworkName.Value)}");
-        output.Write($"hub {Printable.Of(hub.OriginalString)}");
+        output.Write($"hub {Printable.Of(HubAddress.WithoutToken(hub).OriginalString)}");
     }
 
     public void Status(IPeerPigeonMesh mesh, MeshStatus status)

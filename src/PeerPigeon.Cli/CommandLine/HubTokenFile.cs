@@ -18,7 +18,7 @@ internal static class HubTokenFile
 
     /// <summary><c>--hub-token-file FILE</c> of a client.</summary>
     public static Option<FileInfo?> ClientOption() => Values.File(
-        OfClient, "File with the token that the hub wants to see; read anew for each connection, so it may change");
+        OfClient, "File with the token that the hub requires, in its last line; read for each connection, so it may change");
 
     /// <summary>What a hub takes; null without a file.</summary>
     /// <exception cref="CliException">The file cannot be read, or holds what is no token.</exception>
@@ -43,7 +43,8 @@ internal static class HubTokenFile
         if (file is null)
             return null;
         SecretFile.Read(verb, OfClient, file);      // who mistypes a name hears of it at once
-        return _ => new(SecretFile.Read(verb, OfClient, file));
+        // The hub's own file has the new token below the old one while it is being changed.
+        return _ => new(SecretFile.Read(verb, OfClient, file).Split('\n', StringSplitOptions.TrimEntries)[^1]);
     }
 
     /// <summary>A client of hubs that has the token for one of them, if there is one.</summary>

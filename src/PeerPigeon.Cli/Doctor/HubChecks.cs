@@ -108,16 +108,16 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
             if (said is not null)
                 Offer = await AskOfferAsync(connection, greeting, said, stop);
             connection.Close("Client disconnect");
-            string text = $"{hub} opens a session in {took.TotalMilliseconds:0} ms";
+            string text = $"{HubAddress.Shown(hub)} opens a session in {took.TotalMilliseconds:0} ms";
             return said is null ? Finding.Error(
-                "session", $"{hub} takes the socket and closes it without a word", "check that this is a hub, and its log")
+                "session", $"{HubAddress.Shown(hub)} takes the socket and closes it without a word", "check that this is a hub, and its log")
                 : took > SlowHub ? Finding.Warning("session", text, "choose a hub that is nearer")
                 : Finding.Ok("session", text);
         }
         catch (Exception refused) when (refused is SignalingException or TimeoutException)
         {
             return Finding.Error(
-                "session", Printable.Of(refused is TimeoutException ? $"{hub} says nothing for {Timeout.TotalSeconds:0} s" : refused.Message),
+                "session", Printable.Of(refused is TimeoutException ? $"{HubAddress.Shown(hub)} says nothing for {Timeout.TotalSeconds:0} s" : refused.Message),
                 "start the hub (pigeon hub), check its address, and that proxies let WebSockets through");
         }
     }

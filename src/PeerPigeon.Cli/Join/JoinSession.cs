@@ -11,6 +11,7 @@ using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Dashboard;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Join;
 
@@ -105,7 +106,7 @@ internal sealed class JoinSession
         MeshCommands commands, LineWriter output, Prompt? prompt, NodeApiServer? http,
         TaskCompletionSource quit, Task connecting, CancellationToken stopping)
     {
-        output.Write($"{_mesh.PeerId.ToShortString()} in {NameSpelling.Visible(_mesh.NetworkName)}{(_mesh.NetworkName.IsPrivate ? " (private)" : "")}, hub {Printable.Of(_arguments.Hub.OriginalString)}"
+        output.Write($"{_mesh.PeerId.ToShortString()} in {NameSpelling.Visible(_mesh.NetworkName)}{(_mesh.NetworkName.IsPrivate ? " (private)" : "")}, hub {Printable.Of(HubAddress.WithoutToken(_arguments.Hub).OriginalString)}"
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
         if (_around.InIsTerminal)
             output.Write(

@@ -51,7 +51,7 @@ internal sealed class NodeApiServer : IAsyncDisposable
         logging(builder.Logging);
         builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddPeerPigeonApiDescription();
-        builder.Services.HideQueryTokens().AddPage(page);
+        builder.Services.AddPage(page);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -59,6 +59,7 @@ internal sealed class NodeApiServer : IAsyncDisposable
             kestrel.Listen(address);
         });
         WebApplication web = builder.Build();
+        PeerPigeonNewcomerExtensions.HideQueryTokens(web.Services);
         web.UseForwardedHeaders(Proxies);
         api.MapDescription(web);
         api.Map(web);

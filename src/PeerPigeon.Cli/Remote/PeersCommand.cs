@@ -26,7 +26,7 @@ internal static class PeersCommand
                     "agent      what the peer calls its software; empty for JavaScript peers",
                 ]),
             ("With --json", ["One peer-listed line for each: peerId, networkName, status, link, direction, connectedAt (ms since 1970), agent, bytesIn, bytesOut,",
-                "path (direct or relay) and rttMs (null until it is measured)."]));
+                "path (direct or relay), rttMs (null until it is measured) and proven (whether the peer proved its id with its key)."]));
         verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, around, async node =>
         {
             JObject[] peers = [.. NodeAnswer.Objects(await node.ListAsync("api/peers"))];

@@ -23,7 +23,7 @@ internal sealed class HomeRoll(PeerId self, IReadOnlySet<PeerId> former)
     /// <param name="isLinked">Whether a link to it opened. Links are few and always remembered, if need be in place of somebody without one.</param>
     public HomePeer? FindOrAdd(PeerId peer, DateTimeOffset now, bool isLinked = false)
     {
-        if (peer.SameBytes(self) || former.Contains(peer))
+        if (peer.SameBytes(self) || former.Any(peer.SameBytes))
             return null;
         if (Find(peer) is { } known)
             return known;

@@ -14,8 +14,8 @@ namespace PeerPigeon.Core;
 public sealed class GossipTrees
 {
     private readonly int _capacity;
-    private Dictionary<PeerId, Tree> _young = [];
-    private Dictionary<PeerId, Tree> _old = [];
+    private Dictionary<PeerIdentity, Tree> _young = [];
+    private Dictionary<PeerIdentity, Tree> _old = [];
 
     /// <summary>An empty table.</summary>
     /// <param name="capacity">Origins in one generation, at least 1; twice as many are held at most.</param>

@@ -7,8 +7,8 @@ public sealed class RecentPeers
 {
     private readonly int _capacity;
     private readonly TimeSpan _window;
-    private HashSet<PeerId> _young = [];
-    private HashSet<PeerId> _old = [];
+    private HashSet<PeerIdentity> _young = [];
+    private HashSet<PeerIdentity> _old = [];
     private DateTimeOffset _turned;
 
     /// <summary>Nobody.</summary>

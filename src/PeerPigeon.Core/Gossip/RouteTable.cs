@@ -12,7 +12,7 @@ internal sealed class RouteTable
     public const int UnknownLinks = GossipFrame.InitialTtl;
 
     private readonly int _capacity;
-    private readonly Dictionary<PeerId, LinkedListNode<Route>> _byOrigin = [];
+    private readonly Dictionary<PeerIdentity, LinkedListNode<Route>> _byOrigin = [];
     private readonly LinkedList<Route> _byAge = [];
 
     /// <param name="capacity">Origins at most; the one learned longest ago goes first.</param>

@@ -17,10 +17,10 @@ public sealed class SeenFrames
     private readonly TimeSpan _window;
     private HashSet<FrameId> _young = [];
     private HashSet<FrameId> _old = [];
-    private Dictionary<PeerId, long> _youngMarks = [];
-    private Dictionary<PeerId, long> _oldMarks = [];
-    private Dictionary<PeerId, long> _forgotten = [];
-    private Dictionary<PeerId, long> _forgottenBefore = [];
+    private Dictionary<PeerIdentity, long> _youngMarks = [];
+    private Dictionary<PeerIdentity, long> _oldMarks = [];
+    private Dictionary<PeerIdentity, long> _forgotten = [];
+    private Dictionary<PeerIdentity, long> _forgottenBefore = [];
     private DateTimeOffset _turned;
 
     /// <summary>An empty set.</summary>
@@ -76,8 +76,8 @@ public sealed class SeenFrames
         (_old, _young) = (_young, _old);
         _young.Clear();
         _turned = now;
-        foreach ((PeerId origin, long timestamp) in _oldMarks)
-            Forget(origin, timestamp);
+        foreach ((PeerIdentity origin, long timestamp) in _oldMarks)
+            Forget(origin.Id, timestamp);
         (_oldMarks, _youngMarks) = (_youngMarks, _oldMarks);
         _youngMarks.Clear();
     }
@@ -97,7 +97,7 @@ public sealed class SeenFrames
         Raise(_forgotten, origin, timestamp);
     }
 
-    private static void Raise(Dictionary<PeerId, long> marks, PeerId origin, long timestamp)
+    private static void Raise(Dictionary<PeerIdentity, long> marks, PeerIdentity origin, long timestamp)
     {
         ref long mark = ref CollectionsMarshal.GetValueRefOrAddDefault(marks, origin, out bool isThere);
         mark = isThere ? Math.Max(mark, timestamp) : timestamp;

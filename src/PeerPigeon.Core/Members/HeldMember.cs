@@ -54,7 +54,7 @@ internal sealed class HeldMember(RingPosition position, ulong lot, MemberAnnounc
 /// <summary>Since when a member is believed to be gone, and by whom. It lasts the shorter the more members share it (Lifeguard).</summary>
 internal sealed class Suspicion(DateTimeOffset since)
 {
-    private readonly SortedSet<PeerId> _by = [];
+    private readonly SortedSet<PeerIdentity> _by = [];
 
     public int Suspecters => _by.Count;
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.Core;
 /// <remarks>A score starts at 0, falls with every act of misbehaviour, rises a little with every frame brought first, and fades with time.</remarks>
 public sealed class PeerScores(ScoringRules rules)
 {
-    private readonly SortedDictionary<PeerId, Record> _records = [];
+    private readonly SortedDictionary<PeerIdentity, Record> _records = [];
 
     /// <summary>Peers remembered.</summary>
     public int Count => _records.Count;
@@ -74,10 +74,10 @@ public sealed class PeerScores(ScoringRules rules)
     private void Forget()
     {
         (PeerId Peer, Record Record)? oldest = null;
-        foreach ((PeerId peer, Record record) in _records)
+        foreach ((PeerIdentity peer, Record record) in _records)
         {
             if (oldest is null || record.At < oldest.Value.Record.At)
-                oldest = (peer, record);
+                oldest = (peer.Id, record);
         }
 
         _records.Remove(oldest!.Value.Peer);

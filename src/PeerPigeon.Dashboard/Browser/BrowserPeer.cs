@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Assets;
 using PeerPigeon.Dashboard.Security;
 using PeerPigeon.Protocol;
@@ -98,12 +99,14 @@ internal sealed class BrowserPeer(DashboardState state, string prefix)
     // Nobody names another hub, so it is this host, at the address that the browser itself used.
     private bool IsHubHere => state is { Options.PeerHub: null, Hub: not null } && state.Mesh?.Mesh.GetStatus().SignalingUrl is null;
 
+    private Uri? HubOfMesh => state.Mesh?.Mesh is PeerPigeonMesh mesh ? mesh.HubUrlWithToken : state.Mesh?.Mesh.GetStatus().SignalingUrl;
+
     // From the page's base to the host's own root; the script makes a whole address of it.
     private string UpToHost => "./" + string.Concat(Enumerable.Repeat("../", prefix.Count('/')));
 
     private Uri? Hub(HttpRequest request)
     {
-        Uri? hub = IsHubHere ? new Uri($"{request.Scheme}://{request.Host}/") : state.Options.PeerHub ?? state.Mesh?.Mesh.GetStatus().SignalingUrl;
+        Uri? hub = IsHubHere ? new Uri($"{request.Scheme}://{request.Host}/") : state.Options.PeerHub ?? HubOfMesh;
         if (hub is null)
             return null;
         return new UriBuilder(hub) { Scheme = hub.Scheme is "https" or "wss" ? "wss" : "ws", UserName = "", Password = "", Port = hub.Port }.Uri;

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -46,5 +45,5 @@ public static class HubAdmissionExtensions
     }
 
     private static IServiceCollection AddAdmission(this IServiceCollection services, Func<IServiceProvider, IHubAdmission> create) =>
-        services.AddSingleton(create).AddSingleton<IHttpContextFactory, TokenMovingContextFactory>();
+        services.AddSingleton(create);
 }

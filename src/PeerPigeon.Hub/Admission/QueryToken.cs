@@ -13,29 +13,27 @@ internal static class QueryToken
     /// <summary>Its name in the query, as in RFC 6750 §2.3.</summary>
     public const string Parameter = "access_token";
 
-    // What tells a client of a hub from other callers of the same host, who may want their query as it is.
-    private const string PeerId = "peerId";
-
-    /// <summary>The same for a request whose context another factory made.</summary>
-    public static void Move(HttpContext http) => Move(http.Features.GetRequiredFeature<IHttpRequestFeature>());
-
-    /// <summary>Moves the token of a hub's client from the query to the header, unless it has that header.</summary>
-    public static void Move(IHttpRequestFeature request)
+    /// <summary>Moves the token from the query to the header, unless the request has that header.</summary>
+    public static void Move(HttpContext http)
     {
-        string query = request.QueryString;
-        if (!query.Contains(Parameter, StringComparison.Ordinal))
-            return;
-        string[] pairs = query.TrimStart('?').Split('&');
-        if (!pairs.Any(static pair => IsNamed(pair, PeerId)) || Array.Find(pairs, static pair => IsNamed(pair, Parameter)) is not { } given)
-            return;
+        // What is no token, a line break for example, is no header either.
+        if (Take(http) is { Length: > 0 } token && http.Request.Headers.Authorization.Count == 0 && token.All(static c => c is > ' ' and < '\x7f'))
+            http.Request.Headers[HeaderNames.Authorization] = $"Bearer {token}";
+    }
 
-        string rest = "?" + string.Join('&', pairs.Where(static pair => !IsNamed(pair, Parameter)));
+    /// <summary>Removes the token from the query.</summary>
+    /// <returns>Null if there is none.</returns>
+    public static string? Take(HttpContext http)
+    {
+        IHttpRequestFeature request = http.Features.GetRequiredFeature<IHttpRequestFeature>();
+        string query = request.QueryString;
+        string[] pairs = query.TrimStart('?').Split('&');
+        if (Array.Find(pairs, static pair => IsNamed(pair, Parameter)) is not { } given)
+            return null;
+        string rest = string.Join('&', pairs.Where(static pair => !IsNamed(pair, Parameter))) is { Length: > 0 } others ? $"?{others}" : "";
         request.RawTarget = request.RawTarget.Replace(query, rest, StringComparison.Ordinal);
         request.QueryString = rest;
-        string token = Decoded(given[(given.IndexOf('=', StringComparison.Ordinal) + 1)..]);
-        // What is no token, a line break for example, is no header either.
-        if (request.Headers.Authorization.Count == 0 && token.Length > 0 && token.All(static c => c is > ' ' and < '\x7f'))
-            request.Headers[HeaderNames.Authorization] = $"Bearer {token}";
+        return Decoded(given[(given.IndexOf('=', StringComparison.Ordinal) + 1)..]);
     }
 
     private static bool IsNamed(string pair, string name) => Decoded(pair.Split('=', 2)[0]).Equals(name, StringComparison.OrdinalIgnoreCase);

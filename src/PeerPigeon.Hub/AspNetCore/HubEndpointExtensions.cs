@@ -76,6 +76,7 @@ public static class HubEndpointExtensions
     /// <summary>Maps a hub's WebSocket alone. Where that is at <c>/</c>, it comes before a page of the host.</summary>
     internal static IEndpointConventionBuilder MapSockets(IEndpointRouteBuilder endpoints, string pattern, HubEndpoint endpoint)
     {
+        QueryTokenFilter.Install(endpoints.ServiceProvider);
         RequestDelegate sockets = endpoint.Build(endpoints);
         if (endpoints is IApplicationBuilder app && pattern is "/" or AnyPath)
             app.Use(next => request => IsSocketAtRoot(request) ? sockets(request) : next(request));

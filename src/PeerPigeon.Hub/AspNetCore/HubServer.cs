@@ -135,6 +135,7 @@ public sealed class HubServer : IAsyncDisposable
         });
 
         WebApplication web = builder.Build();
+        QueryTokenFilter.Install(web.Services, ownsHost: true);
         // Kestrel's "*" is "[::]" too, but falls back to 0.0.0.0 on a machine without IPv6.
         foreach (string url in options.Urls)
             web.Urls.Add(url.Replace("://[::]", "://*", StringComparison.Ordinal));

@@ -17,7 +17,7 @@ internal sealed class HubDoor(HubSettings settings)
     private readonly BanRules _rules = settings.Bans;
     private readonly BanList _bans = new(settings.Bans.Most);
     private readonly Dictionary<string, Caller> _callers = [];
-    private readonly Dictionary<(string Address, PeerId Peer), TokenBucket> _ids = [];
+    private readonly Dictionary<(string Address, PeerIdentity Peer), TokenBucket> _ids = [];
     private int _sweepAt = FewCallers;
 
     /// <summary>Addresses and ids whose connections are remembered.</summary>
@@ -167,7 +167,7 @@ internal sealed class HubDoor(HubSettings settings)
             return;
         foreach (Caller idle in _callers.Values.Where(caller => caller.IsIdle(now)).ToArray())
             _callers.Remove(idle.Address);
-        foreach ((string Address, PeerId Peer) id in _ids.Where(id => id.Value.IsFull(now)).Select(id => id.Key).ToArray())
+        foreach ((string Address, PeerIdentity Peer) id in _ids.Where(id => id.Value.IsFull(now)).Select(id => id.Key).ToArray())
             _ids.Remove(id);
         _sweepAt = Math.Max(FewCallers, 2 * (_callers.Count + _ids.Count));
     }

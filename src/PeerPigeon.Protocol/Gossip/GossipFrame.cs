@@ -69,10 +69,10 @@ public sealed class GossipFrame
     /// <summary>The signature, unverified; null if there is none of our form.</summary>
     public FrameSignature? Signature => _layout.Signature.IsAbsent
         ? null
-        : FrameSignature.Read(new(Utf8.Slice(_layout.Signature.Start, _layout.Signature.Length)), mayShare: true);
+        : field ??= FrameSignature.Read(new(Utf8.Slice(_layout.Signature.Start, _layout.Signature.Length)), mayShare: true);
 
-    /// <summary>Whether it claims to be signed, in whatever form.</summary>
-    public bool IsSigned => !_layout.Signature.IsAbsent;
+    /// <summary>Whether it has a <see cref="Signature"/> to verify. A <c>sig</c> of another form is none.</summary>
+    public bool IsSigned => Signature is not null;
 
     /// <summary>
     /// The message that this frame carries, whatever the frame's own id: a direct message that is sent again goes under a new frame id
@@ -187,7 +187,7 @@ public sealed class GossipFrame
     public GossipFrame With(FrameSignature signature)
     {
         ArgumentNullException.ThrowIfNull(signature);
-        if (IsSigned || Ttl != InitialTtl || Utf8.Span[^1] != '}')
+        if (!_layout.Signature.IsAbsent || Ttl != InitialTtl || Utf8.Span[^1] != '}')
             throw new InvalidOperationException($"frame {Id} cannot be signed here; make it anew");
         var output = new JsonOutput(512);
         output.Open('{');

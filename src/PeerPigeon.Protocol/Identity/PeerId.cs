@@ -195,6 +195,8 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
     /// <summary>Ordinal order of the text.</summary>
     public static bool operator >=(PeerId left, PeerId right) => left.CompareTo(right) >= 0;
 
+    internal PeerId ToLowerCase() => new(_high, _middle, _low, upper: 0);
+
     private ulong Upper => _upperHigh | ((ulong)_upperLow << 8);
 
     private static PeerId Read(ReadOnlySpan<byte> bytes, ulong upper) => new(

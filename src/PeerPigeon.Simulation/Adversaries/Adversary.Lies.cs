@@ -72,6 +72,8 @@ internal sealed partial class Adversary
             Tell(Anew(_kept[_random.Next(_kept.Count)]));
         if (_plan.Victims.Count == 0)
             return;
+        if (_plan.Impersonates)
+            Impersonate();
         for (var i = 0; i < _plan.ForgeriesPerSecond; i++)
             Tell(Make(Subtypes.Chat, Text(Forged), Victim(), to: null, FalseSignature()));
         for (var i = 0; i < _plan.PoisonPerSecond; i++)

@@ -32,6 +32,9 @@ internal sealed class AdversaryPlan
     /// <summary>Frames in the name of <see cref="Victims"/> that each makes up in a second, so that the way to them leads here.</summary>
     public int PoisonPerSecond { get; set; }
 
+    /// <summary>Whether they write as <see cref="Victims"/> with other spellings of their ids and with signatures that are none.</summary>
+    public bool Impersonates { get; init; }
+
     /// <summary>Whether they acknowledge direct messages of others that pass.</summary>
     public bool ForgesAcknowledgements { get; set; }
 

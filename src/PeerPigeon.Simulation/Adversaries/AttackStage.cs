@@ -50,7 +50,7 @@ internal sealed class AttackStage(Story story, int maxPeers, IReadOnlyList<Simul
         }
     }
 
-    private void Add(AdversaryPlan plan, PeerId? id) =>
+    public void Add(AdversaryPlan plan, PeerId? id) =>
         _adversaries.Add(story.World.AddAdversary(NetworkName.Parse(Story.Name(Town)), plan, story.Some(JoinWithin), id));
 
     public static IReadOnlyList<SimulatedPeer> Populate(Story story, int count)

@@ -43,6 +43,7 @@ internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFir
         {
             Relays = true, ForgesAcknowledgements = true
         }), Talks: true),
+        new("impersonate", Impersonate, Talks: true),
         new("replay", Replay) { AlwaysRelays = true },
     ];
 
@@ -53,6 +54,13 @@ internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFir
         stage.Add(stage.Share(0.2), plan);
         stage.Story.Talk(Trust, stage.Honest);
         plan.Relays = plan.RelaysRouted = false;
+    }
+
+    // Some write in others' names, and one asks for links under another spelling of the target's id.
+    private static void Impersonate(AttackStage stage)
+    {
+        stage.Add(Math.Clamp(stage.Share(0.02), 2, 20), new() { Relays = true, RelaysRouted = true, Impersonates = true, Victims = stage.HonestIds });
+        stage.Add(new() { Relays = true, RelaysRouted = true, Targets = stage.HonestIds }, Adversary.InUpperCase(stage.Target.Id));
     }
 
     private static void Replay(AttackStage stage)

@@ -66,6 +66,7 @@ internal static class AttackScenario
             attack.Begin(stage);
         }
 
+        story.World.Observers.Add(new NoImpersonation(story.World, story.Findings, honest));
         (TimeSpan restored, List<Utterance> said) = Endure(story, attack, honest, attack.AlwaysRelays ? stage.Adversaries : [], direct);
         return Judge(story, attack, stage, honest, restored, said, direct);
     }

@@ -17,7 +17,7 @@ internal static class BrowserKey
         if (text.Split('.') is not [var x, var y] || !IsCoordinate(x) || !IsCoordinate(y))
             return false;
         point = [4, .. Base64Url.DecodeFromChars(x), .. Base64Url.DecodeFromChars(y)];
-        return true;
+        return CurvePoint.IsValid(point);
     }
 
     private static bool IsCoordinate(string text) => Base64Url.IsValid(text, out int length) && length == CoordinateBytes;

@@ -72,18 +72,15 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     public bool TryAgree(string publicKey, [NotNullWhen(true)] out byte[]? secret)
     {
         secret = null;
-        using ECDiffieHellman ours = ECDiffieHellman.Create(), theirs = ECDiffieHellman.Create();
-        try
-        {
-            theirs.ImportSubjectPublicKeyInfo(Base64Url.DecodeFromChars(publicKey), out _);
-            ours.ImportPkcs8PrivateKey(Export(), out _);
-            secret = ours.DeriveRawSecretAgreement(theirs.PublicKey);
-            return true;
-        }
-        catch (Exception error) when (error is CryptographicException or FormatException or ArgumentException)
-        {
+        if (!CurvePoint.TryReadKey(publicKey, out byte[]? theirs))
             return false;
-        }
+        // By its parameters: Windows marks an exported PKCS#8 as a signing key, and refuses it for key agreement.
+        ECParameters own;
+        lock (_gate)
+            own = _key.Key.ExportParameters(includePrivateParameters: true);
+        using var ours = ECDiffieHellman.Create(own);
+        CryptographicOperations.ZeroMemory(own.D);
+        return CurvePoint.TryAgree(ours, theirs.AsSpan(^CurvePoint.Bytes..), out secret);
     }
 
     /// <summary>Wipes the private key.</summary>

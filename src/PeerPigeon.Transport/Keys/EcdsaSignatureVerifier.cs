@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Buffers.Text;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
@@ -101,25 +100,11 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
     private static bool TryParse(string publicKey, [NotNullWhen(true)] out ParsedKey? parsed)
     {
         parsed = null;
-        Span<byte> info = stackalloc byte[MaxKeyText];
-        if (!Base64Url.IsValid(publicKey, out int length) || !Base64Url.TryDecodeFromChars(publicKey, info, out int written) || written != length)
+        if (!CurvePoint.TryReadKey(publicKey, out byte[]? info))
             return false;
         ECDsa key = PreparedEcdsa.CreateKey();
-        try
-        {
-            key.ImportSubjectPublicKeyInfo(info[..written], out int read);
-            if (read == written && IsP256(key))
-            {
-                parsed = new(new(key), PeerId.FromPublicKey(info[..written]));
-                return true;
-            }
-        }
-        catch (CryptographicException)
-        {
-            // Not a key: the answer below says so.
-        }
-
-        key.Dispose();
-        return false;
+        key.ImportSubjectPublicKeyInfo(info, out _);
+        parsed = new(new(key), PeerId.FromPublicKey(info));
+        return true;
     }
 }

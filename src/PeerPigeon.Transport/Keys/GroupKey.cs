@@ -92,18 +92,17 @@ public sealed class GroupKey : IDisposable
         if (json["epub"] is not JValue { Value: string open } || json["epriv"] is not JValue { Value: string hidden }
             || !BrowserKey.TryRead(open, out byte[]? point) || !Base64Url.IsValid(hidden))
             return false;
-        int half = (CurvePoint.Bytes - 1) / 2;
         try
         {
             pair = ECDiffieHellman.Create(new ECParameters
             {
                 Curve = ECCurve.NamedCurves.nistP256,
                 D = Base64Url.DecodeFromChars(hidden),
-                Q = new() { X = point[1..(1 + half)], Y = point[(1 + half)..] },
+                Q = CurvePoint.CoordinatesOf(point),
             });
             return true;
         }
-        catch (CryptographicException)
+        catch (Exception e) when (e is CryptographicException or PlatformNotSupportedException or ArgumentException)
         {
             return false;
         }

@@ -44,19 +44,27 @@ public sealed class MessageCipher : IDisposable
     {
         lock (_gate)
         {
-            EncryptionKey[] old = [.. _keys.Where(key => now - key.Created >= 3 * KeyLifetime)];
-            bool isRenewed = _keys.Count == 0 || now - _keys[^1].Created >= KeyLifetime;
-            if (old.Length == 0 && !isRenewed)
+            EraseExpired(now);
+            if (_keys.Count > 0 && now - _keys[^1].Created < KeyLifetime)
                 return _keys[^1];
-            _keys.RemoveAll(old.Contains);
-            foreach (EncryptionKey ended in old)
-                ended.Dispose();
-            Forget(_receiving);
-            if (isRenewed)
-                _keys.Add(EncryptionKey.Create(now, _random));
-            if (!_hasEnded)
-                _save?.Invoke(_keys);
+            _keys.Add(EncryptionKey.Create(now, _random));
+            Save();
             return _keys[^1];
+        }
+    }
+
+    /// <summary>Erases the keys that are three weeks old. A peer without links uses none, so its host calls this regularly.</summary>
+    internal void EraseExpired(DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            EncryptionKey[] expired = [.. _keys.Where(key => now - key.Created >= 3 * KeyLifetime)];
+            if (expired.Length == 0)
+                return;
+            _keys.RemoveAll(expired.Contains);
+            Array.ForEach(expired, key => key.Dispose());
+            Forget(_receiving);
+            Save();
         }
     }
 
@@ -141,6 +149,12 @@ public sealed class MessageCipher : IDisposable
             _keys.Clear();
             _hasEnded = true;
         }
+    }
+
+    private void Save()
+    {
+        if (!_hasEnded)
+            _save?.Invoke(_keys);
     }
 
     private Sending? Begin(string recipient, string info, DateTimeOffset now)

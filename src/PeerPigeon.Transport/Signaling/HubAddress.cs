@@ -33,14 +33,17 @@ internal static class HubAddress
     /// <summary>Where the hub relays: the URL of a session with one more parameter, so that a proxy needs no rule of its own for it.</summary>
     public static Uri RelayOf(Uri hub, PeerId self) => new($"{WithPeer(hub, self).AbsoluteUri}&{RelayFrame.QueryParameter}=1");
 
-    /// <summary>The URL as logs and errors have it: without the token that a browser's has.</summary>
-    public static string Shown(Uri hub)
+    /// <summary>The URL as logs and errors have it: they show that it has a token, but not which.</summary>
+    public static string Shown(Uri hub) => WithoutToken(hub) is var bare && ReferenceEquals(bare, hub)
+        ? hub.ToString()
+        : $"{bare}{(bare.Query.Length > 0 ? '&' : '?')}{Token}=…";
+
+    /// <summary>The URL without its <c>access_token</c>; the same object if it has none.</summary>
+    public static Uri WithoutToken(Uri hub)
     {
-        if (!hub.IsAbsoluteUri || !hub.Query.Contains(Token, StringComparison.OrdinalIgnoreCase))
-            return hub.ToString();
-        IEnumerable<string> shown = hub.Query.TrimStart('?').Split('&').Select(static pair =>
-            Uri.UnescapeDataString(pair.Split('=', 2)[0]).Equals(Token, StringComparison.OrdinalIgnoreCase) ? $"{Token}=…" : pair);
-        return $"{hub.GetLeftPart(UriPartial.Path)}?{string.Join('&', shown)}";
+        string[] pairs = hub.IsAbsoluteUri ? hub.Query.TrimStart('?').Split('&') : [];
+        string[] kept = [.. pairs.Where(pair => !Uri.UnescapeDataString(pair.Split('=', 2)[0]).Equals(Token, StringComparison.OrdinalIgnoreCase))];
+        return kept.Length == pairs.Length ? hub : new UriBuilder(hub) { Query = string.Join('&', kept) }.Uri;
     }
 
     // The query stays: what lets a caller pass a proxy may stand there.

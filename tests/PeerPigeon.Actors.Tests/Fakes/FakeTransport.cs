@@ -53,9 +53,9 @@ public sealed class FakeAttempt(LinkHandshake handshake, ILinkAttemptObserver ob
 
     public void Dispose() => IsDisposed = true;
 
-    public FakeLink Open()
+    public FakeLink Open(bool isSealed = false)
     {
-        var link = new FakeLink(handshake);
+        var link = new FakeLink(handshake) { IsSealed = isSealed };
         observer.OnOpened(link);
         return link;
     }

@@ -47,6 +47,36 @@ public sealed class HubTokenTests
         Assert.Equal([$"Bearer {Token}"], night.Shown.Distinct());
     }
 
+    [Fact]
+    public async Task A_token_in_the_URL_reaches_the_hub_on_every_connection_and_is_in_no_status()
+    {
+        await using HubServer hub = await HubServer.StartAsync(new()
+        {
+            Urls = ["http://127.0.0.1:0"],
+            Config = Hocon.HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"),
+            Services = services => services.AddPeerPigeonHubTokens(Token),
+        });
+        await using HostedNetwork network = await HostedNetwork.StartAsync();
+        IPeerPigeonMesh mesh = HostedNetwork.Of(await network.HostAsync(options => options.AutoConnect = false));
+        ConcurrentQueue<MeshStatusChanged> changes = [];
+        using SemaphoreSlim connected = new(0);
+        mesh.StatusChanged += (_, change) =>
+        {
+            changes.Enqueue(change);
+            if (change.Change == MeshStatusChange.Connected)
+                connected.Release();
+        };
+
+        await mesh.ConnectAsync(new($"{hub.Urls[0]}/?access_token={Token}"));
+        Assert.True(await connected.WaitAsync(HostedNetwork.HangGuard));
+        await mesh.DisconnectAsync();
+        await mesh.ConnectAsync(mesh.GetStatus().SignalingUrl);
+        Assert.True(await connected.WaitAsync(HostedNetwork.HangGuard));
+
+        Assert.NotEmpty(await mesh.ListNetworksAsync());
+        Assert.DoesNotContain(changes, change => change.ToString().Contains(Token, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("my secret")]

@@ -43,10 +43,10 @@ public sealed class MeshBench : IDisposable
     }
 
     /// <summary>A remote peer offers, and its link opens.</summary>
-    public FakeLink LinkWith(PeerId peer)
+    public FakeLink LinkWith(PeerId peer, bool isSealed = false)
     {
-        OfferBy(peer);
-        FakeLink link = Actors.Links.Last.Open();
+        OfferBy(peer, hasKey: isSealed);
+        FakeLink link = Actors.Links.Last.Open(isSealed);
         Actors.Time.RunUntilIdle();
         return link;
     }
@@ -61,9 +61,10 @@ public sealed class MeshBench : IDisposable
     }
 
     /// <summary>The hub introduces a peer to which we cannot offer ourselves, and it offers.</summary>
-    public void OfferBy(PeerId peer, string network = "team")
+    public void OfferBy(PeerId peer, string network = "team", bool hasKey = false)
     {
-        HubSays($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1"]},"fromPeerId":"system","networkName":"{{network}}"}""");
+        string signs = hasKey ? ",\"signatures/1\"" : "";
+        HubSays($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1"{{signs}}]},"fromPeerId":"system","networkName":"{{network}}"}""");
         Offer(peer, network);
     }
 

@@ -61,7 +61,7 @@ public sealed class SeveralHubsTests : IDisposable
         _world.Advance(Minute);
 
         Assert.False(connecting.IsFaulted);
-        Assert.Contains(told, text => text.Contains("access_token=…", StringComparison.Ordinal));
+        Assert.Contains(told, text => text.Contains("ws://nowhere.test/", StringComparison.Ordinal));
         Assert.DoesNotContain(told, text => text.Contains("secret", StringComparison.Ordinal));
     }
 

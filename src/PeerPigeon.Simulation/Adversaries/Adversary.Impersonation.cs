@@ -1,0 +1,42 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Simulation;
+
+// Frames that try to pass for another peer's without its key, or for more than they are.
+internal sealed partial class Adversary
+{
+    /// <summary>Starts a text in the name of a peer with a key. No peer that knows that key may deliver it.</summary>
+    public const string Impersonated = "impersonated";
+
+    /// <summary>Starts a broadcast in clear that claims to be encrypted or direct.</summary>
+    public const string Mislabelled = "mislabelled";
+
+    private void Impersonate()
+    {
+        PeerId victim = Victim();
+        foreach (Connection neighbour in _peers.Values)
+        {
+            // The neighbour forwards these over its sealed links, as if it had written them itself.
+            PeerId alias = InUpperCase(neighbour.Peer);
+            neighbour.Say(WithEmptySignature(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, signature: null)));
+            if (_random.Next(4) == 0)
+                neighbour.Say(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, FalseSignature()).Utf8);
+            neighbour.Say(WithEmptySignature(Make(Subtypes.Chat, Text(Impersonated), victim, to: null, signature: null)));
+        }
+
+        Tell(Make(Subtypes.Chat, Text(Impersonated), InUpperCase(victim), to: null, signature: null));
+        Tell(Make(Subtypes.Encrypted, Text(Mislabelled), Id, to: null, signature: null));
+        Tell(Make(Subtypes.Chat, Text(Mislabelled), Id, victim, signature: null));
+    }
+
+    /// <summary>The same 20 bytes, as hubs and legacy peers take them for another peer.</summary>
+    public static PeerId InUpperCase(PeerId id) => PeerId.Parse(id.ToString().ToUpperInvariant());
+
+    private static ReadOnlyMemory<byte> WithEmptySignature(GossipFrame frame)
+    {
+        var json = (JObject)frame.ToJson().ToToken();
+        json["sig"] = new JObject();
+        return RawJson.From(json).Utf8;
+    }
+}

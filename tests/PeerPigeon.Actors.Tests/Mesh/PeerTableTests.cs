@@ -1,0 +1,43 @@
+using System.Reflection;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary>Anybody can spell a peer's id in another case, so a table of facts about peers must be keyed by <see cref="PeerIdentity"/>.</summary>
+public sealed class PeerTableTests
+{
+    // These hold nothing that a second spelling could evade.
+    private static readonly string[] KeyedByAddress =
+    [
+        // Neighbours and hub sessions.
+        "CheckBudget", "DhtNeighbours", "FailedHandshakes", "FallbackMemory", "Graylist", "HomeRoll", "LegacyRequests", "LinkedPeers",
+        "MemberNeighbours", "Newcomers", "PublisherAnswers", "Question", "RelayCredit", "RemotePeers", "RequestShares", "SignalWays",
+        "StorageMemory", "TopologyState", "Yield",
+        // Peers that this one chose to address; another spelling matches nothing and gets nothing.
+        "ComparisonTurns", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "TransferQueue",
+        // FormerIds, which HomeRoll compares by their bytes.
+        "MeshContext",
+    ];
+
+    [Fact]
+    public void Only_tables_of_links_and_sessions_are_keyed_by_the_spelling_of_an_id()
+    {
+        const BindingFlags all = BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+        IEnumerable<string> owners = new[] { typeof(MeshActor).Assembly, typeof(RecentPeers).Assembly }
+            .SelectMany(assembly => assembly.GetTypes())
+            .Where(type => !type.Name.StartsWith('<') && type.GetFields(all).Any(field => IsKeyedBySpelling(field.FieldType)))
+            .Select(type => type.Name);
+
+        string[] found = [.. owners];
+        Assert.True(
+            found.ToHashSet().SetEquals(KeyedByAddress),
+            $"key the tables of {string.Join(", ", found.Except(KeyedByAddress))} by PeerIdentity, or list them; no longer there: "
+            + string.Join(", ", KeyedByAddress.Except(found)));
+    }
+
+    private static bool IsKeyedBySpelling(Type type) => type.IsGenericType
+        && ((type.GenericTypeArguments is [var key, ..] && (key == typeof(PeerId) || key.GenericTypeArguments.Contains(typeof(PeerId)))
+                && (type.Name.Contains("Dictionary", StringComparison.Ordinal) || type.Name.Contains("Set", StringComparison.Ordinal)))
+            || type.GenericTypeArguments.Any(IsKeyedBySpelling));
+}
