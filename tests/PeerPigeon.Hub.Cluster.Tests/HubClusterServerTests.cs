@@ -1,27 +1,23 @@
 using System.Net;
-using System.Net.Sockets;
 using Akka.Configuration;
-using Akka.Event;
-using PeerPigeon.Hocon;
+using static PeerPigeon.Hub.Cluster.Tests.TestServers;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>What <c>pigeon hub --cluster</c> runs: servers of one hub, with TLS between them.</summary>
 public sealed class HubClusterServerTests
 {
-    private static readonly Config Quiet = HoconConfig.Parse("akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }");
-
     [Fact]
     public async Task Processes_with_certificates_of_one_authority_are_one_hub_and_nobody_else_gets_in()
     {
         using TestAuthority authority = new(), foreign = new();
         int[] ports = FreePorts(4);
-        await using HubServer first = await StartAsync(ports[0], ports[0], authority, authority);
-        await using HubServer second = await StartAsync(ports[1], ports[0], authority, authority);
+        await using HubServer first = await StartAsync(authority.Secure(At(ports[0], ports[0])));
+        await using HubServer second = await StartAsync(authority.Secure(At(ports[1], ports[0])));
         await UntilMembersAsync(second, 2);
 
-        await RefusesAsync(first, () => StartAsync(ports[2], ports[0], foreign, authority));
-        await RefusesAsync(first, () => StartAsync(ports[3], ports[0], signer: null, authority: null));
+        await RefusesAsync(first, foreign.Secure(At(ports[2], ports[0])) with { Authority = authority.Certificate });
+        await RefusesAsync(first, At(ports[3], ports[0]));
     }
 
     [Theory]
@@ -36,12 +32,11 @@ public sealed class HubClusterServerTests
         Assert.Contains(told, refused.Message, StringComparison.Ordinal);
     }
 
-    private static async Task RefusesAsync(HubServer member, Func<Task<HubServer>> start)
+    private static async Task RefusesAsync(HubServer member, HubClusterOptions cluster)
     {
-        TaskCompletionSource refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        member.System.EventStream.Subscribe(member.System.ActorOf(Akka.Actor.Props.Create(() => new Listener(refused))), typeof(Error));
-        await using HubServer stranger = await start();
-        await refused.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Task refused = NextLogAsync(member.System, "TLS handshake failed");
+        await using HubServer stranger = await StartAsync(cluster);
+        await refused;
 
         Assert.Equal(2, Akka.Cluster.Cluster.Get(member.System).State.Members.Count);
         Assert.False(stranger.Gate.IsInCluster);
@@ -50,42 +45,5 @@ public sealed class HubClusterServerTests
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync($"{stranger.Urls[0]}/health/live")).StatusCode);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync($"{stranger.Urls[0]}/networks")).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync($"{member.Urls[0]}/networks")).StatusCode);
-    }
-
-    private static Task<HubServer> StartAsync(int port, int first, TestAuthority? signer, TestAuthority? authority) => HubServer.StartAsync(
-        new HubServerOptions { Urls = ["http://127.0.0.1:0"], Config = Quiet }.WithCluster(new()
-        {
-            Address = $"127.0.0.1:{port}",
-            Members = [$"127.0.0.1:{first}"],
-            Certificate = signer?.Sign($"process {port}"),
-            Authority = authority?.Certificate,
-        }));
-
-    private static async Task UntilMembersAsync(HubServer server, int count)
-    {
-        var cluster = Akka.Cluster.Cluster.Get(server.System);
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));
-        while (cluster.State.Members.Count(member => member.Status == Akka.Cluster.MemberStatus.Up) < count)
-            await Task.Delay(50, patience.Token);
-    }
-
-    private static int[] FreePorts(int count)
-    {
-        TcpListener[] listeners = [.. Enumerable.Range(0, count).Select(_ => new TcpListener(IPAddress.Loopback, 0))];
-        foreach (TcpListener listener in listeners)
-            listener.Start();
-        int[] ports = [.. listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port)];
-        foreach (TcpListener listener in listeners)
-            listener.Dispose();
-        return ports;
-    }
-
-    private sealed class Listener(TaskCompletionSource refused) : Akka.Actor.UntypedActor
-    {
-        protected override void OnReceive(object message)
-        {
-            if ($"{((Error)message).Message}".Contains("TLS handshake failed", StringComparison.Ordinal))
-                refused.TrySetResult();
-        }
     }
 }

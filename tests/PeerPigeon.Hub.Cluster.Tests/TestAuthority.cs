@@ -38,5 +38,8 @@ public sealed class TestAuthority : IDisposable
         return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
     }
 
+    /// <summary>The options with a new certificate of this authority.</summary>
+    public HubClusterOptions Secure(HubClusterOptions cluster) => cluster with { Certificate = Sign("process"), Authority = Certificate };
+
     public void Dispose() => Certificate.Dispose();
 }
