@@ -1,6 +1,8 @@
 using System.Net;
+using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Akka.Remote;
 using Akka.Remote.Transport.DotNetty;
 using PeerPigeon.Hocon;
 
@@ -51,7 +53,21 @@ public static class HubClusterServer
             Config = options.Config.WithFallback(own).WithFallback(Settings).WithFallback(HubClusterHostingExtensions.Reference),
             Setups = [new HubExtension.Wanted(system => new HubCluster(system, Role, isAlone: true, cluster)), .. Tls(cluster)],
             IsInCluster = true,
+            CreateSystem = (name, setup) => CreateSystem(name, setup, cluster.Address),
         };
+    }
+
+    // Akka.Remote wraps a failure to bind in several AggregateExceptions. HubServer promises an IOException.
+    private static ActorSystem CreateSystem(string name, ActorSystemSetup setup, string address)
+    {
+        try
+        {
+            return ActorSystem.Create(name, setup);
+        }
+        catch (AggregateException failed) when (failed.Flatten().InnerException is RemoteTransportException bind)
+        {
+            throw new IOException($"cannot listen on the cluster address {address}: {bind.GetBaseException().Message}", bind);
+        }
     }
 
     // Where two hubs have begun after all, the smaller one takes no clients: Akka.NET's min-nr-of-members is the same number.

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Akka.Configuration;
 using static PeerPigeon.Hub.Cluster.Tests.TestServers;
 
@@ -18,6 +19,24 @@ public sealed class HubClusterServerTests
 
         await RefusesAsync(first, foreign.Secure(At(ports[2], ports[0])) with { Authority = authority.Certificate });
         await RefusesAsync(first, At(ports[3], ports[0]));
+    }
+
+    [Fact]
+    public async Task A_second_process_cannot_share_the_cluster_port_and_a_restart_can_bind_it()
+    {
+        int port = FreePorts(1)[0];
+        await using (HubServer first = await StartAsync(At(port)))
+        {
+            var refused = await Assert.ThrowsAsync<IOException>(() => StartAsync(At(port)));
+            Assert.Contains($"127.0.0.1:{port}", refused.Message, StringComparison.Ordinal);
+
+            using TcpClient connection = new();      // the server closes it first, which leaves the port in TIME_WAIT
+            await connection.ConnectAsync(IPAddress.Loopback, port);
+            await first.StopAsync();
+        }
+
+        await using HubServer restarted = await StartAsync(At(port));
+        await UntilMembersAsync(restarted, 1);
     }
 
     [Theory]

@@ -29,6 +29,18 @@ internal static class ListenFault
         return new(ExitCodes.Failed, Printable.Of($"pigeon {verb}: cannot listen on {where}: {why}; {remedy}"), fault);
     }
 
+    /// <summary>The error line for <c>hub --cluster</c>. The other processes must know that address, so port 0 and 0.0.0.0 are no remedies.</summary>
+    public static CliException ExplainCluster(string address, Exception fault)
+    {
+        (string why, string remedy) = SocketOf(fault)?.SocketErrorCode switch
+        {
+            SocketError.AddressAlreadyInUse => ("another program has the port", "stop that program, or choose another port with --cluster"),
+            SocketError.AccessDenied => ("the system does not let this user have the port", "choose a port from 1024 on with --cluster"),
+            _ => (fault.GetBaseException().Message.TrimEnd('.'), "give --cluster an address of this machine that the other processes can reach"),
+        };
+        return new(ExitCodes.Failed, Printable.Of($"pigeon hub: cannot listen on {address}: {why}; {remedy}"), fault);
+    }
+
     private static SocketException? SocketOf(Exception? fault) =>
         fault is null or SocketException ? (SocketException?)fault : SocketOf(fault.InnerException);
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Remote;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Output;
@@ -46,12 +47,10 @@ internal static class HubVerb
         };
         HubServer server = await StartAsync("hub", "--listen", arguments.Listen, arguments.Config, options, arguments.Cluster, signals.Stopping);
 
-        UndeliveredMessages.Watch(server.System);
         IHubView view = arguments.Json
             ? new HubJsonView(server.Urls, server.Gate, output, around.Time)
             : new HubTextView(server.Urls, server.Gate, arguments.Tokens is not null, output, around.Time);
-        IActorRef watcher = server.System.ActorOf(HubWatcher.Props(view), "watcher");
-        server.System.EventStream.Subscribe(watcher, typeof(HubEvent));
+        Watch(server.System, view);
 
         await Endings.FirstAsync(output, server.System.WhenTerminated, signals.Stopping);
         bool isCutOff = server.System.WhenTerminated.IsCompleted;
@@ -60,6 +59,19 @@ internal static class HubVerb
             ? throw new CliException(
                 ExitCodes.DidNotHold, "pigeon hub: this process was cut off from the others of its hub, which go on without it; start it again to have it join them")
             : signals.ExitCode ?? ExitCodes.Failed;
+    }
+
+    private static void Watch(ActorSystem system, IHubView view)
+    {
+        try
+        {
+            UndeliveredMessages.Watch(system);
+            system.EventStream.Subscribe(system.ActorOf(HubWatcher.Props(view), "watcher"), typeof(HubEvent));
+        }
+        catch (InvalidOperationException) when (CoordinatedShutdown.Get(system).ShutdownReason is not null)
+        {
+            // The cluster is shutting this process down already. The caller reports that when the actor system has terminated.
+        }
     }
 
     /// <summary>Starts a hub, or says in one line why not, and which option changes it.</summary>
@@ -80,6 +92,10 @@ internal static class HubVerb
         catch (ConfigurationException refused)
         {
             throw Overlay.Refused(verb, file, refused);
+        }
+        catch (IOException refused) when (cluster is not null && refused.InnerException is RemoteTransportException)
+        {
+            throw ListenFault.ExplainCluster(cluster.Address, refused);
         }
         catch (Exception refused) when (ListenFault.Is(refused))
         {

@@ -38,6 +38,9 @@ public sealed record HubServerOptions
 
     /// <summary>Whether it has to leave a cluster before it ends.</summary>
     internal bool IsInCluster { get; init; }
+
+    /// <summary>Creates the actor system. In a cluster this binds a port, and can fail.</summary>
+    internal Func<string, ActorSystemSetup, ActorSystem> CreateSystem { get; init; } = ActorSystem.Create;
 }
 
 /// <summary>A hub with its own web server and its own actor system: <c>pigeon hub</c>, tests.</summary>
@@ -80,7 +83,7 @@ public sealed class HubServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         HubLimits limits = HubSettings.From(options.Config).Limits;
         Setup configuration = BootstrapSetup.Create().WithConfig(options.Config.WithFallback(OwnLifetime).WithFallback(HubConfig.Reference));
-        ActorSystem system = ActorSystem.Create("pigeon-hub", ActorSystemSetup.Create([configuration, .. options.Setups]));
+        ActorSystem system = options.CreateSystem("pigeon-hub", ActorSystemSetup.Create([configuration, .. options.Setups]));
         WebApplication web = Build(options, limits, system);
         try
         {

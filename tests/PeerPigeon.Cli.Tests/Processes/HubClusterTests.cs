@@ -1,0 +1,23 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace PeerPigeon.Cli.Tests.Processes;
+
+[Collection(ProcessCollection.Name)]
+[Trait("Category", "Long")]
+public sealed class HubClusterTests
+{
+    [Fact]
+    public async Task A_cluster_port_that_is_taken_is_reported_in_one_line_with_the_option()
+    {
+        using TcpListener taken = new(IPAddress.Loopback, 0);
+        taken.Start();
+
+        await using PigeonProcess hub = PigeonProcess.Start("hub", "--listen", "http://127.0.0.1:0", "--cluster", $"{taken.LocalEndpoint}");
+
+        Assert.Equal(1, await hub.ExitAsync(Patience.Start));
+        Assert.Equal(
+            $"pigeon hub: cannot listen on {taken.LocalEndpoint}: another program has the port; stop that program, or choose another port with --cluster",
+            hub.Errors.Trim());
+    }
+}
