@@ -25,7 +25,7 @@ internal sealed class HubCluster : IHubCluster
     private readonly Akka.Cluster.Cluster _cluster;
     private readonly string? _role;
     private readonly bool _isAlone;
-    private readonly HubClusterOptions? _search;
+    private readonly Action<ActorSystem>? _onStart;
     private readonly BrokenConnections _broken = new();
     private IActorRef _books = ActorRefs.Nobody;
     private IActorRef _networks = ActorRefs.Nobody;
@@ -33,8 +33,8 @@ internal sealed class HubCluster : IHubCluster
     /// <param name="system">Its member in this process.</param>
     /// <param name="role">Which members have the hub; null: all.</param>
     /// <param name="isAlone">Whether the hub is all that the actor system has.</param>
-    /// <param name="search">How it finds the other processes; null: whoever has configured the cluster sees to that.</param>
-    public HubCluster(ExtendedActorSystem system, string? role, bool isAlone, HubClusterOptions? search = null)
+    /// <param name="onStart">Starts the actors that form the cluster; null if the host forms it.</param>
+    public HubCluster(ExtendedActorSystem system, string? role, bool isAlone, Action<ActorSystem>? onStart = null)
     {
         if (system.Provider is not IClusterActorRefProvider)
         {
@@ -42,7 +42,7 @@ internal sealed class HubCluster : IHubCluster
                 $"actor system '{system.Name}' is no member of a cluster: call WithClustering before WithPeerPigeonHubCluster, or use WithPeerPigeonHub");
         }
 
-        (_system, _cluster, _role, _isAlone, _search) = (system, Akka.Cluster.Cluster.Get(system), role, isAlone, search);
+        (_system, _cluster, _role, _isAlone, _onStart) = (system, Akka.Cluster.Cluster.Get(system), role, isAlone, onStart);
         if (role is not null && !_cluster.SelfRoles.Contains(role))
             throw new ConfigurationException($"this member of the cluster does not have the role '{role}' that its hub is to have; add it to akka.cluster.roles");
     }
@@ -73,12 +73,7 @@ internal sealed class HubCluster : IHubCluster
         _system.ActorOf(ReunionActor.Props(_broken, _role, _isAlone), "peerpigeon-hub-reunions");
         if (context.Relay is { } relay)
             relay.Cluster = new RelayActor.Port(_system.ActorOf(RelayActor.Props(relay, () => Others($"/user/{RelayActor.Name}")), RelayActor.Name));
-        if (_search is { Discovery: { } discovery } search)
-        {
-            ProcessFinder finder = new(discovery, search.Service, _cluster.SelfAddress);
-            _system.ActorOf(SearchActor.Props(new Membership(_system), finder, search.Quorum, search.Settle), SearchActor.Name);
-        }
-
+        _onStart?.Invoke(_system);
         CoordinatedShutdown.Get(_system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "peerpigeon-hub", async () =>
         {
             await HubExtension.Of(_system).StopAsync();

@@ -39,4 +39,19 @@ public sealed record HubClusterOptions
 
     /// <summary>Who has signed the certificates of all processes.</summary>
     public X509Certificate2? Authority { get; init; }
+
+    /// <summary>
+    /// A PEM file with the certificate of this process and its key, in place of <see cref="Certificate"/>. It is read again every 10 s, and new
+    /// connections use a renewed certificate without a restart.
+    /// </summary>
+    public string? CertificateFile { get; init; }
+
+    /// <summary>
+    /// A PEM file with the trusted authorities, in place of <see cref="Authority"/>: one, or the old and the new one while it is being replaced. It
+    /// is read together with <see cref="CertificateFile"/>.
+    /// </summary>
+    public string? AuthorityFile { get; init; }
+
+    /// <summary>How often the two files are read.</summary>
+    internal TimeSpan ReloadEvery { get; init; } = TimeSpan.FromSeconds(10);
 }

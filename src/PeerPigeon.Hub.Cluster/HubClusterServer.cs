@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Remote;
-using Akka.Remote.Transport.DotNetty;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Cluster;
@@ -21,15 +20,16 @@ public static class HubClusterServer
     private static readonly Config Settings = HoconConfig.FromResource("PeerPigeon.Hub.Cluster.server.conf", typeof(HubClusterServer).Assembly);
 
     /// <summary>The options of one process of a hub of several.</summary>
-    /// <exception cref="ConfigurationException">Others could join, or listen; or an address is none. The message names it.</exception>
+    /// <exception cref="ConfigurationException">
+    /// An address is malformed, or reachable from other machines without TLS; or the certificate cannot be used. The message says which.
+    /// </exception>
     public static HubServerOptions WithCluster(this HubServerOptions options, HubClusterOptions cluster)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(cluster);
         DnsEndPoint address = ReadAddress(cluster.Address);
-        if (cluster.Certificate is null != cluster.Authority is null)
-            throw new ConfigurationException("a hub of several processes needs a certificate and the authority that signed it, or neither");
-        if (cluster.Certificate is null && !IsLoopback(address.Host))
+        var tls = ClusterTls.From(cluster);
+        if (tls is null && !IsLoopback(address.Host))
         {
             throw new ConfigurationException(
                 $"{cluster.Address} can be reached by others, who could join this hub: give it a certificate and the authority that signed it, "
@@ -38,20 +38,21 @@ public static class HubClusterServer
 
         if (cluster.Discovery is not null)
             address = CheckSearch(cluster, address);
-        string protocol = cluster.Certificate is null ? "akka.tcp" : "akka.ssl.tcp";
+        string protocol = tls is null ? "akka.tcp" : "akka.ssl.tcp";
         IEnumerable<string> first = cluster.Members.Count > 0 || cluster.Discovery is not null ? cluster.Members : [cluster.Address];
         string seeds = string.Join(", ", first.Select(ReadAddress).Select(member => $"\"{protocol}://{System}@{Shown(member.Host)}:{member.Port}\""));
         Config own = HoconConfig.Parse(
             $$"""
-            akka.remote.dot-netty.tcp { hostname = "{{address.Host}}", port = {{address.Port}}, enable-ssl = {{(cluster.Certificate is null ? "off" : "on")}} }
+            akka.remote.dot-netty.tcp { hostname = "{{address.Host}}", port = {{address.Port}}, enable-ssl = {{(tls is null ? "off" : "on")}} }
             akka.cluster.roles = ["{{Role}}"]
             akka.cluster.seed-nodes = [{{seeds}}]
             akka.cluster.min-nr-of-members = {{(cluster.Discovery is null ? 1 : cluster.Quorum)}}
             """);
+        HubExtension.Wanted hub = new(system => new HubCluster(system, Role, isAlone: true, started => StartActors(started, cluster, tls)));
         return options with
         {
             Config = options.Config.WithFallback(own).WithFallback(Settings).WithFallback(HubClusterHostingExtensions.Reference),
-            Setups = [new HubExtension.Wanted(system => new HubCluster(system, Role, isAlone: true, cluster)), .. Tls(cluster)],
+            Setups = tls is null ? [hub] : [hub, tls.Setup],
             IsInCluster = true,
             CreateSystem = (name, setup) => CreateSystem(name, setup, cluster.Address),
         };
@@ -88,16 +89,14 @@ public static class HubClusterServer
         return new(own.ToString(), address.Port);
     }
 
-    private static IEnumerable<Setup> Tls(HubClusterOptions cluster)
+    private static void StartActors(ActorSystem system, HubClusterOptions cluster, ClusterTls? tls)
     {
-        if (cluster is { Certificate: { } certificate, Authority: { } authority })
+        tls?.StartReloading(system, cluster.ReloadEvery);
+        if (cluster.Discovery is { } discovery)
         {
-            yield return new DotNettySslSetup(
-                certificate,
-                suppressValidation: false,
-                requireMutualAuthentication: true,
-                validateCertificateHostname: false,
-                (shown, _, _, _, _) => shown is not null && SameAuthority.Signed(shown, authority));
+            Membership membership = new(system);
+            ProcessFinder finder = new(discovery, cluster.Service, membership.Self);
+            system.ActorOf(SearchActor.Props(membership, finder, cluster.Quorum, cluster.Settle), SearchActor.Name);
         }
     }
 

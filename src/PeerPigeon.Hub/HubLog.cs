@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
@@ -56,4 +57,26 @@ internal static class HubLog
     public static void TwoHubs(ILoggingAdapter log) => log.Log(
         LogLevel.ErrorLevel, null, "Others have begun a hub of their own, and it is larger or was first: this process ends, and joins it when it is started again",
         [new EventId(2105, nameof(TwoHubs))]);
+
+    /// <summary>The files of the cluster certificate have changed, and were loaded.</summary>
+    public static void CertificateReloaded(ILoggingAdapter log, string subject, DateTime expires, int authorities) => log.Log(
+        LogLevel.InfoLevel, null, "New cluster connections use the certificate {Subject}, valid until {Expires}; trusted authorities: {Count}",
+        [subject, expires.ToString("u", CultureInfo.InvariantCulture), authorities, new EventId(2106, nameof(CertificateReloaded))]);
+
+    /// <summary>These files cannot be used, or the certificate has expired; logged once for each problem.</summary>
+    public static void CertificateNotReloaded(ILoggingAdapter log, string problem) => log.Log(
+        LogLevel.WarningLevel, null, "This process keeps the certificate that it has: {Problem}",
+        [problem, new EventId(2107, nameof(CertificateNotReloaded))]);
+
+    /// <summary>Akka.Remote can use the cluster certificate, but cannot replace it.</summary>
+    public static void CertificateNotReloadable(ILoggingAdapter log, string subject) => log.Log(
+        LogLevel.WarningLevel, null,
+        "The cluster certificate {Subject} is renewed only by a restart, because its key usages are too narrow; "
+        + "issue one with extendedKeyUsage=serverAuth,clientAuth that allows digital signatures",
+        [subject, new EventId(2108, nameof(CertificateNotReloadable))]);
+
+    /// <summary>Another process showed a certificate that this one does not accept.</summary>
+    public static void CertificateRefused(ILoggingAdapter log, string remote, string subject, string problem) => log.Log(
+        LogLevel.WarningLevel, null, "Refused the certificate of {Remote} ({Subject}): it {Problem}",
+        [remote, subject, problem, new EventId(2109, nameof(CertificateRefused))]);
 }

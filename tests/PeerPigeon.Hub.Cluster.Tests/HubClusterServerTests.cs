@@ -17,7 +17,10 @@ public sealed class HubClusterServerTests
         await using HubServer second = await StartAsync(authority.Secure(At(ports[1], ports[0])));
         await UntilMembersAsync(second, 2);
 
-        await RefusesAsync(first, foreign.Secure(At(ports[2], ports[0])) with { Authority = authority.Certificate });
+        using CertificateFolder trustsBoth = new(foreign.Sign("stranger"), foreign, authority);
+        Task<string> reason = NextLogAsync(first.System, "Refused the certificate");
+        await RefusesAsync(first, trustsBoth.Secure(At(ports[2], ports[0])));
+        Assert.Contains("(CN=stranger): it was signed by", await reason, StringComparison.Ordinal);
         await RefusesAsync(first, At(ports[3], ports[0]));
     }
 

@@ -13,7 +13,7 @@ internal static class TestServers
     // A test that blocks a connection must not have a process removed because the machine is slow.
     private const string Defaults =
         """
-        akka { loglevel = WARNING, stdout-loglevel = OFF, loggers = [] }
+        akka { loglevel = INFO, stdout-loglevel = OFF, loggers = [] }
         akka.remote.retry-gate-closed-for = 200ms
         akka.cluster { seed-node-timeout = 1s, failure-detector.acceptable-heartbeat-pause = 60s }
         """;

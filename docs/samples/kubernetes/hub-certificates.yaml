@@ -33,7 +33,7 @@ spec:
   commonName: pigeon-hub
   secretName: pigeon-hub-cluster
   duration: 8760h
-  renewBefore: 2160h # pods read it when they start: restart them within this time
+  renewBefore: 2160h # pods reload it without a restart
   privateKey: { algorithm: ECDSA, size: 256 }
   usages: [digital signature, server auth, client auth]
   additionalOutputFormats: [{ type: CombinedPEM }]

@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
@@ -42,16 +40,16 @@ internal static class HubClusterArguments
         "How many of the processes that are looked up have to be there before the hub begins: more than half of all [default: 2]");
 
     private static readonly Option<FileInfo?> Certificate = Values.File(
-        "--cluster-certificate", "PEM with the certificate of this process and its key, for TLS between the processes");
+        "--cluster-certificate", "PEM with the certificate of this process and its key, for TLS between the processes; reloaded when it changes");
 
     private static readonly Option<FileInfo?> Authority = Values.File(
-        "--cluster-ca", "PEM with the certificate of the authority that signed those of all processes");
+        "--cluster-ca", "PEM with the authority that signed the certificates of all processes, or with several; reloaded when it changes");
 
     /// <summary>The options, for the verb.</summary>
     public static IReadOnlyList<Option> Options { get; } = [Address, Members, Dns, Kubernetes, Quorum, Certificate, Authority];
 
     /// <summary>What was given; null: a hub of one process.</summary>
-    /// <exception cref="CliException">An option lacks another, or a certificate cannot be used.</exception>
+    /// <exception cref="CliException">An option lacks another, or excludes it.</exception>
     public static HubClusterOptions? Read(ParseResult parsed)
     {
         FileInfo? certificate = parsed.GetValue(Certificate), authority = parsed.GetValue(Authority);
@@ -75,8 +73,8 @@ internal static class HubClusterArguments
             Members = parsed.GetValue(Members) ?? [],
             Discovery = parsed.GetValue(Dns) is not null ? new DnsDiscovery() : parsed.GetValue(Kubernetes) is not null ? OfPod() : null,
             Service = parsed.GetValue(Dns) ?? parsed.GetValue(Kubernetes) ?? "",
-            Certificate = certificate is null ? null : Load(Certificate, certificate, static path => Whole(X509Certificate2.CreateFromPemFile(path))),
-            Authority = authority is null ? null : Load(Authority, authority, X509CertificateLoader.LoadCertificateFromFile),
+            CertificateFile = certificate?.FullName,
+            AuthorityFile = authority?.FullName,
         };
         return parsed.GetValue(Quorum) is { } quorum ? all with { Quorum = quorum } : all;
     }
@@ -90,26 +88,6 @@ internal static class HubClusterArguments
         catch (ConfigurationException refused)
         {
             throw Refuse($"{Kubernetes.Name}: {refused.Message}");
-        }
-    }
-
-    // TLS on Windows cannot use a key that exists in memory alone.
-    private static X509Certificate2 Whole(X509Certificate2 loaded)
-    {
-        using (loaded)
-            return X509CertificateLoader.LoadPkcs12(loaded.Export(X509ContentType.Pkcs12), password: null);
-    }
-
-    private static X509Certificate2 Load(Option option, FileInfo file, Func<string, X509Certificate2> load)
-    {
-        try
-        {
-            return load(file.FullName);
-        }
-        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            throw Refuse($"{option.Name} '{Values.Shown(file.Name)}' cannot be used: {refused.Message.TrimEnd('.')}; "
-                + (option == Certificate ? "give a PEM file with a certificate and its key" : "give a PEM file with a certificate"));
         }
     }
 

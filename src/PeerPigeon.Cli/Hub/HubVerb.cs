@@ -84,10 +84,12 @@ internal static class HubVerb
         HubClusterOptions? cluster,
         CancellationToken stop)
     {
+        options = options with { Urls = urls };
+        if (cluster is not null)
+            options = WithCluster(verb, options, cluster);
         try
         {
-            HubServerOptions all = options with { Urls = urls };
-            return await HubServer.StartAsync(cluster is null ? all : all.WithCluster(cluster), stop);
+            return await HubServer.StartAsync(options, stop);
         }
         catch (ConfigurationException refused)
         {
@@ -100,6 +102,19 @@ internal static class HubVerb
         catch (Exception refused) when (ListenFault.Is(refused))
         {
             throw ListenFault.Explain(verb, option, string.Join(", ", urls), refused);
+        }
+    }
+
+    // These errors are about the --cluster options, so they must not name the file of --config.
+    private static HubServerOptions WithCluster(string verb, HubServerOptions options, HubClusterOptions cluster)
+    {
+        try
+        {
+            return options.WithCluster(cluster);
+        }
+        catch (ConfigurationException refused)
+        {
+            throw Overlay.Refused(verb, file: null, refused);
         }
     }
 }
