@@ -7,24 +7,40 @@ namespace PeerPigeon.Actors;
 /// <remarks>What is left out here is taken from the directory <see cref="StatePath"/>, if that remembers it; else the default holds.</remarks>
 public sealed class MeshOptions
 {
+    // For a key that the configuration lacks, the configuration binder reads the property and writes the result back. That must not turn a default
+    // into a choice, which would override NetworkKey and the state directory. The default name is recognised by reference, so it is not interned.
+    private static readonly string DefaultNetworkName = new(Protocol.NetworkName.Global.Value);
+    private bool _wasFallbackDefaultRead;
+
     /// <summary>
     /// The home network: 1 to 64 UTF-16 units, no control characters, no <c>:</c>. Remembered: the last one used. Default <c>global</c>.
     /// </summary>
     [Required]
     public string NetworkName
     {
-        get => GivenNetworkName ?? "global";
-        set => GivenNetworkName = value;
+        get => GivenNetworkName ?? DefaultNetworkName;
+        set => GivenNetworkName = ReferenceEquals(value, DefaultNetworkName) ? null : value;
     }
 
     /// <summary>
     /// Whether the peer may fall back to the global network; false makes the mesh strict. Remembered: what
     /// <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/> last said. Default true, and false with a <see cref="NetworkKey"/>.
     /// </summary>
+    /// <remarks>Reading the default true and assigning it back, as configuration binding does, leaves the option unset.</remarks>
     public bool AllowGlobalFallback
     {
-        get => GivenAllowGlobalFallback ?? NetworkKey is null;
-        set => GivenAllowGlobalFallback = value;
+        get
+        {
+            _wasFallbackDefaultRead = GivenAllowGlobalFallback is null;
+            return GivenAllowGlobalFallback ?? NetworkKey is null;
+        }
+        set
+        {
+            bool isWriteBack = _wasFallbackDefaultRead && value && NetworkKey is null;
+            _wasFallbackDefaultRead = false;
+            if (!isWriteBack)
+                GivenAllowGlobalFallback = value;
+        }
     }
 
     /// <summary>
@@ -106,6 +122,9 @@ public sealed class MeshOptions
 
     /// <summary>Every hub that is named, the preferred one first.</summary>
     internal ImmutableArray<Uri> Hubs => [.. (SignalingUrl is null ? SignalingUrls : SignalingUrls.Prepend(SignalingUrl)).Distinct()];
+
+    /// <summary><see cref="Unlisted"/>, or its default for a mesh that starts with or without the fallback.</summary>
+    internal bool IsUnlisted(bool allowsFallback) => Unlisted ?? (NetworkKey is not null || !allowsFallback);
 
     internal string? GivenNetworkName { get; private set; }
 

@@ -23,8 +23,8 @@ internal sealed record MeshChoices(NetworkName Network, bool AllowGlobalFallback
 
         Uri? hub = options.Hubs.FirstOrDefault() ?? remembered.Hubs.FirstOrDefault();
         if (options.NetworkKey is null)
-            return new(network, options.GivenAllowGlobalFallback ?? remembered.AllowGlobalFallback ?? options.AllowGlobalFallback, hub);
-        return new(KeyOf(options).NameOf(network), options.AllowGlobalFallback, hub);
+            return new(network, options.GivenAllowGlobalFallback ?? remembered.AllowGlobalFallback ?? true, hub);
+        return new(KeyOf(options).NameOf(network), options.GivenAllowGlobalFallback ?? false, hub);
     }
 
     /// <summary>The key of the private network.</summary>

@@ -175,7 +175,7 @@ internal sealed class MeshHost
                 NetworkSecret = _options.NetworkSecret,
                 Hubs = [.. _options.Hubs.Select(_view.HubTokens.Remove).Distinct()],
             };
-            bool unlisted = _options.Unlisted ?? (_view.Networks is not null || !_view.Status.AllowGlobalFallback);
+            bool unlisted = _options.IsUnlisted(_view.Status.AllowGlobalFallback);
             object answer = await supervisor.Ask<object>(
                 new MeshSupervisor.StartMesh(context, _view, unlisted), TimeSpan.FromSeconds(10), CancellationToken.None);
             if (answer is not MeshSupervisor.MeshStarted started)

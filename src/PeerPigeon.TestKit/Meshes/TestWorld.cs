@@ -193,7 +193,7 @@ public sealed class TestWorld : IDisposable
         };
         (PeerPigeonMesh mesh, _, IActorRef actor) = _meshes.Start(
             options, MeshSettings.Parse(_config, options), peer.Id, peer.Hub.Address, ports, formerIds: [],
-            options.Unlisted ?? !options.AllowGlobalFallback);
+            options.IsUnlisted(options.AllowGlobalFallback));
         return (mesh, actor);
     }
 

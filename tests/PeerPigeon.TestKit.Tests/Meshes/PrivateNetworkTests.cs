@@ -40,6 +40,16 @@ public sealed class PrivateNetworkTests : IDisposable
     }
 
     [Fact]
+    public void A_private_network_is_unlisted_even_if_it_allows_the_fallback()
+    {
+        _world.AddPeer(mesh => (mesh.NetworkName, mesh.NetworkKey, mesh.AllowGlobalFallback) = ("family", _key.ToText(), true));
+        TestPeer stranger = _world.AddPeer("open");
+        _world.Advance(Second);
+
+        Assert.Equal(["open"], _world.Run(() => stranger.Mesh.ListNetworksAsync()).Select(network => network.Name.Value));
+    }
+
+    [Fact]
     public void Records_of_every_kind_are_written_read_watched_and_deleted_as_elsewhere()
     {
         (TestPeer anna, TestPeer ben) = Pair();
