@@ -1,3 +1,5 @@
+using PeerPigeon.Transport;
+
 namespace PeerPigeon.Cli.Hosting;
 
 /// <summary>How a person types this program where it was started: <c>pigeon</c> where the shell finds it, else the way to its file.</summary>
@@ -5,14 +7,14 @@ internal static class OwnWords
 {
     /// <summary>Those of this process.</summary>
     public static string Program { get; } = Of(
-        Environment.ProcessPath, Path.Combine(AppContext.BaseDirectory, "pigeon.dll"), Environment.CurrentDirectory,
+        Environment.ProcessPath, Path.Combine(AppContext.BaseDirectory, "pigeon.dll"), WorkingDirectory.Find(),
         Environment.GetEnvironmentVariable("PATH"));
 
     /// <param name="process">The file that runs: the program, or <c>dotnet</c>.</param>
     /// <param name="assembly">What <c>dotnet</c> runs.</param>
-    /// <param name="directory">Where it was started.</param>
+    /// <param name="directory">Where it was started; null if that directory is gone.</param>
     /// <param name="searched">The variable PATH.</param>
-    internal static string Of(string? process, string assembly, string directory, string? searched)
+    internal static string Of(string? process, string assembly, string? directory, string? searched)
     {
         if (process is null)
             return "pigeon";
@@ -39,9 +41,9 @@ internal static class OwnWords
         : OperatingSystem.IsWindows() ? $"\"{argument}\""
         : $"'{argument.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    private static string Shown(string file, string directory)
+    private static string Shown(string file, string? directory)
     {
-        string near = Path.GetRelativePath(directory, file);
+        string near = directory is null ? file : Path.GetRelativePath(directory, file);
         string path = near.StartsWith("..", StringComparison.Ordinal) || Path.IsPathRooted(near) ? file
             : near.Contains(Path.DirectorySeparatorChar, StringComparison.Ordinal) ? near
             : Path.Combine(".", near);

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Hosting;
 
@@ -47,7 +48,7 @@ internal sealed class PeerHost : IAsyncDisposable
         {
             HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
             log.Configure(builder.Logging);
-            builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
+            builder.Services.AddSingleton<IHostLifetime, CallerLifetime>();
             builder.Services.AddPeerPigeon();
             builder.Services.AddAkka("pigeon", akka =>
             {

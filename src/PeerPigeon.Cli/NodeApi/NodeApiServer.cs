@@ -3,12 +3,11 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Dashboard;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.NodeApi;
 
@@ -44,17 +43,14 @@ internal sealed class NodeApiServer : IAsyncDisposable
         IPEndPoint address, NodeApiEndpoints api, Action<DashboardOptions> page, Action<ILoggingBuilder> logging, CancellationToken stop,
         NewcomerHub? newcomers = null)
     {
-        // An appsettings.json of whatever directory this is, and ASPNETCORE_URLS, say nothing to a peer.
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
+        WebApplicationBuilder builder = EmbeddedWebHost.CreateSlimBuilder();
+        // Environment variables such as ASPNETCORE_URLS are meant for other programs: only --http decides where a peer listens.
         ((IConfigurationBuilder)builder.Configuration).Sources.Clear();
-        builder.Logging.ClearProviders();
         logging(builder.Logging);
-        builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
         builder.Services.AddPeerPigeonApiDescription();
         builder.Services.AddPage(page);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
             kestrel.Listen(address);
         });

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard;
 
@@ -24,7 +25,7 @@ public sealed class DashboardOptions
     /// The directory in which <c>npm install peerpigeon@1.1.3</c> was run, for the page <c>/peer</c>. Default: the current directory. Without the
     /// package that page says how to install it.
     /// </summary>
-    public string PeerPackageDirectory { get; set; } = Directory.GetCurrentDirectory();
+    public string PeerPackageDirectory { get; set; } = WorkingDirectory.Find() ?? AppContext.BaseDirectory;
 
     /// <summary>The hub to which the page <c>/peer</c> connects. Null: the one that the mesh uses, else this host.</summary>
     public Uri? PeerHub { get; set; }

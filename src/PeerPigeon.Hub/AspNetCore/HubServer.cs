@@ -6,12 +6,10 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Hocon;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
@@ -117,20 +115,13 @@ public sealed class HubServer : IAsyncDisposable
 
     private static WebApplication Build(HubServerOptions options, HubLimits limits, ActorSystem system)
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        // The environment may name certificates; an appsettings.json of whatever directory this is says nothing to a hub.
-        IList<IConfigurationSource> sources = ((IConfigurationBuilder)builder.Configuration).Sources;
-        foreach (JsonConfigurationSource file in sources.OfType<JsonConfigurationSource>().ToArray())
-            sources.Remove(file);
-        builder.Logging.ClearProviders();
+        WebApplicationBuilder builder = EmbeddedWebHost.CreateSlimBuilder();
         options.Logging?.Invoke(builder.Logging);
-        builder.Services.AddSingleton<IHostLifetime, CallerLifetime>();
         builder.Services.AddSingleton(system).AddPeerPigeonHub();
         options.Services?.Invoke(builder.Services);
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = (long)limits.Connections + SpareConnections;
             kestrel.Limits.RequestHeadersTimeout = limits.HalfOpen;
             kestrel.Limits.KeepAliveTimeout = limits.HalfOpen;
@@ -150,13 +141,5 @@ public sealed class HubServer : IAsyncDisposable
         options.Endpoints?.Invoke(web);
         web.MapPeerPigeonHub(HubEndpointExtensions.AnyPath);
         return web;
-    }
-
-    // Signals are the caller's: a library that exits its process on SIGINT surprises.
-    private sealed class CallerLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

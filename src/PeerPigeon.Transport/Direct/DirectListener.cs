@@ -5,8 +5,8 @@ using System.Net.WebSockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace PeerPigeon.Transport;
 
@@ -28,12 +28,11 @@ internal sealed class DirectListener : IAsyncDisposable
         _options = options;
         _greeter = greeter;
         _counters = counters;
-        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        WebApplicationBuilder builder = EmbeddedWebHost.CreateEmptyBuilder();
         // Nothing but links is served here, and their reading never blocks.
-        builder.WebHost.UseKestrelCore().UseSockets(static sockets => sockets.UnsafePreferInlineScheduling = true).ConfigureKestrel(kestrel =>
+        builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.UnsafePreferInlineScheduling = true);
+        builder.WebHost.ConfigureKestrel(kestrel =>
         {
-            kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = options.MaxConnections;
             kestrel.Limits.RequestHeadersTimeout = options.HelloTimeout;
             kestrel.Limits.KeepAliveTimeout = options.HelloTimeout;
@@ -171,12 +170,4 @@ internal sealed class DirectListener : IAsyncDisposable
     }
 
     private static Uri Under(Uri address, string route) => new UriBuilder(address) { Path = $"{address.AbsolutePath.TrimEnd('/')}/{route}" }.Uri;
-
-    /// <summary>The embedding program owns the process's signals; this little host must not take them.</summary>
-    private sealed class NoLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-    }
 }

@@ -63,9 +63,17 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public static PigeonProcess Start(params IEnumerable<string> arguments) => Start([], arguments);
 
     /// <summary>Starts one with variables of its own in its environment.</summary>
-    public static PigeonProcess Start(IReadOnlyList<(string Name, string Value)> environment, params IEnumerable<string> arguments)
+    public static PigeonProcess Start(IReadOnlyList<(string Name, string Value)> environment, params IEnumerable<string> arguments) =>
+        Start("dotnet", [Dll], environment, arguments);
+
+    /// <summary>Starts one from a shell, after a command that changes what it inherits: its directory or its limits.</summary>
+    public static PigeonProcess StartAfter(string shellCommand, params IEnumerable<string> arguments) =>
+        Start("sh", ["-c", $"{shellCommand} && exec dotnet \"$@\"", "sh", Dll], [], arguments);
+
+    private static PigeonProcess Start(
+        string program, string[] launch, IReadOnlyList<(string Name, string Value)> environment, IEnumerable<string> arguments)
     {
-        ProcessStartInfo start = new("dotnet", [Dll, .. arguments])
+        ProcessStartInfo start = new(program, [.. launch, .. arguments])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,

@@ -4,10 +4,7 @@ using System.Net.WebSockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
-using PeerPigeon.Cli.Hosting;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Bench.WebRtc;
 
@@ -37,9 +34,7 @@ internal sealed class PageServer : IAsyncDisposable
 
     public static async Task<PageServer> StartAsync(CancellationToken stop)
     {
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.Services.AddSingleton<IHostLifetime, CallersLifetime>();
+        WebApplicationBuilder builder = EmbeddedWebHost.CreateSlimBuilder();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         PageServer server = new(builder.Build());
         await server._web.StartAsync(stop);
