@@ -46,7 +46,7 @@ public static class PeerPigeonNewcomerExtensions
         // As for every hub: the server waits for its requests to end, of which each newcomer is one.
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => hub.StopAsync().GetAwaiter().GetResult());
         ILogger log = services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Newcomers") ?? NullLogger.Instance;
-        HubEntrance entrance = new(() => hub.Hub, hub, log);
+        HubEntrance entrance = new(() => hub.Hub, hub, log, services);
         return HubEndpointExtensions.MapSockets(
             endpoints, pattern, new(() => hub.Hub, entrance, services.GetService<TimeProvider>() ?? TimeProvider.System));
     }

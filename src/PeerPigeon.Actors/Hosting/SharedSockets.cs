@@ -82,7 +82,13 @@ internal sealed class SharedSockets : IExtension
             }
 
             var direct = new DirectLinkTransport(
-                new() { Listen = _read.Urls("direct.listen").FirstOrDefault(), Advertise = _read.Urls("direct.advertise") }, Verifier);
+                new()
+                {
+                    Listen = _read.Urls("direct.listen").FirstOrDefault(),
+                    Advertise = _read.Urls("direct.advertise"),
+                    OpenFiles = new(OpenFileLimit.OfProcess, warning => MeshLog.OpenFileLimit.To(_log, warning), TimeProvider.System),
+                },
+                Verifier);
             links.Add(direct);
             await direct.StartAsync();
         }

@@ -121,11 +121,14 @@ public static class MeshLog
     /// <summary>The address of the hub is this peer's own; logged once until a hub is found.</summary>
     public static readonly LogLine WaitingForOthers = new(new(1605, nameof(WaitingForOthers)), LogLevel.InfoLevel, "Waiting for others at {Address}");
 
+    /// <summary>The listener for direct links refuses connections, because the process has few file descriptors left; logged once a minute.</summary>
+    public static readonly LogLine OpenFileLimit = new(new(1103, nameof(OpenFileLimit)), LogLevel.WarningLevel, "{Problem}");
+
     /// <summary>All of them, by number.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, WebRtcTrouble, DirectLinksLocal,
-        FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
+        OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, BridgeNotGranted, RecordsNotDurable, ShardLost, SubscriberThrew, DocumentsUnusable,
         DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
     ];

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using PeerPigeon.Cli.Shell;
 using PeerPigeon.Transport;
 using PeerPigeon.WebRtc;
 
@@ -116,8 +115,8 @@ internal static class MachineChecks
     }
 
     /// <summary>How many files and sockets the process may have open.</summary>
-    public static Finding? Files() => OpenFiles.Limit() is not { } files ? null
-        : OpenFiles.AreFewerThan(EnoughFiles) ? Finding.Warning(
+    public static Finding? Files() => OpenFileLimit.OfProcess is not { } files ? null
+        : files < EnoughFiles ? Finding.Warning(
             "files", $"{files} files and sockets may be open; a hub needs one for each session",
             $"raise it: ulimit -n {EnoughFiles}, or LimitNOFILE= in the service")
         : Finding.Ok("files", $"{files} files and sockets may be open");

@@ -57,7 +57,7 @@ public static class HubEndpointExtensions
         services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() => OnListening(services, gate, time));
         HubEntrance entrance = new(
             () => gate.Value, services.GetService<IHubAdmission>(),
-            services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Hub") ?? NullLogger.Instance);
+            services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Hub") ?? NullLogger.Instance, services);
         HubHttp http = new(() => gate.Value, time);
         Map(endpoints, "/health", http.HealthAsync);
         Map(endpoints, "/health/live", http.LiveAsync);

@@ -1,6 +1,8 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
@@ -8,14 +10,26 @@ namespace PeerPigeon.Hub;
 /// <param name="gate">The hub.</param>
 /// <param name="admission">The host's; null: everybody may come in.</param>
 /// <param name="log">For what an admission fails with.</param>
-internal sealed class HubEntrance(Func<HubGate> gate, IHubAdmission? admission, ILogger log)
+/// <param name="services">The host's services.</param>
+internal sealed class HubEntrance(Func<HubGate> gate, IHubAdmission? admission, ILogger log, IServiceProvider services)
 {
     private readonly Lazy<AdmissionDesk?> _desk = new(() => admission is null ? null : gate().MakeDesk(admission, log));
+    private readonly OpenFileGuard _files = services.GetService<OpenFileGuard>() ?? OpenFileGuard.For(log);
 
     /// <summary>Counts a connection for its address, or answers that there are too many, or that somebody is banned.</summary>
     /// <returns>Null: it was refused.</returns>
     public async ValueTask<Visit?> KnockAsync(HttpContext http)
     {
+        if (!_files.AdmitsSession(http.Features))
+        {
+            gate().Counters.Refuse(Refusal.OpenFiles);
+            http.Response.Headers.Connection = "close";
+            await HubProblem.WriteAsync(
+                http, StatusCodes.Status503ServiceUnavailable, Refusal.OpenFiles,
+                $"the hub is close to its limit of {_files.Limit} open files; try again later", TimeSpan.FromSeconds(1));
+            return null;
+        }
+
         Knock knock = gate().Knock(
             http.Connection.RemoteIpAddress is { } address ? AddressKey.Of(address) : null, http.Request.Query["peerId"]);
         if (knock.Visit is null)

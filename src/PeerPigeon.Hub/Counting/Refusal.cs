@@ -125,4 +125,7 @@ public enum Refusal
 
     /// <summary>A relay connection that broke the relay's protocol, or sent something else than the packets of an encrypted link.</summary>
     RelayProtocol,
+
+    /// <summary>The process is close to its limit of open files (<c>ulimit -n</c>).</summary>
+    OpenFiles,
 }

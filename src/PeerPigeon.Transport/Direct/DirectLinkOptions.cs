@@ -56,5 +56,8 @@ public sealed record DirectLinkOptions
     /// <summary>Connections that have not named a handshake yet (plain HTTP). Default 256.</summary>
     public int MaxConnections { get; init; } = 256;
 
+    /// <summary>Replaces the listener's guard, whose warnings reach no log.</summary>
+    internal OpenFileGuard? OpenFiles { get; init; }
+
     internal SocketChannelLimits Limits => new(MaxFrameBytes, SendLimit, ReceiveWindow, CloseTimeout);
 }

@@ -29,6 +29,8 @@ internal sealed class DirectListener : IAsyncDisposable
         _greeter = greeter;
         _counters = counters;
         WebApplicationBuilder builder = EmbeddedWebHost.CreateEmptyBuilder();
+        if (options.OpenFiles is { } guard)
+            builder.Services.AddSingleton(guard);
         // Nothing but links is served here, and their reading never blocks.
         builder.Services.Configure<SocketTransportOptions>(static sockets => sockets.UnsafePreferInlineScheduling = true);
         builder.WebHost.ConfigureKestrel(kestrel =>

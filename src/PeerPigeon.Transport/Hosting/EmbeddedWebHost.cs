@@ -1,5 +1,7 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Configuration.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Creates the web servers that PeerPigeon runs itself. Unlike a default ASP.NET Core host, they need no working directory, watch no files
-/// and leave signals to the program.
+/// Creates the web servers that PeerPigeon runs itself. Unlike a default ASP.NET Core host, they need no working directory, watch no files,
+/// leave signals to the program, and refuse connections near the limit of open files.
 /// </summary>
 internal static class EmbeddedWebHost
 {
@@ -39,6 +41,9 @@ internal static class EmbeddedWebHost
     private static WebApplicationBuilder Embed(WebApplicationBuilder builder)
     {
         builder.Services.AddSingleton<IHostLifetime, CallerLifetime>();
+        builder.Services.AddSingleton(static services => OpenFileGuard.For(services.GetRequiredService<ILogger<OpenFileGuard>>()));
+        // Kestrel prefers the transport that was registered last.
+        builder.Services.AddSingleton<SocketTransportFactory>().AddSingleton<IConnectionListenerFactory, GuardedListenerFactory>();
         builder.WebHost.ConfigureKestrel(static kestrel => kestrel.AddServerHeader = false);
         return builder;
     }
