@@ -15,7 +15,8 @@ public sealed class MeshRegistry
     [ThreadStatic]
     private static bool _isBuilding;
 
-    private readonly ConcurrentBag<MeshHost> _hosts = [];
+    // Not a ConcurrentBag: the thread that adds to one keeps the item alive, and a mesh leads back to its bag, so neither is ever collected.
+    private readonly ConcurrentQueue<MeshHost> _hosts = [];
     private readonly ConcurrentDictionary<string, IPeerPigeonMesh> _meshes = new(StringComparer.Ordinal);
 
     /// <summary>The name of the mesh that <c>WithPeerPigeon</c> registers without one.</summary>
@@ -69,7 +70,7 @@ public sealed class MeshRegistry
 
     internal void Add(string name, MeshHost host)
     {
-        _hosts.Add(host);
+        _hosts.Enqueue(host);
         if (!_meshes.TryAdd(name, host.Mesh))
             throw new InvalidOperationException(name.Length == 0
                 ? "a mesh without a name is registered already; name the others: WithPeerPigeon(\"name\", …)"

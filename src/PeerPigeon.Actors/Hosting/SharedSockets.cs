@@ -22,6 +22,9 @@ internal sealed class SharedSockets : IExtension
     private NatTraversalOptions _traversal = new(UsesRelay: false, UsesIceServers: false);
     private Task<ImmutableArray<ILinkTransport>>? _links;
 
+    // Also has the transports that started before another one failed to.
+    private readonly List<ILinkTransport> _opened = [];
+
     private SharedSockets(ExtendedActorSystem system)
     {
         _read = SettingsReader.Of(system.Settings.Config);
@@ -72,12 +75,11 @@ internal sealed class SharedSockets : IExtension
 
     private async Task<ImmutableArray<ILinkTransport>> StartAsync()
     {
-        ImmutableArray<ILinkTransport>.Builder links = ImmutableArray.CreateBuilder<ILinkTransport>();
         foreach (string kind in LinkSettings.Kinds(_read))
         {
             if (kind == WebRtcLinkTransport.KindName)
             {
-                links.Add(StartWebRtc(WebRtcSettings.Read(_read)));
+                _opened.Add(StartWebRtc(WebRtcSettings.Read(_read)));
                 continue;
             }
 
@@ -89,11 +91,11 @@ internal sealed class SharedSockets : IExtension
                     OpenFiles = new(OpenFileLimit.OfProcess, warning => MeshLog.OpenFileLimit.To(_log, warning), TimeProvider.System),
                 },
                 Verifier);
-            links.Add(direct);
+            _opened.Add(direct);
             await direct.StartAsync();
         }
 
-        return links.ToImmutable();
+        return [.. _opened];
     }
 
     private WebRtcLinkTransport StartWebRtc(WebRtcSettings settings)
@@ -121,9 +123,9 @@ internal sealed class SharedSockets : IExtension
         Task<ImmutableArray<ILinkTransport>>? started;
         lock (_starting)
             started = _links;
-        if (started is { IsCompletedSuccessfully: true })
+        if (started is { IsCompleted: true })
         {
-            foreach (ILinkTransport link in await started)
+            foreach (ILinkTransport link in _opened)
                 await link.DisposeAsync();
         }
 

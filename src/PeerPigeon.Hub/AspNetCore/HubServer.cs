@@ -82,15 +82,17 @@ public sealed class HubServer : IAsyncDisposable
         HubLimits limits = HubSettings.From(options.Config).Limits;
         Setup configuration = BootstrapSetup.Create().WithConfig(options.Config.WithFallback(OwnLifetime).WithFallback(HubConfig.Reference));
         ActorSystem system = options.CreateSystem("pigeon-hub", ActorSystemSetup.Create([configuration, .. options.Setups]));
-        WebApplication web = Build(options, limits, system);
+        WebApplication? web = null;
         try
         {
+            web = Build(options, limits, system);
             await web.StartAsync(stop);
             return new HubServer(web, system, options.IsInCluster);
         }
         catch
         {
-            await web.DisposeAsync();
+            if (web is not null)
+                await web.DisposeAsync();
             await system.Terminate();
             throw;
         }
