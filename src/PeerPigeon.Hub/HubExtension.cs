@@ -41,6 +41,7 @@ public sealed class HubExtension : IExtension
     {
         public override HubExtension CreateExtension(ExtendedActorSystem system)
         {
+            UnknownHubSettings.Warn(system);
             Option<Wanted> wanted = system.Settings.Setup.Get<Wanted>();
             IHubCluster? cluster = wanted.HasValue ? wanted.Value.ClusterOf(system) : null;
             var gate = HubGate.Start(system, HubSettings.From(system.Settings.Config), new SecureRandom(), "hub", verifier: null, cluster);

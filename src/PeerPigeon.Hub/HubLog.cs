@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Akka.Event;
 using Microsoft.Extensions.Logging;
+using PeerPigeon.Hocon;
 using PeerPigeon.Transport;
 using LogLevel = Akka.Event.LogLevel;
 
@@ -32,6 +33,10 @@ internal static class HubLog
         "No client gets the TURN servers, because this hub authenticates nobody; require a token (--token-file), "
         + "or give them to everybody with --turn-anonymous or peerpigeon.hub.turn.anonymous = on",
         [new EventId(2005, nameof(TurnUnused))]);
+
+    /// <summary>The configuration has a setting that the hub does not read.</summary>
+    public static void SettingUnknown(ILoggingAdapter log, UnknownSetting setting) => log.Log(
+        LogLevel.WarningLevel, null, "Configuration: {Problem}", [setting.ToString(), new EventId(2007, nameof(SettingUnknown))]);
 
     /// <summary>Processes that looked for each other begin a hub.</summary>
     public static void HubBegun(ILoggingAdapter log, int processes) => log.Log(

@@ -54,6 +54,8 @@ public static class PeerPigeonHostingExtensions
     {
         if (registry.TryGet<MeshesKey>(out IActorRef found))
             return found;
+        // Here, because all meshes of an actor system share its settings.
+        UnknownSettings.Warn(system);
         IActorRef supervisor = system.ActorOf(MeshSupervisor.Props(), "pigeon");
         registry.Register<MeshesKey>(supervisor);
         return supervisor;

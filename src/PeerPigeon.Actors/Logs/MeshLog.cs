@@ -124,11 +124,14 @@ public static class MeshLog
     /// <summary>The listener for direct links refuses connections, because the process has few file descriptors left; logged once a minute.</summary>
     public static readonly LogLine OpenFileLimit = new(new(1103, nameof(OpenFileLimit)), LogLevel.WarningLevel, "{Problem}");
 
+    /// <summary>The configuration has a setting that nothing reads, a misspelt one for example; logged at the start.</summary>
+    public static readonly LogLine SettingUnknown = new(new(1007, nameof(SettingUnknown)), LogLevel.WarningLevel, "Configuration: {Problem}");
+
     /// <summary>All of them, by number.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
-        HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, WebRtcTrouble, DirectLinksLocal,
-        OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
+        HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
+        WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, BridgeNotGranted, RecordsNotDurable, ShardLost, SubscriberThrew, DocumentsUnusable,
         DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
     ];

@@ -3,6 +3,7 @@ using System.CommandLine.Completions;
 using System.CommandLine.Parsing;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Hocon;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Bench;

@@ -3,6 +3,7 @@ using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;

@@ -114,7 +114,7 @@ internal static class LabFile
     {
         HoconValue settings = root.Settings("settings") ?? HoconValue.Parse("");
         if (Overlay.Unknown(settings).FirstOrDefault() is { } unknown)
-            throw root.Fault("settings", $"has {unknown}, which is no setting; see docs/settings.md");
+            throw root.Fault("settings", $"has {unknown.Path}, which is no setting; see docs/settings.md");
         Config config = settings.ToConfig();
         MeshSettings.Parse(config, new());
         HubSettings.From(config);

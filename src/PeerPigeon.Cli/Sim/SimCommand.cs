@@ -3,6 +3,7 @@ using System.CommandLine.Completions;
 using System.Globalization;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Hocon;
 using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Cli.Sim;

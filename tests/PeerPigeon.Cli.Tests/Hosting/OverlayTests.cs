@@ -33,15 +33,16 @@ public class OverlayTests
     [Fact]
     public void A_key_that_nothing_reads_is_told_and_keys_of_the_runtime_are_not() => Assert.Equal(
         ["peerpigeon.topology.reserve-linx"],
-        Overlay.Unknown(HoconValue.Parse("akka.loglevel = DEBUG, peerpigeon.topology { reserve-linx = 3, reserve-links = 3 }")));
+        Overlay.Unknown(HoconValue.Parse("akka.loglevel = DEBUG, peerpigeon.topology { reserve-linx = 3, reserve-links = 3 }")).Select(key => key.Path));
 
     [Theory]
     [InlineData(
         "fallback.delay = 2 s",
-        "warning --config 'FILE': there is no setting fallback.delay; did you mean peerpigeon.fallback.delay?; it is ignored")]
-    [InlineData("PeerPigeon.fallback.delay = 2 s", "there is no setting PeerPigeon.fallback.delay; did you mean peerpigeon.fallback.delay?")]
-    [InlineData("peerpigeon.Fallback { Delay = 2 s }", "there is no setting peerpigeon.Fallback.Delay; did you mean peerpigeon.fallback.delay?")]
-    [InlineData("hub { naem = x }", "there is no setting hub.naem; it is ignored")]
+        "warning --config 'FILE': there is no setting fallback.delay, so it is ignored; did you mean peerpigeon.fallback.delay?")]
+    [InlineData("PeerPigeon.fallback.delay = 2 s", "there is no setting PeerPigeon.fallback.delay, so it is ignored; did you mean peerpigeon.fallback.delay?")]
+    [InlineData("peerpigeon.Fallback { Delay = 2 s }", "there is no setting peerpigeon.Fallback.Delay, so it is ignored; did you mean peerpigeon.fallback.delay?")]
+    [InlineData("hub { naem = x }", "there is no setting hub.naem, so it is ignored; did you mean peerpigeon.hub.name?")]
+    [InlineData("hub { colour = x }", "there is no setting hub.colour, so it is ignored; docs/settings.md lists them all")]
     public void A_setting_without_its_root_or_in_another_letter_case_is_told(string text, string said)
     {
         string file = Path.GetTempFileName();
@@ -61,7 +62,7 @@ public class OverlayTests
     public void Names_of_networks_are_the_operators_and_their_neighbours_are_not() => Assert.Equal(
         ["peerpigeon.bridge.secret", "peerpigeon.bridge.hops.many"],
         Overlay.Unknown(HoconValue.Parse(
-            "peerpigeon.bridge { secrets { team = x, \"a.b \\\" c\" = y }, secret = z, hops { many = 3 } }")));
+            "peerpigeon.bridge { secrets { team = x, \"a.b \\\" c\" = y }, secret = z, hops { many = 3 } }")).Select(key => key.Path));
 
     [Theory]
     [InlineData("peerpigeon { topology { ", "line")]

@@ -1,6 +1,6 @@
-namespace PeerPigeon.Cli.CommandLine;
+namespace PeerPigeon.Hocon;
 
-/// <summary>Which name somebody may have meant.</summary>
+/// <summary>Suggests the name that a misspelt one was meant to be.</summary>
 internal static class NearName
 {
     /// <summary>The nearest of <paramref name="names"/>, or null when none is near: two letters may differ, or a third of them.</summary>

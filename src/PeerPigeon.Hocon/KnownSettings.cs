@@ -1,0 +1,75 @@
+using Akka.Configuration;
+
+namespace PeerPigeon.Hocon;
+
+/// <summary>A setting that nothing reads.</summary>
+/// <param name="Path">Its path, as it was written.</param>
+/// <param name="Suggestion">The setting that was probably meant; null if none is similar.</param>
+internal sealed record UnknownSetting(string Path, string? Suggestion)
+{
+    /// <summary>The warning. It leaves the value out, which may be a secret.</summary>
+    public override string ToString() =>
+        $"there is no setting {Path}, so it is ignored{(Suggestion is null ? "; docs/settings.md lists them all" : $"; did you mean {Suggestion}?")}";
+}
+
+/// <summary>The settings under <c>peerpigeon</c> that a <c>reference.conf</c> defines. Finds those of a configuration that it does not.</summary>
+/// <param name="reference">The defaults.</param>
+internal sealed class KnownSettings(Config reference)
+{
+    public const string Root = "peerpigeon";
+
+    /// <summary>Set by a program that has reported unknown settings itself, with the name of their file.</summary>
+    public const string ReportedSetting = "pigeon.unknown-settings-reported";
+
+    private const int MaxTypos = 2;
+
+    private readonly HoconObject _known = AkkaValues.From(reference, Root).GetChildObject(Root)!.GetObject()!;
+
+    /// <summary>The unknown settings of a file that is meant for PeerPigeon. Sections that lack the root count as well.</summary>
+    public IEnumerable<UnknownSetting> FindUnknown(HoconValue file) => file.GetObject()!.Items
+        .SelectMany(item => item.Key == Root ? item.Value.GetObject() is { } settings ? Unknown(Root + ".", settings, _known) : []
+            : IsLikeRoot(item.Key) || (IsSection(item.Key) && item.Value.IsObject()) ? Leaves(item.Key, item.Value)
+            : [])
+        .Select(path => new UnknownSetting(path, Suggest(path)));
+
+    /// <summary>
+    /// The unknown settings of an actor system. Its application may have a top-level section such as <c>storage</c>, so a path outside of the root
+    /// counts only if it resembles a setting.
+    /// </summary>
+    public IEnumerable<UnknownSetting> FindUnknown(Config system) => system.HasPath(ReportedSetting)
+        ? []
+        : system.Root.GetObject().Items.Keys
+            .Where(key => IsLikeRoot(key) || IsSection(key))
+            .SelectMany(key => FindUnknown(AkkaValues.From(system, key)))
+            .Where(unknown => unknown.Suggestion is not null || unknown.Path.StartsWith(Root + ".", StringComparison.OrdinalIgnoreCase));
+
+    private static bool IsLikeRoot(string key) => Distance(key, Root) <= MaxTypos;
+
+    private static int Distance(string a, string b) => NearName.Distance(a.ToUpperInvariant(), b.ToUpperInvariant());
+
+    // An object that is empty by default has keys that the operator chooses.
+    private static IEnumerable<string> Unknown(string prefix, HoconObject given, HoconObject known) => given.Items.SelectMany(item =>
+        !known.Items.TryGetValue(item.Key, out HoconValue? expected) ? Leaves($"{prefix}{item.Key}", item.Value)
+        : item.Value.GetObject() is not { } fields ? []
+        : expected.GetObject() is not { } expectedFields ? Leaves($"{prefix}{item.Key}", item.Value)
+        : expectedFields.Items.Count == 0 ? []
+        : Unknown($"{prefix}{item.Key}.", fields, expectedFields));
+
+    private static IEnumerable<string> Leaves(string path, HoconValue value) =>
+        value.GetObject() is { } fields ? fields.Items.SelectMany(item => Leaves($"{path}.{item.Key}", item.Value)) : [path];
+
+    private bool IsSection(string key) => _known.Items.Any(item => item.Key.Equals(key, StringComparison.OrdinalIgnoreCase) && item.Value.IsObject());
+
+    // The path may have typos or another letter case, and may lack "peerpigeon." or the "hub." after it.
+    private string? Suggest(string path)
+    {
+        string[] readings = [path, $"{Root}.{path}", $"{Root}.hub.{path[(path.IndexOf('.', StringComparison.Ordinal) + 1)..]}"];
+        return _known.Items
+            .SelectMany(item => Leaves($"{Root}.{item.Key}", item.Value))
+            .Select(known => (Path: known, Distance: readings.Min(reading => Distance(reading, known))))
+            .Where(known => known.Distance <= MaxTypos)
+            .OrderBy(known => known.Distance)
+            .Select(known => known.Path)
+            .FirstOrDefault();
+    }
+}

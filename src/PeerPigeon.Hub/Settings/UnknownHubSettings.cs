@@ -1,0 +1,22 @@
+using Akka.Actor;
+using Akka.Event;
+using PeerPigeon.Hocon;
+
+namespace PeerPigeon.Hub;
+
+/// <summary>Warns of settings that are meant for the hub, and that it does not read.</summary>
+internal static class UnknownHubSettings
+{
+    private static readonly KnownSettings Known = new(HubConfig.Reference);
+
+    /// <summary>Checks the HOCON of an actor system. A setting outside of the hub's section may be a mesh's, unless it resembles one of the hub's.</summary>
+    public static void Warn(ActorSystem system) => Warn(system, Known.FindUnknown(system.Settings.Config)
+        .Where(unknown => unknown.Suggestion is not null || unknown.Path.StartsWith("peerpigeon.hub.", StringComparison.Ordinal)));
+
+    private static void Warn(ActorSystem system, IEnumerable<UnknownSetting> settings)
+    {
+        ILoggingAdapter log = Logging.GetLogger(system, typeof(UnknownHubSettings));
+        foreach (UnknownSetting unknown in settings)
+            HubLog.SettingUnknown(log, unknown);
+    }
+}
