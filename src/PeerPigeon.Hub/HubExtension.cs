@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Util;
+using Microsoft.Extensions.Configuration;
 using PeerPigeon.Hocon;
 using PeerPigeon.Transport;
 
@@ -70,6 +71,25 @@ public static class HubHostingExtensions
 
     /// <summary>Starts the hub with the actor system; <c>MapPeerPigeonHub</c> then opens it to clients.</summary>
     public static AkkaConfigurationBuilder WithPeerPigeonHub(this AkkaConfigurationBuilder builder) => builder.WithPeerPigeonHub(cluster: null);
+
+    /// <summary>Starts the hub with settings from <c>appsettings.json</c>, environment variables or other configuration.</summary>
+    /// <param name="builder">The host's actor system.</param>
+    /// <param name="configuration">
+    /// A section, or the host's configuration for its section <c>PeerPigeon</c>. Its child <c>Hub</c> has the settings:
+    /// <c>Hub:Limits:ConnectionsPerAddress</c> is <c>peerpigeon.hub.limits.connections-per-address</c>. An unknown key logs a warning.
+    /// </param>
+    /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The section or its child <c>Hub</c> is missing.</exception>
+    public static AkkaConfigurationBuilder WithPeerPigeonHub(this AkkaConfigurationBuilder builder, IConfiguration configuration)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(configuration);
+        IConfigurationSection hub = ConfigurationSettings.SectionOf(configuration).GetSection(ConfigurationSettings.HubKey);
+        ConfigurationSettings settings = new([ConfigurationSettings.SectionOf(hub)], HubConfig.Reference, otherKeys: []);
+        return builder
+            .AddHocon(settings.Config, HoconAddMode.Prepend)
+            .WithActors((system, _) => UnknownHubSettings.Warn(system, settings.Unknown))
+            .WithPeerPigeonHub();
+    }
 
     /// <summary>
     /// Has the hub answer STUN and relay links that have no direct path, as <c>pigeon hub</c> does. Equal to

@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Hocon;
 
@@ -47,6 +48,44 @@ public static class PeerPigeonHostingExtensions
                     throw new InvalidOperationException(Unreachable);
                 CancellationToken stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
                 await host.StartAsync(system, Supervisor(system, registry), stopping);
+            });
+    }
+
+    /// <summary>Adds the host's mesh, with options and settings from <c>appsettings.json</c>, environment variables or other configuration.</summary>
+    /// <param name="akka">The host's actor system.</param>
+    /// <param name="configuration">
+    /// A section, or the host's configuration for its section <c>PeerPigeon</c>. It has the properties of <see cref="MeshOptions"/>, and beside them
+    /// the settings under <c>peerpigeon</c>: <c>Fallback:ReturnDwell</c> is <c>peerpigeon.fallback.return-dwell</c>. An unknown key logs a warning.
+    /// </param>
+    /// <exception cref="ValidationException">The section is missing, or an option cannot be used.</exception>
+    public static AkkaConfigurationBuilder WithPeerPigeon(this AkkaConfigurationBuilder akka, IConfiguration configuration) =>
+        akka.WithPeerPigeon(MeshRegistry.DefaultName, configuration);
+
+    /// <summary>Adds the host's mesh from configuration, and then lets <paramref name="configure"/> change its options.</summary>
+    /// <inheritdoc cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)" />
+    public static AkkaConfigurationBuilder WithPeerPigeon(
+        this AkkaConfigurationBuilder akka, IConfiguration configuration, Action<MeshOptions> configure) =>
+        akka.WithPeerPigeon(MeshRegistry.DefaultName, configuration, configure ?? throw new ArgumentNullException(nameof(configure)));
+
+    /// <summary>Adds one of several meshes from configuration. Its options are its own; its settings apply to every mesh of the actor system.</summary>
+    /// <param name="akka">The host's actor system.</param>
+    /// <param name="name">The key of the mesh for <c>[FromKeyedServices(name)]</c>.</param>
+    /// <param name="configuration">As for <see cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)"/>.</param>
+    /// <param name="configure">Changes the options after they were read.</param>
+    /// <exception cref="ValidationException">The section is missing, or an option cannot be used.</exception>
+    public static AkkaConfigurationBuilder WithPeerPigeon(
+        this AkkaConfigurationBuilder akka, string name, IConfiguration configuration, Action<MeshOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(akka);
+        ArgumentNullException.ThrowIfNull(configuration);
+        MeshConfiguration section = new(configuration);
+        return akka
+            .AddHocon(section.Settings.Config, HoconAddMode.Prepend)
+            .WithActors((system, _) => UnknownSettings.Warn(system, section.Settings.Unknown))
+            .WithPeerPigeon(name, options =>
+            {
+                section.Bind(options);
+                configure?.Invoke(options);
             });
     }
 

@@ -13,7 +13,7 @@ internal static class UnknownHubSettings
     public static void Warn(ActorSystem system) => Warn(system, Known.FindUnknown(system.Settings.Config)
         .Where(unknown => unknown.Suggestion is not null || unknown.Path.StartsWith("peerpigeon.hub.", StringComparison.Ordinal)));
 
-    private static void Warn(ActorSystem system, IEnumerable<UnknownSetting> settings)
+    public static void Warn(ActorSystem system, IEnumerable<UnknownSetting> settings)
     {
         ILoggingAdapter log = Logging.GetLogger(system, typeof(UnknownHubSettings));
         foreach (UnknownSetting unknown in settings)

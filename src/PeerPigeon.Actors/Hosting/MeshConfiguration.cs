@@ -1,0 +1,46 @@
+using System.ComponentModel.DataAnnotations;
+using Microsoft.Extensions.Configuration;
+using PeerPigeon.Hocon;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>A section of .NET configuration, split into <see cref="MeshOptions"/> and the settings that are otherwise HOCON.</summary>
+internal sealed class MeshConfiguration
+{
+    private static readonly string[] OptionNames =
+        [.. typeof(MeshOptions).GetProperties().Select(option => option.Name).Where(name => name != nameof(MeshOptions.HubTokenProvider))];
+
+    private readonly IConfigurationSection _section;
+
+    /// <exception cref="ValidationException">The section is missing.</exception>
+    public MeshConfiguration(IConfiguration configuration)
+    {
+        _section = ConfigurationSettings.SectionOf(configuration);
+        Settings = new(
+            _section.GetChildren().Where(child => !IsOption(child) && !ConfigurationSettings.IsHub(child)), MeshSettings.Reference, OptionNames);
+    }
+
+    public ConfigurationSettings Settings { get; }
+
+    /// <exception cref="ValidationException">A value has the wrong type.</exception>
+    public void Bind(MeshOptions options)
+    {
+        try
+        {
+            // The binder skips an object where it expects a text, and a key that is skipped would leave the network open.
+            if (_section.GetChildren().FirstOrDefault(child => IsOption(child) && !IsList(child) && child.GetChildren().Any()) is { } nested)
+                throw new ValidationException($"{nested.Path} has keys of its own; give it a single value");
+            _section.Bind(options);
+            options.SignalingUrls =
+                [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls))).Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
+        }
+        catch (Exception error) when (error is InvalidOperationException or UriFormatException)
+        {
+            throw new ValidationException($"{_section.Path}: {error.Message}", error);
+        }
+    }
+
+    private static bool IsOption(IConfigurationSection child) => OptionNames.Contains(child.Key, StringComparer.OrdinalIgnoreCase);
+
+    private static bool IsList(IConfigurationSection child) => child.Key.Equals(nameof(MeshOptions.SignalingUrls), StringComparison.OrdinalIgnoreCase);
+}

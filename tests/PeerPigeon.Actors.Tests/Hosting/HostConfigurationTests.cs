@@ -1,0 +1,117 @@
+using System.ComponentModel.DataAnnotations;
+using System.Text;
+using Akka.Actor;
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using PeerPigeon.Hocon;
+using PeerPigeon.Hub;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors.Tests;
+
+/// <summary><c>WithPeerPigeon(IConfiguration)</c> and <c>WithPeerPigeonHub(IConfiguration)</c>.</summary>
+public sealed class HostConfigurationTests
+{
+    [Fact]
+    public async Task Options_and_settings_come_from_json_and_the_environment_overrides_them()
+    {
+        IConfiguration configuration = Configuration(
+            """
+            {
+              "Logging": { "LogLevel": { "Default": "Warning" } },
+              "PeerPigeon": {
+                "NetworkName": "payroll", "MaxPeers": 5, "AutoConnect": false, "SignalingUrls": ["ws://127.0.0.1:1", "ws://127.0.0.1:2"],
+                "Links": ["webrtc", "direct"],
+                "Topology": { "AutoDiscovery": false },
+                "Fallback": { "ReturnDwell": "10 s", "max-delay": "7 minutes" },
+                "Direct": { "Listen": [] },
+                "Bridge": { "Secrets": { "Team-A.b": "True ${x} of 16 characters" } },
+                "Hub": { "Limits": { "ConnectionsPerAddress": 7 } }
+              }
+            }
+            """,
+            ("PeerPigeon__NetworkKey", NetworkKey.Create().ToText()), ("PEERPIGEON__FALLBACK__RETURNDWELL", "12s"), ("PeerPigeon__Links", "direct"),
+            ("PeerPigeon__SignalingUrls", "ws://127.0.0.1:3"));
+
+        await using WarnedHost host = await WarnedHost.StartAsync(akka => akka.WithPeerPigeon(configuration).WithPeerPigeonHub(configuration));
+
+        MeshStatus status = host.Services.GetRequiredService<IPeerPigeonMesh>().GetStatus();
+        ActorSystem system = host.Services.GetRequiredService<ActorSystem>();
+        HoconSettings settings = HoconSettings.Of(system.Settings.Config, "peerpigeon").GetSection("peerpigeon")!;
+        Assert.Equal(
+            ("payroll", true, false, 5, 3),
+            (status.NetworkName.Value, status.NetworkName.IsPrivate, status.AllowGlobalFallback, status.MaxPeers, status.SignalingUrl?.Port));
+        Assert.Equal(["direct"], settings.GetStringList("links"));
+        Assert.Empty(settings.GetStringList("direct.listen"));
+        Assert.False(settings.GetBoolean("topology.auto-discovery"));
+        Assert.Equal((12, 7), (settings.GetTimeSpan("fallback.return-dwell").TotalSeconds, settings.GetTimeSpan("fallback.max-delay").TotalMinutes));
+        Assert.Equal("True ${x} of 16 characters", settings.GetString("bridge.secrets.\"Team-A.b\""));
+        Assert.Equal(7, HubExtension.Of(system).Settings.Limits.ConnectionsPerAddress);
+        Assert.Empty(host.Warnings);
+    }
+
+    [Fact]
+    public async Task Each_mesh_has_its_own_section_and_code_runs_after_the_configuration()
+    {
+        IConfiguration configuration = Configuration("""{ "A": { "NetworkName": "a", "MaxPeers": 5 }, "B": { "NetworkName": "b" } }""");
+
+        await using WarnedHost host = await WarnedHost.StartAsync(akka => akka
+            .WithPeerPigeon(configuration.GetSection("A"), mesh => mesh.MaxPeers++)
+            .WithPeerPigeon("b", configuration.GetSection("B")));
+
+        MeshRegistry meshes = host.Services.GetRequiredService<MeshRegistry>();
+        Assert.Equal(("a", 6, "b"), (meshes.Get("").NetworkName.Value, meshes.Get("").GetStatus().MaxPeers, meshes.Get("b").NetworkName.Value));
+    }
+
+    [Fact]
+    public async Task Unknown_keys_are_reported_by_their_configuration_path()
+    {
+        IConfiguration configuration = Configuration(
+            """
+            { "PeerPigeon": {
+              "NetworkKy": "secret", "Fallback": { "Dealy": "2 s", "Drain": { "Seconds": 1 } }, "Outbox": "off", "Hub": { "Limits": { "Conections": 5 } }
+            } }
+            """);
+
+        await using WarnedHost host = await WarnedHost.StartAsync(akka => akka.WithPeerPigeon(configuration).WithPeerPigeonHub(configuration));
+
+        Assert.Equal(
+            [
+                "1007: Configuration: there is no setting PeerPigeon:Fallback:Dealy, so it is ignored; did you mean PeerPigeon:Fallback:Delay?",
+                "1007: Configuration: there is no setting PeerPigeon:Fallback:Drain:Seconds, so it is ignored; docs/settings.md lists them all",
+                "1007: Configuration: there is no setting PeerPigeon:NetworkKy, so it is ignored; did you mean PeerPigeon:NetworkKey?",
+                "1007: Configuration: there is no setting PeerPigeon:Outbox, so it is ignored; docs/settings.md lists them all",
+                "2007: Configuration: there is no setting PeerPigeon:Hub:Limits:Conections, so it is ignored; did you mean PeerPigeon:Hub:Limits:Connections?",
+            ],
+            host.Warnings.Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""{ "PeerPigoen": { "NetworkName": "payroll" } }""", "section 'PeerPigeon' is missing")]
+    [InlineData("""{ "PeerPigeon": { "MaxPeers": "many" } }""", "PeerPigeon:MaxPeers")]
+    [InlineData("""{ "PeerPigeon": { "NetworkName": "payroll", "NetworkKey": { "File": "payroll.key" } } }""", "PeerPigeon:NetworkKey has keys")]
+    [InlineData("""{ "PeerPigeon": { "NetworkName": "payroll", "NetworkKey": "" } }""", "NetworkKey")]
+    [InlineData("""{ "PeerPigeon": { "SignalingUrls": ["hub"] } }""", "SignalingUrls")]
+    public void A_missing_section_or_an_unusable_option_is_refused_by_name(string json, string named)
+    {
+        AkkaConfigurationBuilder akka = new(new ServiceCollection(), "service");
+
+        Assert.Contains(named, Assert.Throws<ValidationException>(() => akka.WithPeerPigeon(Configuration(json))).Message, StringComparison.Ordinal);
+    }
+
+    private static IConfiguration Configuration(string json, params (string Name, string Value)[] variables)
+    {
+        // The prefix keeps tests that run in parallel apart.
+        string prefix = $"T{Guid.NewGuid():N}_";
+        foreach ((string name, string value) in variables)
+            Environment.SetEnvironmentVariable(prefix + name, value);
+        IConfiguration configuration = new ConfigurationBuilder()
+            .AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(json)))
+            .AddEnvironmentVariables(prefix)
+            .Build();
+        foreach ((string name, _) in variables)
+            Environment.SetEnvironmentVariable(prefix + name, null);
+        return configuration;
+    }
+}
