@@ -156,6 +156,7 @@ internal sealed class MeshHost
             NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
             // Not with the mesh's other state: relayed links need it until the last of them has closed.
             system.RegisterOnTermination(traversal.Dispose);
+            Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
             var ports = new MeshPorts
             {
                 Networks = _view.Networks,

@@ -37,6 +37,9 @@ internal sealed class SharedSockets : IExtension
 
     public EcdsaSignatureVerifier Verifier { get; }
 
+    /// <summary>The URLs of the STUN servers in <c>peerpigeon.webrtc.ice-servers</c>, once WebRTC has started.</summary>
+    public ImmutableArray<string> StunServers { get; private set; } = [];
+
     /// <summary>The client for hubs, with the token of a mesh that has one.</summary>
     public ISignalingConnector SignalingOf(MeshOptions options) =>
         options.HubTokenProvider is { } provider ? Signaling.WithToken(options.Hubs, provider)
@@ -101,6 +104,7 @@ internal sealed class SharedSockets : IExtension
     private WebRtcLinkTransport StartWebRtc(WebRtcSettings settings)
     {
         _traversal = settings.Traversal;
+        StunServers = [.. settings.Stack.IceServers.Where(server => !server.IsTurn).Select(server => server.ToString())];
         try
         {
             return new(_rtc(settings.Stack with { Trouble = text => MeshLog.WebRtcTrouble.To(_log, text) }), settings.Links, Verifier);

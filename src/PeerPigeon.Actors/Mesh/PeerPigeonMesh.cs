@@ -127,6 +127,9 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Why records could not be written the last time; null: they could, or are kept in memory alone.</summary>
     internal Func<string?> StorageFault { get; set; } = static () => null;
 
+    /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
+    internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];
+
     /// <summary>Hands over the actor, once it runs.</summary>
     /// <param name="actor">The mesh's actor.</param>
     /// <param name="mostInFlight">Publications under way at once (<c>peerpigeon.publications.in-flight</c>).</param>

@@ -56,13 +56,23 @@ internal sealed class BrowserPeer(DashboardState state, string prefix)
         ["style"] = EmbeddedAssets.Url("dashboard.css"),
         ["code"] = EmbeddedAssets.Url("peer.js"),
         ["hub"] = IsHubHere ? UpToHost : hub?.AbsoluteUri ?? "",
-        ["network"] = state.Mesh?.Mesh.OriginalNetworkName.Value ?? "global",
+        ["network"] = IsPrivate ? "" : state.Mesh?.Mesh.OriginalNetworkName.Value ?? "global",
+        ["private"] = IsPrivate ? "true" : "",
+        ["stun"] = string.Join(' ', StunServers(request)),
         ["name"] = NetworkName.MaxLength.ToString(CultureInfo.InvariantCulture),
         ["most"] = MaxMessageBytes.ToString(CultureInfo.InvariantCulture),
         ["missing"] = Missing() ?? "",
         ["directory"] = state.Options.PeerPackageDirectory,
         ["version"] = Version,
     };
+
+    // The package knows no network keys. Given the name, it would announce it to the hub and join an open network of that name.
+    private bool IsPrivate => state.Mesh?.Mesh.OriginalNetworkName.IsPrivate == true;
+
+    // TURN servers are left out, because their passwords would be in the page.
+    private IEnumerable<string> StunServers(HttpRequest request) => IsHubHere
+        ? state.Hub!.StunAddresses.Take(1).Select(address => $"stun:{new HostString(request.Host.Host, address.Port)}")
+        : (state.Mesh?.Mesh as PeerPigeonMesh)?.StunServers() ?? [];
 
     /// <summary>Why the package cannot be used, in words; null: it can.</summary>
     private string? Missing()

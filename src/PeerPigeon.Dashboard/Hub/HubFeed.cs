@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using Akka.Actor;
 using PeerPigeon.Dashboard.Feed;
 using PeerPigeon.Hub;
@@ -57,6 +58,8 @@ internal sealed class HubFeed : IDisposable
     public HubCounters Counters => _hub.Counters;
 
     public HubSettings Settings => _hub.Settings;
+
+    public IReadOnlyList<IPEndPoint> StunAddresses => _hub.StunAddresses;
 
     public DateTimeOffset StartedAt => _hub.StartedAt;
 

@@ -45,6 +45,16 @@ internal sealed class NatTraversal : IDisposable
     /// <summary>Whether the hub's <see cref="IceServersData"/> would be used.</summary>
     public bool WantsIceServers => _endpoints is not null && _options.UsesIceServers;
 
+    /// <summary>The URLs of the STUN servers that the hub has named.</summary>
+    public IEnumerable<string> StunServers
+    {
+        get
+        {
+            lock (_gate)
+                return _provided.Servers.Where(server => server.Username is null).SelectMany(server => server.Urls);
+        }
+    }
+
     /// <summary>A hub has accepted the peer.</summary>
     /// <param name="hub">Its URL.</param>
     /// <param name="description">What it offers; null for a legacy hub.</param>

@@ -39,11 +39,13 @@ internal sealed class Stage : IAsyncDisposable
     public DashboardState State => _service.Services.GetRequiredService<DashboardState>();
 
     public static async Task<Stage> StartAsync(
-        Action<DashboardOptions>? configure = null, string network = "gaming", bool withHubPage = false, string links = Direct, UnderPath? proxy = null)
+        Action<DashboardOptions>? configure = null, string network = "gaming", bool withHubPage = false, string links = Direct, UnderPath? proxy = null,
+        string? key = null, string settings = "")
     {
         HubServer hub = await HubServer.StartAsync(new()
         {
             Urls = ["http://127.0.0.1:0"],
+            Config = HoconConfig.Parse(settings),
             Services = services => services.AddPeerPigeonHub().AddPeerPigeonDashboard(configure),
             Endpoints = endpoints =>
             {
@@ -55,9 +57,9 @@ internal sealed class Stage : IAsyncDisposable
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
+        builder.Services.AddAkka("service", akka => akka.AddHocon(Settings(links, settings), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
         {
-            mesh.NetworkName = network;
+            (mesh.NetworkName, mesh.NetworkKey) = (network, key);
             mesh.SignalingUrl = SocketOf(hub.Urls[0]);
         }));
         builder.Services.AddPeerPigeonDashboard(configure);
@@ -69,13 +71,13 @@ internal sealed class Stage : IAsyncDisposable
     }
 
     /// <summary>Somebody joins.</summary>
-    public async Task<Friend> JoinAsync(string network, bool isUnlisted = false)
+    public async Task<Friend> JoinAsync(string network, bool isUnlisted = false, string? key = null)
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddPeerPigeon();
         builder.Services.AddAkka("friend", akka => akka.AddHocon(Settings(Direct), HoconAddMode.Prepend).WithPeerPigeon(mesh =>
         {
-            (mesh.NetworkName, mesh.Unlisted) = (network, isUnlisted);
+            (mesh.NetworkName, mesh.Unlisted, mesh.NetworkKey) = (network, isUnlisted, key);
             mesh.SignalingUrl = SocketOf(HubUrl);
         }));
         IHost host = builder.Build();
@@ -105,8 +107,8 @@ internal sealed class Stage : IAsyncDisposable
     }
 
     // Nobody waits ten seconds for a peer to find that it is alone.
-    private static Config Settings(string links) => HoconConfig.Parse(
-        $"peerpigeon {{ links = [{links}], fallback {{ delay = 1 s, return-dwell = 500 ms }} }}");
+    private static Config Settings(string links, string more = "") => HoconConfig.Parse(
+        $"peerpigeon {{ links = [{links}], fallback {{ delay = 1 s, return-dwell = 500 ms }} }}\n{more}");
 
     private static Uri SocketOf(string url) => new(string.Concat("ws", url.AsSpan("http".Length)));
 }

@@ -6,6 +6,8 @@ const hub = document.body.dataset.hub && new URL(document.body.dataset.hub, docu
 const maxName = Number(document.body.dataset.name), maxMessage = Number(document.body.dataset.most);
 const maxLines = 300;
 let mesh = null;
+// Messages typed while there was no link, each with its line in the chat. The package would drop them.
+const held = [];
 
 const fail = why => {
   element('why').textContent = why;
@@ -15,6 +17,16 @@ const fail = why => {
 
 // No microphone for a page that only chats; read by the package when it starts.
 window.DISABLE_LOCALHOST_MEDIA_REQUEST = true;
+
+// The package names STUN servers of Google and has no option for others, so each connection gets the dashboard's servers instead.
+const useOwnStunServers = () => {
+  const iceServers = document.body.dataset.stun.split(' ').filter(Boolean).map(urls => ({ urls }));
+  window.RTCPeerConnection = class extends window.RTCPeerConnection {
+    constructor(configuration) {
+      super({ ...configuration, iceServers });
+    }
+  };
+};
 
 const load = () => new Promise((resolve, reject) => {
   const script = document.createElement('script');
@@ -47,12 +59,30 @@ const line = (who, text, own, direct) => {
   chat.append(article);
   while (chat.childElementCount > maxLines) chat.firstElementChild.remove();
   chat.scrollTop = chat.scrollHeight;
+  return article;
+};
+
+const mark = (article, text, failed) => {
+  const footer = article.querySelector('footer') ?? article.appendChild(document.createElement('footer'));
+  footer.className = failed ? 'failed' : '';
+  footer.textContent = text;
+};
+
+const sendHeld = () => {
+  while (held.length > 0 && mesh?.getConnectedPeerIds().length > 0) {
+    const { text, article } = held.shift();
+    const links = mesh.sendMessage(text);
+    mark(article, links > 0 ? `sent to ${links} ${links === 1 ? 'neighbour' : 'neighbours'}` : 'not sent', !(links > 0));
+  }
 };
 
 const refresh = () => {
   const connected = mesh?.connected ?? false;
   const peers = mesh ? mesh.getConnectedPeerIds() : [];
-  show(!mesh ? 'Not connected' : connected ? `In ${mesh.networkName}` : 'Connecting', connected ? 'good' : mesh ? 'warn' : 'off');
+  if (!mesh) show('Not connected', 'off');
+  else if (peers.length > 0) show(`In ${mesh.networkName}`, 'good');
+  else show(connected ? `Waiting for a peer in ${mesh.networkName}` : 'Connecting', 'warn');
+  sendHeld();
   element('connect').textContent = mesh ? 'Disconnect' : 'Connect';
   element('network').disabled = mesh !== null;
   element('text').disabled = element('send').disabled = !mesh;
@@ -89,6 +119,7 @@ async function disconnect() {
   const leaving = mesh;
   mesh = null;
   leaving.disconnect();
+  for (const { article } of held.splice(0)) mark(article, 'not sent: no peer came', true);
   refresh();
 }
 
@@ -123,7 +154,7 @@ async function list() {
   }
 }
 
-element('say').addEventListener('submit', async event => {
+element('say').addEventListener('submit', event => {
   event.preventDefault();
   const text = element('text').value;
   if (!text.trim() || !mesh) return;
@@ -134,16 +165,23 @@ element('say').addEventListener('submit', async event => {
   }
 
   element('text').value = '';
-  element('note').textContent = (await mesh.sendMessage(text)) ? '' : 'No peer took the message yet.';
-  line(mesh.peerId, text, true, false);
+  element('note').textContent = '';
+  const article = line(mesh.peerId, text, true, false);
+  mark(article, 'waiting for a peer', false);
+  element('chat').scrollTop = element('chat').scrollHeight;
+  held.push({ text, article });
+  sendHeld();
 });
 
-if (missing) {
+if (document.body.dataset.private) {
+  element('private').hidden = false;
+} else if (missing) {
   fail(missing);
 } else if (!hub) {
   fail('This peer has no hub yet, so there is nobody to introduce this browser.');
 } else {
   try {
+    useOwnStunServers();
     await load();
     element('hub').textContent = hub;
     element('page').hidden = false;
