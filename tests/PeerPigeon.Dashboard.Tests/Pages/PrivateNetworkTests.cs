@@ -1,0 +1,28 @@
+using Microsoft.Playwright;
+using PeerPigeon.Dashboard.Tests.Host;
+using PeerPigeon.Interop.Tests.Browser;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Dashboard.Tests.Pages;
+
+/// <summary>The tabs of a peer that has a network key.</summary>
+[Collection(InBrowser.Name)]
+[Trait("Category", "Long")]
+public sealed class PrivateNetworkTests(Chromium chromium)
+{
+    private readonly string _key = NetworkKey.Create().ToText();
+
+    [BrowserFact]
+    public async Task A_broadcast_is_readable_by_members_only_and_a_direct_message_is_encrypted()
+    {
+        await using Stage stage = await Stage.StartAsync(network: "payroll", key: _key);
+        Friend member = await stage.JoinAsync("payroll", key: _key);
+        await member.Mesh.SendMessageAsync("to all");
+        await member.Mesh.SendDirectMessageAsync(stage.Mesh.PeerId, "to you");
+
+        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
+
+        await Assertions.Expect(look.Page.Locator(".line footer")).ToContainTextAsync(
+            [", readable by members only,", ", encrypted,"], new() { Timeout = Look.Patience });
+    }
+}
