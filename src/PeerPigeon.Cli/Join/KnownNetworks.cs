@@ -1,4 +1,5 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Dashboard;
 
 namespace PeerPigeon.Cli.Join;
 
@@ -7,7 +8,6 @@ internal sealed class KnownNetworks(IPeerPigeonMesh mesh, TimeProvider time)
 {
     // How old the hub's list may be before it is asked for again. Shorter: a new network shows sooner, for more requests.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
-    private static readonly string[] Quick = ["global", "gaming", "work", "family", "test"];
 
     private string[] _listed = [];
     private long? _askedAt;
@@ -21,7 +21,7 @@ internal sealed class KnownNetworks(IPeerPigeonMesh mesh, TimeProvider time)
             _ = AskAsync();
         }
 
-        return [.. Quick, mesh.OriginalNetworkName.Value, mesh.NetworkName.Value, .. Volatile.Read(ref _listed)];
+        return [.. DashboardOptions.DefaultQuickNetworks, mesh.OriginalNetworkName.Value, mesh.NetworkName.Value, .. Volatile.Read(ref _listed)];
     }
 
     private async Task AskAsync()

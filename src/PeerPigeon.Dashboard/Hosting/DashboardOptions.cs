@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard;
@@ -7,6 +8,9 @@ namespace PeerPigeon.Dashboard;
 /// <summary>What a host decides about its dashboard.</summary>
 public sealed class DashboardOptions
 {
+    /// <summary>The quick networks of PeerPigeon: global, gaming, work, family and test.</summary>
+    public static IReadOnlyList<string> DefaultQuickNetworks { get; } = ["global", "gaming", "work", "family", "test"];
+
     /// <summary>
     /// The peer that the page shows. Null: the host's <see cref="IPeerPigeonMesh"/>; where the host has none, the page shows the hub alone.
     /// </summary>
@@ -41,8 +45,23 @@ public sealed class DashboardOptions
     /// </summary>
     public bool KeepsHistory { get; set; } = true;
 
+    // Null by default, because configuration binding would append to a list instead of replacing it.
+    /// <summary>
+    /// The networks for which the Network tab always has a button, before those that the peer has used or the hub lists. Null (the default):
+    /// <see cref="DefaultQuickNetworks"/>. Empty: none.
+    /// </summary>
+    public IReadOnlyList<string>? QuickNetworks { get; set; }
+
     internal void Validate()
     {
+        foreach (string name in QuickNetworks ?? [])
+        {
+            if (string.IsNullOrWhiteSpace(name))
+                throw new ValidationException("the dashboard's QuickNetworks has an empty name; remove it");
+            if (!NetworkName.TryParse(name, out _, out string? error))
+                throw new ValidationException($"the dashboard's QuickNetworks: {error}");
+        }
+
         if (Token is { Length: < 16 })
             throw new ValidationException(
                 $"the dashboard's Token has {Token.Length} characters and must have at least 16; make one with: openssl rand -hex 16");

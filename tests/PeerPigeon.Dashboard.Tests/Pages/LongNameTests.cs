@@ -31,7 +31,8 @@ public sealed class LongNameTests(Chromium chromium)
             await using Look look = await (await chromium.OpenAsync(address, 390)).AliveAsync();
             if (address.EndsWith("network", StringComparison.Ordinal))
             {
-                await Assertions.Expect(look.Page.Locator(".chip")).ToHaveCountAsync(2, new() { Timeout = Look.Patience });
+                await Assertions.Expect(look.Page.Locator(".chip")).ToHaveCountAsync(
+                    DashboardOptions.DefaultQuickNetworks.Count + 2, new() { Timeout = Look.Patience });
                 await look.Page.Locator(".chip").Last.ClickAsync();
                 await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
                 wide.AddRange(await TooWideAsync("dialog", look.Page));

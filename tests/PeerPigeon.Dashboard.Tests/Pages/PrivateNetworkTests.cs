@@ -25,4 +25,21 @@ public sealed class PrivateNetworkTests(Chromium chromium)
         await Assertions.Expect(look.Page.Locator(".line footer")).ToContainTextAsync(
             [", readable by members only,", ", encrypted,"], new() { Timeout = Look.Patience });
     }
+
+    [BrowserFact]
+    public async Task A_quick_network_keeps_the_peer_private()
+    {
+        await using Stage stage = await Stage.StartAsync(network: "payroll", key: _key);
+        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await Assertions.Expect(look.Page.Locator(".chip")).ToHaveTextAsync(["gaming", "work", "family", "test", "payroll"]);
+
+        await look.Button("payroll").ClickAsync();
+        await Look.SaysAsync(look.Test("note"), "payroll is the home network already.");
+        await look.Button("work").ClickAsync();
+        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Dialog), "It keeps its network key");
+        await look.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Switch" }).ClickAsync();
+
+        await Look.SaysAsync(look.Test("home"), "work");
+        Assert.True(stage.Mesh.OriginalNetworkName.IsPrivate);
+    }
 }

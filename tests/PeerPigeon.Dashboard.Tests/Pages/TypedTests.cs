@@ -86,14 +86,15 @@ public sealed class TypedTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task No_network_is_offered_that_nobody_uses()
+    public async Task Quick_networks_are_offered_beside_those_that_the_hub_lists()
     {
         await using Stage stage = await Stage.StartAsync();
         stage.Mesh.SetAllowGlobalFallback(false);
         (await stage.JoinAsync("team-alpha")).Mesh.SetAllowGlobalFallback(false);
         await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         ILocator offered = look.Page.GetByRole(AriaRole.Group, new() { Name = "Known networks" }).GetByRole(AriaRole.Button);
-        await Assertions.Expect(offered).ToHaveTextAsync(["gaming", "team-alpha"], new() { Timeout = Look.Patience });
+        await Assertions.Expect(offered).ToHaveTextAsync(
+            ["global", "gaming", "work", "family", "test", "team-alpha"], new() { Timeout = Look.Patience });
     }
 
     private static async Task PasteAsync(Look look, ILocator field, string text)

@@ -1,9 +1,12 @@
+using System.ComponentModel.DataAnnotations;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 using PeerPigeon.Dashboard.Tests.Host;
 using PeerPigeon.Dashboard.Words;
 using PeerPigeon.Hub;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard.Tests.Words;
 
@@ -17,14 +20,44 @@ public sealed class KnownNetworksTests
         Assert.Equal(
             ["home", "last", "before", "remembered", "full", "small"],
             KnownNetworks.Of(
+                quick: [],
                 Name("home"),
                 [Name("last"), Name("home"), Name("before")],
                 [new PreferredNetwork(Name("remembered"), default), new PreferredNetwork(Name("last"), default)],
                 [new(Name("before"), 1, 1, 0), new(Name("full"), 5, 5, 0), new(Name("small"), 1, 1, 0)]));
         Assert.Equal(
-            KnownNetworks.Most,
-            KnownNetworks.Of(Name("home"), [], [], [.. Enumerable.Range(0, 20).Select(n => new NetworkListing(Name($"n{n}"), 1, 1, 0))]).Count);
+            1 + KnownNetworks.Most,
+            KnownNetworks.Of(["n0"], Name("home"), [], [], Enumerable.Range(0, 20).Select(n => new NetworkListing(Name($"n{n}"), 1, 1, 0))).Count);
     }
+
+    [Fact]
+    public void Quick_networks_come_first_keep_their_order_and_are_not_repeated() => Assert.Equal(
+        ["global", "gaming", "work", "family", "test", "home", "listed"],
+        KnownNetworks.Of(
+            DashboardOptions.DefaultQuickNetworks, NetworkName.Parse("home"), [NetworkName.Parse("test")], [],
+            [new(NetworkName.Parse("listed"), 1, 1, 0), new(NetworkName.Parse("work"), 9, 9, 0)]));
+
+    [Fact]
+    public void A_private_peer_is_offered_neither_global_nor_the_open_networks_of_the_hub() => Assert.Equal(
+        ["work", "payroll"],
+        KnownNetworks.Of(
+            ["global", "work"], NetworkKey.Create().NameOf(NetworkName.Parse("payroll")), [NetworkName.Global], [],
+            [new(NetworkName.Parse("listed"), 1, 1, 0)]));
+
+    [Fact]
+    public async Task Quick_networks_from_configuration_replace_the_presets()
+    {
+        IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection([new("QuickNetworks:0", "orders")]).Build();
+        await using Stage stage = await Stage.StartAsync(configuration.Bind, network: "home");
+
+        Assert.Equal(["orders", "home"], KnownNetworks.Of(stage.State.Options, stage.State.Mesh!, []));
+    }
+
+    [Theory]
+    [InlineData(" ")]
+    [InlineData("a:b")]
+    public void A_quick_network_with_an_invalid_name_is_refused(string name) => Assert.Contains(
+        "QuickNetworks", Assert.Throws<ValidationException>(new DashboardOptions { QuickNetworks = [name] }.Validate).Message, StringComparison.Ordinal);
 
     [Fact]
     public async Task What_a_state_directory_remembers_is_offered_at_the_next_start()
