@@ -26,6 +26,9 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
     {
         if ((failed.Reason == LinkReasons.MaxPeersReached ? Full : failed.Diagnosis) is not { } diagnosis)
             return;
+        // A peer that has left the hub is gone, not unreachable.
+        if (topology.State.Known.GetValueOrDefault(failed.Peer) is { IsAbsent: true })
+            return;
         Failure? before = _failures.GetValueOrDefault(failed.Peer);
         // Without an answer the kind of link was not put to the test.
         string? kind = diagnosis == LinkDiagnosis.NoAnswer ? null : failed.Kind;

@@ -25,6 +25,9 @@ internal sealed class HubSignals(
     /// <param name="by">Who has the connection to that hub; null: it is the hub of the mesh.</param>
     public void Take(SignalMessage message, IActorRef? by) => On(message, by ?? signaling);
 
+    /// <summary>A link closed. Members may have carried its candidates while the hub was away, but may no longer reach the peer.</summary>
+    public void OnLinkClosed(PeerId peer) => _ways.Forget(peer, self);
+
     /// <summary>Members brought this.</summary>
     public void TakeFromMesh(SignalMessage message, PeerId from) => On(message with { From = from, Network = network, Target = mesh.Self }, self);
 

@@ -207,6 +207,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         _graylist.OnUnlinked(closed.Peer);
         _links.Remove(closed);
+        _signals.OnLinkClosed(closed.Peer);
         _meshActor.Tell(new PeerGone(_network, closed.Peer, closed.Kind, closed.Reason));
         _topology.Lost(closed.Peer, closed.OnPurpose);
         if (closed.LeftNetwork)

@@ -22,7 +22,8 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     public void Probe(bool hasLeftHub = false)
     {
         // Its process has probably ended, and messages are lost for as long as the link waits for another path.
-        _isPresumedDead |= hasLeftHub && remote.Link is not null;
+        // A relayed link, though, goes silent for the same reason as the session, and returns with it.
+        _isPresumedDead |= hasLeftHub && remote.Link is not (null or IRoamingLink { IsRelayed: true });
         if (remote.Link is null || _isProbing)
             return;
         (_isProbing, _isHeard) = (true, false);

@@ -110,7 +110,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case HubCallbacks.Arrived m when m.Connection == _attempt: OnArrived(m, _session!); break;
-            case SendSignal m: _session!.Pass(m); break;
+            case SendSignal m when _session!.IsAnnounced: _session.Pass(m); break;
             case HubCallbacks.Closed m when m.Connection == _attempt: OnClosed(m); break;
             case AnnounceNow: Announce(_session!); break;
             case Move m: OnMove(m, _session!); break;

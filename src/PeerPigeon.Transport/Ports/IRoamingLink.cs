@@ -8,6 +8,9 @@ internal interface IRoamingLink
     /// <summary>Whether its path went silent and it searches for another. It closes by itself if it finds none.</summary>
     bool IsRecovering { get; }
 
+    /// <summary>Whether its path, or the last one that worked, leads through a relay.</summary>
+    bool IsRelayed { get; }
+
     /// <summary>How often it has moved to another path, or recovered on the same one.</summary>
     int PathChanges { get; }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using System.Text.Unicode;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
@@ -68,7 +69,7 @@ internal static class RelayFrame
     };
 
     public static bool TryReadNetwork(ReadOnlySpan<byte> hello, out NetworkName network) =>
-        NetworkName.TryParse(Encoding.UTF8.GetString(hello[1..]), out network, out _);
+        NetworkName.TryParse(Encoding.UTF8.GetString(hello[1..]), out network, out _) && Utf8.IsValid(hello[1..]);
 
     public static UInt128 KeyOf(ReadOnlySpan<byte> frame) => BinaryPrimitives.ReadUInt128BigEndian(frame[1..]);
 

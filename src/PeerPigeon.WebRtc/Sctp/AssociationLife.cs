@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using System.Text.Unicode;
 
 namespace PeerPigeon.WebRtc;
 
@@ -46,7 +47,7 @@ internal sealed class AssociationLife(SctpOptions options, ControlQueue control,
         if (_peer.Tag != 0)
         {
             Span<byte> text = stackalloc byte[MaxReasonBytes];
-            Encoding.UTF8.TryGetBytes(reason.Length > MaxReasonBytes / 3 ? reason[..(MaxReasonBytes / 3)] : reason, text, out int length);
+            Utf8.FromUtf16(reason, text, out _, out int length);      // as many whole characters as fit
             Span<byte> packet = stackalloc byte[MaxReasonBytes + 32];
             var writer = new PacketWriter(packet, _peer.Tag, options.RemotePort);
             Span<byte> body = writer.Chunk(ChunkType.Abort, 0, 4 + length);

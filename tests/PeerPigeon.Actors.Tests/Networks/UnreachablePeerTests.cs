@@ -39,6 +39,20 @@ public sealed class UnreachablePeerTests : IDisposable
     }
 
     [Fact]
+    public void A_neighbour_that_crashes_is_not_reported()
+    {
+        TestPeer[] peers = [.. Enumerable.Range(0, 2).Select(_ => _world.AddPeer(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback) = ("team", false)))];
+        _world.WaitUntil(() => peers[0].Mesh.GetStatus().ConnectedCount == 1);
+        peers[0].Mesh.StatusChanged += (_, change) => _changes.Add(change);
+
+        peers[1].Crash();
+        _world.Advance(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(0, peers[0].Mesh.GetStatus().ConnectedCount);
+        Assert.Empty(Reports);
+    }
+
+    [Fact]
     public void The_fallback_message_counts_the_peers_that_cannot_be_reached()
     {
         TestPeer[] peers = Separated(3, fallback: true);

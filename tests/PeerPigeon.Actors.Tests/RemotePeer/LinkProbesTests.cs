@@ -56,9 +56,22 @@ public sealed class LinkProbesTests
         Assert.Equal(ends, _bench.Ends.Count);
     }
 
+    [Fact]
+    public void A_relayed_link_outlasts_the_end_of_the_neighbours_hub_session()
+    {
+        _link.IsRecovering = _link.IsRelayed = true;
+        _probes.Probe(hasLeftHub: true);
+
+        _bench.Clock.Advance(3 * Timeout);
+
+        Assert.Empty(_bench.Ends);
+    }
+
     private sealed class RoamingLink(FakeLink link) : ILink, IRoamingLink
     {
         public bool IsRecovering { get; set; }
+
+        public bool IsRelayed { get; set; }
 
         public int PathChanges { get; set; }
 

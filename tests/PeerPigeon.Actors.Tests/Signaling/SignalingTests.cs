@@ -34,6 +34,16 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
+    public void A_signal_is_not_sent_before_the_announcement()
+    {
+        Connect();
+
+        _actors.Tell(_signaling, new SendSignal(VirtualActors.Peer(1), VirtualActors.Team, SignalKind.IceCandidate, RawJson.FromString("c")));
+
+        Assert.Empty(_actors.Hub.Last.Sent);
+    }
+
+    [Fact]
     public void On_a_hub_of_1_1_3_no_connection_comes_within_half_a_second_of_a_close_also_while_it_moves()
     {
         Connect();
