@@ -62,7 +62,7 @@ public class RawJsonTests
 
         Assert.Equal(
             """{"date":"2024-05-06T07:08:09Z","big":123456789012345678901234567890,"int":-9223372036854775808,"float":1.5,"whole":2,"nan":null,"""
-            + """ "none":null,"list":[true,false,{}],"":"\ud800","time":"2024-05-06T07:08:09.000Z","bytes":"AQI="}""".TrimStart(),
+            + """ "none":null,"list":[true,false,{}],"":"\ud800","time":"2024-05-06T09:08:09.000+02:00","bytes":"AQI="}""".TrimStart(),
             value.ToString());
         JObject read = Assert.IsType<JObject>(value.ToToken());
         Assert.Equal(JTokenType.String, read["date"]!.Type);

@@ -89,7 +89,7 @@ public sealed record DhtValue(
 {
     /// <summary>The value as a type of your own, read by Newtonsoft.Json.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
-    public T? GetValue<T>() => Value.ToObject<T>();
+    public T? GetValue<T>() => ExactTokenReader.Read<T>(Value);
 
     internal static DhtValue? From(ProvenRecord? found) => found is not { Record: { IsTombstone: false } record } ? null : new(
         record.Key.Name, record.Value.ToToken(), record.Publisher, record.Written, record.Network, found.Proof.Level == ProofLevel.Verified,

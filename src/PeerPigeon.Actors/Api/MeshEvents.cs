@@ -21,7 +21,7 @@ public sealed record MeshMessage(
 {
     /// <summary>The content as a type of your own, read by Newtonsoft.Json.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
-    public T? GetContent<T>() => Content.ToObject<T>();
+    public T? GetContent<T>() => ExactTokenReader.Read<T>(Content);
 
     /// <summary>Where it comes from, if a bridge brought it from another network; <see cref="From"/> is then the bridge. Else null.</summary>
     public MeshBridged? Bridged { get; init; }

@@ -77,7 +77,7 @@ public sealed record Document(
 
     /// <summary>The value as a type of your own, read by Newtonsoft.Json.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
-    public T? GetValue<T>() => Value.ToObject<T>();
+    public T? GetValue<T>() => ExactTokenReader.Read<T>(Value);
 }
 
 /// <summary>What became of an update.</summary>

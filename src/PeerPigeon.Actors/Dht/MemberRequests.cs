@@ -114,8 +114,8 @@ internal sealed class MemberRequests(
         void Done(int index, bool isHeld, ProvenRecord? instead)
         {
             (isHeld ? kept : wanted).Add(index);
-            if (instead is not null && (bytes += instead.Record.Value.Utf8.Length + DhtRecord.EnvelopeBytes) < 3 * settings.BatchBytes)
-                better.Add(instead.Record.Encode());
+            if (instead?.Record.Encode() is { } encoded && (bytes += encoded.Utf8.Length + DhtRecord.EnvelopeBytes) < 3 * settings.BatchBytes)
+                better.Add(encoded);
             if (--left == 0)
                 mail.Tell(from, new RecordMessage.Lacking(digest.Request, kept.ToImmutable(), wanted.ToImmutable(), better.ToImmutable()));
         }

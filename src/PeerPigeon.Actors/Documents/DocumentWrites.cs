@@ -25,7 +25,7 @@ internal sealed class DocumentWrites(MeshContext mesh, DocumentBook book, Docume
         RequireVersion(store.Name, held, store.Options.IfVersion);
         if (space == DocumentSpace.Frozen && held is not null)
         {
-            if (held.Entry.IsDeleted || ApplicationJson.Write(catalogue.Read(key)!.Value) != store.Value)
+            if (held.Entry.IsDeleted || !CanonicalJson.AreEqual(ApplicationJson.Write(catalogue.Read(key)!.Value), store.Value))
                 throw new MeshException(
                     MeshErrors.Frozen, $"document '{store.Name}' is frozen{(held.Entry.IsDeleted ? " and was deleted" : "")}; choose another name");
             end(new Found(catalogue.Read(key)));

@@ -15,18 +15,19 @@ public static class FrameVerification
     {
         ArgumentNullException.ThrowIfNull(verifier);
         ArgumentNullException.ThrowIfNull(frame);
-        return frame.Signature is { } signature && IsBy(verifier, frame, signature);
+        return frame.Signature is { } signature && frame.HasCommittedNumbers && IsBy(verifier, frame, signature);
     }
 
     /// <summary>What the frame's signature is worth. Costs a curve operation if it has one.</summary>
     /// <remarks>
-    /// A legacy peer writes content anew that has no canonical form, and so breaks its signature; such a frame is no forgery for that.
+    /// A legacy peer breaks the signature of content that has no canonical form, and an older peer relays rounded numbers unawares.
+    /// Such frames count as unsigned, not as forged.
     /// </remarks>
     public static FrameStanding Judge(this ISignatureVerifier verifier, GossipFrame frame)
     {
         ArgumentNullException.ThrowIfNull(verifier);
         ArgumentNullException.ThrowIfNull(frame);
-        if (frame.Signature is not { } signature)
+        if (frame.Signature is not { } signature || !frame.HasCommittedNumbers)
             return FrameStanding.NotSigned;
         return IsBy(verifier, frame, signature) ? FrameStanding.Verified
             : frame.HasCanonicalForm ? FrameStanding.Forged

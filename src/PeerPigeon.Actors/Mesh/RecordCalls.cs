@@ -109,7 +109,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         DhtProtocol.Got got = await calls.PublishAsync<DhtProtocol.Got>(
             new MeshProtocol.UseDht(new DhtProtocol.Get(name, where), HomeOnly: true), stop);
         return DhtValue.From(got.Record) is { } found && TryOpen(new(name, found), name, hidden, out DhtChange? kept)
-            && ApplicationJson.Write(kept.Value!.Value) == json
+            && CanonicalJson.AreEqual(ApplicationJson.Write(kept.Value!.Value), json)
                 ? got.Record!.Record.Value
                 : null;
     }

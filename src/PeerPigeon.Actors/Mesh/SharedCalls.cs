@@ -79,25 +79,32 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
     {
         ArgumentNullException.ThrowIfNull(element);
         RawJson value = ApplicationJson.Write(element);
-        return !await SetAsync(ItemOf(value), value, cancellationToken);
+        return !await SetAsync(await ItemOfAsync(value, cancellationToken), value, cancellationToken);
     }
 
-    public Task<bool> RemoveAsync(JToken element, CancellationToken cancellationToken = default)
+    public async Task<bool> RemoveAsync(JToken element, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(element);
-        return SetAsync(ItemOf(ApplicationJson.Write(element)), default, cancellationToken);
+        return await SetAsync(await ItemOfAsync(ApplicationJson.Write(element), cancellationToken), default, cancellationToken);
     }
 
     protected override ImmutableArray<JToken> Read(StorageProtocol.Items items) =>
         [.. items.All.OrderBy(item => item.Value.ToString(), StringComparer.Ordinal).Select(item => item.Value.ToToken())];
 
-    // Whoever writes the members of an object in another order means the same element.
-    private static string ItemOf(RawJson value)
+    // An element's item is its hash, so that the order of an object's members does not matter.
+    private async Task<string> ItemOfAsync(RawJson value, CancellationToken stop)
     {
-        ArrayBufferWriter<byte> canonical = new();
-        return CanonicalJson.TryWrite(value, canonical, out Rejection rejection)
-            ? Convert.ToHexStringLower(SHA256.HashData(canonical.WrittenSpan))
-            : throw new MeshException(MeshErrors.BadContent, $"the element cannot be compared with others: {rejection.Detail}");
+        if (!CanonicalJson.TryHash(value, out string? hash, out Rejection rejection))
+            throw new MeshException(MeshErrors.BadContent, $"the element cannot be compared with others: {rejection.Detail}");
+        if (ExactNumbers.BeyondDouble(value) is null)
+            return hash;
+
+        // Version 0.2.0 hashes numbers as doubles, so it files such an element under the item of its rounded value.
+        ArrayBufferWriter<byte> rounded = new();
+        CanonicalJson.TryWrite(value, rounded, out _);
+        string former = Convert.ToHexStringLower(SHA256.HashData(rounded.WrittenSpan));
+        StorageProtocol.Items items = await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(DocumentKind.Set, Name), stop);
+        return items.All.Any(item => item.Item == former && CanonicalJson.AreEqual(item.Value, value)) ? former : hash;
     }
 }
 

@@ -28,17 +28,17 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
     /// <param name="message">Which message it is about, or which one it carries once more.</param>
     /// <param name="bridge">Where it comes from, if a bridge tells it on.</param>
     /// <param name="isTracked">Whether members are to confirm it.</param>
-    /// <param name="given">Its id, if it had to be known before: from <see cref="NewId"/>.</param>
+    /// <param name="given">From <see cref="NewId"/>: the id that encrypted content is bound to.</param>
     public GossipFrame Stamp(
         string subtype, RawJson content, PeerId? to = null, FrameId? message = null, BridgeTrail? bridge = null, bool isTracked = false,
         FrameId? given = null)
     {
-        FrameId id = given ?? NewId();
+        FrameId salt = given ?? NewId(), id = NumberCommitment.IdOf(content, salt);
         if (subtype == Subtypes.DirectMessage || isTracked)
             message ??= id;
         long timestamp = SayAt(mesh.Stamp(clock.Now));
         memory.Remember(id, mesh.Counters.Gossip, clock.Now);
-        return GossipFrame.Create(id, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge);
+        return GossipFrame.CreateSalted(id, id == salt ? null : salt, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge);
     }
 
     /// <summary>Signs frames, several with one signature. Without a key they stay as they are.</summary>

@@ -14,8 +14,14 @@ internal static class JsonText
     private static readonly ProtocolLimits Limits =
         ProtocolLimits.Default with { MaxDepth = ProtocolLimits.DeepestNesting, MaxMessageBytes = int.MaxValue };
 
-    /// <summary>Compact JSON.</summary>
-    public static string Of(JToken value) => Escape(value.ToString(Formatting.None));
+    /// <summary>JSON with every digit of its numbers, compact by default.</summary>
+    public static string Of(JToken value, Formatting formatting = Formatting.None)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
+        using var writer = new JsonTextWriter(text) { Formatting = formatting };
+        Write(value, writer);
+        return Escape(text.ToString());
+    }
 
     /// <summary>
     /// What Json.NET wrote, as it can be printed. Half a surrogate pair, which UTF-8 cannot carry, becomes an escape, and so does what a terminal
@@ -67,6 +73,35 @@ internal static class JsonText
         catch (FormatException)
         {
             return new JValue(text);
+        }
+    }
+
+    private static void Write(JToken token, JsonWriter writer)
+    {
+        switch (token)
+        {
+            case JObject members:
+                writer.WriteStartObject();
+                foreach (JProperty member in members.Properties())
+                {
+                    writer.WritePropertyName(member.Name);
+                    Write(member.Value, writer);
+                }
+
+                writer.WriteEndObject();
+                break;
+            case JArray elements:
+                writer.WriteStartArray();
+                foreach (JToken element in elements)
+                    Write(element, writer);
+                writer.WriteEndArray();
+                break;
+            case JValue { Value: double } number when number.Annotations<object>().Any():      // it has more digits than a double
+                writer.WriteRawValue(RawJson.From(number).ToString());
+                break;
+            default:
+                token.WriteTo(writer);
+                break;
         }
     }
 

@@ -44,6 +44,8 @@ public sealed record RecordRules(NetworkName Network)
             return RecordVerdict.Same;
         if (held.Record.IsTombstone)
             return RecordVerdict.Tombstoned;
-        return held.Record.Key.IsFrozen && held.Record.ValueHash != incoming.Record.ValueHash ? RecordVerdict.Frozen : RecordVerdict.Older;
+        return held.Record.Key.IsFrozen && !CanonicalJson.AreEqual(held.Record.Value, incoming.Record.Value)
+            ? RecordVerdict.Frozen
+            : RecordVerdict.Older;
     }
 }

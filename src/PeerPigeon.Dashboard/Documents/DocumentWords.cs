@@ -22,7 +22,7 @@ internal static class DocumentWords
     };
 
     /// <summary>A value as JSON of many lines. What cannot be seen in it is written out, and reads as the same value.</summary>
-    public static string Of(JToken value) => JsonText.Escape(value.ToString(Formatting.Indented).Replace("\r\n", "\n", StringComparison.Ordinal));
+    public static string Of(JToken value) => JsonText.Of(value, Formatting.Indented);
 
     /// <summary>A name without its owner, and the owner; null: everybody may write it.</summary>
     public static (string Label, PeerId? Owner) Split(NetworkName network, string name) =>

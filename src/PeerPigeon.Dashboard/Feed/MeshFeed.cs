@@ -103,7 +103,7 @@ internal sealed class MeshFeed : IDisposable
             $"{text.AsSpan(0, MaxText - (char.IsHighSurrogate(text[MaxText - 1]) ? 1 : 0))}… ({text.Length:N0} characters in all)");
 
     private static string TextOf(JToken content) =>
-        Clip(content.Type == JTokenType.String ? (string)content! : content.ToString(Newtonsoft.Json.Formatting.None));
+        Clip(content.Type == JTokenType.String ? (string)content! : AspNetCore.JsonText.Of(content));
 
     private void Begin()
     {

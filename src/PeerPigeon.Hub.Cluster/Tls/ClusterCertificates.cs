@@ -33,13 +33,15 @@ internal sealed record ClusterCertificates(X509Certificate2 Own, X509Certificate
         chain.ChainPolicy.CustomTrustStore.AddRange(Authorities);
         if (chain.Build(certificate))
             return null;
-        if (now > certificate.NotAfter)
+        if (now.UtcDateTime > certificate.NotAfter.ToUniversalTime())
             return $"expired at {Format(certificate.NotAfter)}; renew it";
-        if (now < certificate.NotBefore)
+        if (now.UtcDateTime < certificate.NotBefore.ToUniversalTime())
             return $"is not valid before {Format(certificate.NotBefore)}; check the clock of this machine";
         return chain.ChainStatus.All(static status => status.Status == X509ChainStatusFlags.NotTimeValid)
             ? $"was signed by an authority ({certificate.Issuer}) that has expired or is not valid yet; replace the authority and the certificate"
-            : $"was signed by {certificate.Issuer}, which is not a trusted authority of this hub ({string.Join(", ", chain.ChainStatus.Select(static status => status.Status))}); use a certificate of a trusted authority, or trust that one too";
+            : $"was signed by {certificate.Issuer}, which is not a trusted authority of this hub "
+                + $"({string.Join(", ", chain.ChainStatus.Select(static status => status.Status))}); "
+                + "use a certificate of a trusted authority, or trust that one too";
     }
 
     private static string Format(DateTime time) => time.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);

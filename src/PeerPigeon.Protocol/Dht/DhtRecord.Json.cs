@@ -4,8 +4,11 @@ namespace PeerPigeon.Protocol;
 
 public sealed partial class DhtRecord
 {
+    // The list of numbers is left out where the record would no longer fit into a frame.
+    private const int MaxListedBytes = 192 * 1024;
+
     private static readonly MemberNames Names =
-        new("key", "value", "networkName", "timestamp", "publisher", "space", "version", "created", "expires", "sig");
+        new("key", "value", "networkName", "timestamp", "publisher", "space", "version", "created", "expires", "sig", "numbers");
 
     private static readonly MemberNames TombstoneNames = new("deleted", "deletedAt", "deletedBy");
 
@@ -35,7 +38,7 @@ public sealed partial class DhtRecord
         DhtKey? key = ReadKey(ref members, "key");
         if (members.OptionalNetwork("networkName") is { } network && key is not null && network != key.Network)
             members.Refuse(RejectReason.BadNetworkName, "networkName is another network than the key's");
-        RawJson value = members.Raw("value");
+        RawJson value = ExactNumbers.Restore(members.Raw("value"), members.Raw("numbers"));
         if (value.IsAbsent)
             members.Refuse(RejectReason.MissingMember, "value is missing");
         long timestamp = members.Integer("timestamp", 0, JsonNumber.MaxSafeInteger - LifetimeMs);
@@ -86,6 +89,8 @@ public sealed partial class DhtRecord
         if (Created != Timestamp)
             output.Integer("created"u8, Created);
         output.Integer("expires"u8, Expires);
+        if (ExactNumbers.List(Value) is { } numbers && Value.Utf8.Length + numbers.Length <= MaxListedBytes)
+            output.Text("numbers"u8, numbers);
         Signature?.Write(ref output);
         output.Close('}');
     }

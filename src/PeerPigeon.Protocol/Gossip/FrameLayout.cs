@@ -9,4 +9,5 @@ internal struct FrameLayout
     public JsonSlice Signature;
     public JsonSlice Message;
     public JsonSlice Bridge;
+    public JsonSlice Salt;
 }

@@ -21,6 +21,9 @@ public sealed class GossipFrame
     /// <summary>The <c>type</c> of every gossip frame.</summary>
     public const string TypeName = "gossip";
 
+    // Room for a signature, also a shared one, and for the ids that relays add.
+    private static readonly int MaxUnsignedBytes = ProtocolLimits.Default.MaxFrameBytes - MaxWayBytes - 1024;
+
     private readonly FrameLayout _layout;
 
     internal GossipFrame(ReadOnlyMemory<byte> utf8, in FrameLayout layout)
@@ -78,8 +81,7 @@ public sealed class GossipFrame
     /// The message that this frame carries, whatever the frame's own id: a direct message that is sent again goes under a new frame id
     /// and the same message id. Null if the origin names none, as 1.1.3 never does: it then expects no acknowledgement.
     /// </summary>
-    public FrameId? Message => _layout.Message.Kind == RawJsonKind.String && !_layout.Message.Escaped
-        && FrameId.TryParse(_layout.Message.BodyOf(Utf8.Span), out FrameId message) ? message : null;
+    public FrameId? Message => IdAt(_layout.Message);
 
     /// <summary>What a bridge says of where the message comes from, unread: <see cref="BridgeTrail"/>; absent where no bridge brought it.</summary>
     public RawJson Bridge => _layout.Bridge.Kind is RawJsonKind.Absent or RawJsonKind.Null
@@ -88,6 +90,10 @@ public sealed class GossipFrame
 
     /// <summary>The encoded frame.</summary>
     public ReadOnlyMemory<byte> Utf8 { get; }
+
+    /// <summary>False if the id commits to other numbers than the content has: see <see cref="NumberCommitment"/>.</summary>
+    internal bool HasCommittedNumbers =>
+        !NumberCommitment.IsIn(Id) || (IdAt(_layout.Salt) is { } salt && salt != Id && NumberCommitment.IdOf(Content, salt) == Id);
 
     /// <summary>The frame as a value of its own, in memory of its own: to be kept, or handed on inside another frame.</summary>
     public RawJson ToJson() => new(Utf8.Trim(" \t\r\n"u8).ToArray());
@@ -114,7 +120,13 @@ public sealed class GossipFrame
         long timestamp,
         FrameSignature? signature = null,
         FrameId? message = null,
-        BridgeTrail? bridge = null)
+        BridgeTrail? bridge = null) =>
+        CreateSalted(id, salt: null, subtype, content, from, to, network, timestamp, signature, message, bridge);
+
+    /// <summary>The same, for an id that <see cref="NumberCommitment"/> may have derived from a salt.</summary>
+    internal static GossipFrame CreateSalted(
+        FrameId id, FrameId? salt, string subtype, RawJson content, PeerId from, PeerId? to, NetworkName network, long timestamp,
+        FrameSignature? signature, FrameId? message, BridgeTrail? bridge)
     {
         ArgumentException.ThrowIfNullOrEmpty(subtype);
         if (content.IsAbsent)
@@ -143,15 +155,14 @@ public sealed class GossipFrame
         output.Open('[');
         output.Peer(from);
         output.Close(']');
-        if (message is { } carried)
-        {
-            output.Name("message"u8);
-            layout.Message = new(output.Written.Length, FrameId.TextLength + 2, RawJsonKind.String, Escaped: false);
-            output.Text(carried.ToString());
-        }
-
+        layout.Message = WriteId(ref output, "message"u8, message);
+        layout.Salt = WriteId(ref output, "salt"u8, salt);
         if (bridge is not null)
             layout.Bridge = bridge.Write(ref output);
+        // Native peers do not need the list, so it must not make the frame too large for them.
+        if (Subtypes.CapabilityFor(subtype) is null && ExactNumbers.List(content) is { } numbers
+            && output.Written.Length + numbers.Length <= MaxUnsignedBytes)
+            output.Text("numbers"u8, numbers);
         if (signature is not null)
             layout.Signature = signature.Write(ref output);
         output.Close('}');
@@ -275,6 +286,15 @@ public sealed class GossipFrame
     }
 
     private static bool IsCanonical(RawJson value) => CanonicalJson.TryWrite(value, new ArrayBufferWriter<byte>(value.Utf8.Length + 16), out _);
+
+    private static JsonSlice WriteId(ref JsonOutput output, ReadOnlySpan<byte> name, FrameId? id)
+    {
+        output.Text(name, id?.ToString());
+        return id is null ? default : new(output.Written.Length - FrameId.TextLength - 2, FrameId.TextLength + 2, RawJsonKind.String, Escaped: false);
+    }
+
+    private FrameId? IdAt(JsonSlice slice) =>
+        slice is { Kind: RawJsonKind.String, Escaped: false } && FrameId.TryParse(slice.BodyOf(Utf8.Span), out FrameId id) ? id : null;
 
     private byte[] UnescapedId()
     {

@@ -9,11 +9,11 @@ internal static class GossipFrameReader
 {
     public const int TypeSlot = 1;
 
-    public static readonly MemberNames Names =
-        new("id", "type", "subtype", "content", "from", "to", "networkName", "timestamp", "ttl", "path", "sig", "message", "bridge");
+    public static readonly MemberNames Names = new(
+        "id", "type", "subtype", "content", "from", "to", "networkName", "timestamp", "ttl", "path", "sig", "message", "bridge", "numbers", "salt");
 
     private const int IdSlot = 0, SubtypeSlot = 2, ContentSlot = 3, FromSlot = 4, ToSlot = 5, NetworkSlot = 6, TimestampSlot = 7, TtlSlot = 8,
-        PathSlot = 9, SignatureSlot = 10, MessageSlot = 11, BridgeSlot = 12;
+        PathSlot = 9, SignatureSlot = 10, MessageSlot = 11, BridgeSlot = 12, NumbersSlot = 13, SaltSlot = 14;
 
     /// <summary>Reads a frame whose members are found and whose type is known to be gossip.</summary>
     public static bool TryRead(
@@ -23,7 +23,7 @@ internal static class GossipFrameReader
         frame = null;
         rejection = default;
         ReadOnlySpan<byte> utf8 = source.Span;
-        JsonSlice content = slots[ContentSlot];
+        JsonSlice content = slots[ContentSlot], numbers = slots[NumbersSlot];
         if (!TryId(slots[IdSlot], utf8, limits, out FrameId id, ref rejection)
             || !TrySubtype(slots[SubtypeSlot], utf8, limits, out string subtype, ref rejection)
             || !TryFrom(slots[FromSlot], utf8, out PeerId from, ref rejection)
@@ -43,12 +43,12 @@ internal static class GossipFrameReader
         frame = new(source, new FrameLayout
         {
             Id = slots[IdSlot], Ttl = slots[TtlSlot], Path = slots[PathSlot], Signature = slots[SignatureSlot], Message = slots[MessageSlot],
-            Bridge = slots[BridgeSlot],
+            Bridge = slots[BridgeSlot], Salt = slots[SaltSlot],
         })
         {
             Id = id,
             Subtype = subtype,
-            Content = new(source.Slice(content.Start, content.Length)),
+            Content = ExactNumbers.Restore(new(source.Slice(content.Start, content.Length)), new(source.Slice(numbers.Start, numbers.Length))),
             From = from,
             To = to,
             Network = network,

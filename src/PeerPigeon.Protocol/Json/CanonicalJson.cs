@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace PeerPigeon.Protocol;
@@ -23,6 +25,23 @@ public static class CanonicalJson
         text.Dispose();
         return written;
     }
+
+    /// <summary>A hash that equal values share, whatever their member order and spelling. Unlike the canonical text it covers every digit.</summary>
+    internal static bool TryHash(RawJson value, [NotNullWhen(true)] out string? hash, out Rejection rejection)
+    {
+        hash = null;
+        ArrayBufferWriter<byte> text = new();
+        if (!TryWrite(value, text, out rejection))
+            return false;
+        if (ExactNumbers.BeyondDouble(value) is { } numbers)
+            text.Write(Encoding.ASCII.GetBytes($" {numbers}"));
+        hash = Convert.ToHexStringLower(SHA256.HashData(text.WrittenSpan));
+        return true;
+    }
+
+    /// <summary>Whether two texts are the same value.</summary>
+    internal static bool AreEqual(RawJson left, RawJson right) =>
+        left == right || (TryHash(left, out string? first, out _) && TryHash(right, out string? second, out _) && first == second);
 
     private static bool TryWrite(RawJson value, ref JsonOutput output, ref Rejection rejection)
     {

@@ -8,11 +8,6 @@ namespace PeerPigeon.Protocol;
 /// <summary>Between <see cref="RawJson"/> and the tokens that applications handle. Recursion is bounded by the depth of a value.</summary>
 internal static class JsonTokens
 {
-    // Longer integers read as a double, as JavaScript does: parsing digits into a BigInteger costs more than linear time.
-    private const int MaxExactDigits = 1024;
-
-    private const string IsoFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";      // Date.prototype.toISOString
-
     private static readonly int MaxOwnDepth = ProtocolLimits.Default.MaxDepth - ProtocolLimits.EnvelopeDepth;
 
     public static JToken Read(RawJson value)
@@ -41,7 +36,7 @@ internal static class JsonTokens
                 value.TryGetString(out string? text);
                 return new JValue(text);
             case RawJsonKind.Number:
-                return ReadNumber(value.Utf8.Span);
+                return NumberTokens.Read(value.Utf8.Span);
             case RawJsonKind.True:
                 return new JValue(true);
             case RawJsonKind.False:
@@ -117,6 +112,9 @@ internal static class JsonTokens
             case bool value:
                 output.Boolean(value);
                 break;
+            case double when NumberTokens.LiteralOf(token) is { } literal:
+                output.Raw(Encoding.ASCII.GetBytes(literal));
+                break;
             case double or float when finiteOnly && !double.IsFinite(Convert.ToDouble(token.Value, CultureInfo.InvariantCulture)):
                 throw new ArgumentException(
                     $"{Convert.ToString(token.Value, CultureInfo.InvariantCulture)} is no number in JSON; send null or a text in its place",
@@ -127,30 +125,31 @@ internal static class JsonTokens
             case double or float:
                 output.Number(Convert.ToDouble(token.Value, CultureInfo.InvariantCulture));
                 break;
-            case sbyte or byte or short or ushort or int or uint or long or ulong or BigInteger or decimal:
+            case decimal number:
+                output.Raw(NumberTokens.Write(number));
+                break;
+            case sbyte or byte or short or ushort or int or uint or long or ulong or BigInteger:
                 output.Raw(Encoding.ASCII.GetBytes(((IFormattable)token.Value).ToString(null, CultureInfo.InvariantCulture)));
                 break;
             case DateTime time:
-                output.Text(time.ToUniversalTime().ToString(IsoFormat, CultureInfo.InvariantCulture));
+                output.Text(time.ToString(TimeFormat(time.Ticks, zone: "K"), CultureInfo.InvariantCulture));
                 break;
             case DateTimeOffset time:
-                output.Text(time.ToUniversalTime().ToString(IsoFormat, CultureInfo.InvariantCulture));
+                output.Text(time.ToString(TimeFormat(time.Ticks, time.Offset == TimeSpan.Zero ? "'Z'" : "zzz"), CultureInfo.InvariantCulture));
+                break;
+            case Uri uri:
+                output.Text(uri.OriginalString);
                 break;
             case byte[] bytes:
                 output.Text(Convert.ToBase64String(bytes));
                 break;
             default:
-                output.Text(Convert.ToString(token.Value, CultureInfo.InvariantCulture) ?? "");      // Guid, Uri, TimeSpan
+                output.Text(Convert.ToString(token.Value, CultureInfo.InvariantCulture) ?? "");      // Guid, TimeSpan
                 break;
         }
     }
 
-    private static JValue ReadNumber(ReadOnlySpan<byte> text)
-    {
-        if (text.IndexOfAny((byte)'.', (byte)'e', (byte)'E') >= 0 || text.Length > MaxExactDigits)
-            return new JValue(JsonNumber.ToDouble(text));
-        return long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long value)
-            ? new JValue(value)
-            : new JValue(BigInteger.Parse(Encoding.ASCII.GetString(text), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture));
-    }
+    // Whole milliseconds have three digits, as in Date.prototype.toISOString.
+    private static string TimeFormat(long ticks, string zone) =>
+        $"yyyy-MM-dd'T'HH:mm:ss.{(ticks % TimeSpan.TicksPerMillisecond == 0 ? "fff" : "fffffff")}{zone}";
 }

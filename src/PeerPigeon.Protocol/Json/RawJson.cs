@@ -51,7 +51,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         return true;
     }
 
-    /// <summary>Writes a value of an application as JSON.stringify would: dates and bytes as text, NaN and infinities as null.</summary>
+    /// <summary>Writes a value of an application: times in ISO 8601, bytes in base64, NaN and infinities as null.</summary>
     /// <exception cref="ArgumentException">It is nested deeper than a frame may carry, or holds something that JSON has no form for.</exception>
     public static RawJson From(JToken token)
     {
@@ -77,7 +77,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         return new(output.ToArray());
     }
 
-    /// <summary>The value for an application. Text that looks like a date stays text; integers of any size stay exact.</summary>
+    /// <summary>The value for an application. Text that looks like a date stays text; numbers keep their value.</summary>
     /// <returns>A token of its own; undefined when absent. Of a member that stands twice the last counts, as in JavaScript.</returns>
     public JToken ToToken() => JsonTokens.Read(this);
 

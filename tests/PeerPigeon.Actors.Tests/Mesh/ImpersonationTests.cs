@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -158,9 +159,31 @@ public sealed class ImpersonationTests : IDisposable
         Assert.Equal((false, isDirect), bench.Received.Select(message => (message.Encrypted, message.Direct)).Single());
     }
 
+    [Theory]
+    [InlineData("9007199254740993", "9007199254740992")]
+    [InlineData("9007199254740993", "9007199254740992.5")]
+    [InlineData("\"salt\"", "\"other\"")]
+    public void A_relay_cannot_change_the_digits_that_a_double_does_not_hold(string original, string changed)
+    {
+        MeshBench bench = Start();
+        bench.LinkWith(_ben.Id, isSealed: true);
+        FakeLink relay = bench.LinkWith(Peer(1));
+        RawJson content = RawJson.From(9007199254740993);
+        FrameId salt = FrameId.FromText("salt"), id = NumberCommitment.IdOf(content, salt);
+        GossipFrame frame = GossipFrame.CreateSalted(
+            id, salt, Subtypes.DirectMessage, content, _ben.Id, bench.Actors.Self, Team, 946684800000, null, null, null);
+        string signed = frame.With(new(_ben.PublicKey, Base64Url.EncodeToString(_ben.Sign(frame.SignedBytes())))).ToJson().ToString();
+
+        bench.Say(relay, signed.Replace(original, changed, StringComparison.Ordinal));
+        Assert.Empty(bench.Received);
+        bench.Say(relay, signed);
+
+        Assert.Equal((9007199254740993, true), bench.Received.Select(message => ((long)message.Content, message.Verified)).Single());
+    }
+
     private static PeerId Upper(PeerId id) => PeerId.Parse(id.ToString().ToUpperInvariant());
 
-    private static EcdsaPeerKey KeyBelowOurs()
+    internal static EcdsaPeerKey KeyBelowOurs()
     {
         EcdsaPeerKey key;
         while ((key = EcdsaPeerKey.Create()).Id >= Peer(0xf0))

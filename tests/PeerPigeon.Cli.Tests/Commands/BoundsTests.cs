@@ -110,7 +110,7 @@ public sealed class BoundsTests : IAsyncLifetime
             JObject[] replies = [.. screen.Lines.Skip(2 * i).Select(Screen.Parse)];
             Assert.True(
                 replies.Length == 2 && (bool)replies[1]["ok"]!,
-                $"after {Printable.Brief(values[i])}: {string.Join(" | ", replies.Select(JsonText.Of))}");
+                $"after {Printable.Brief(values[i])}: {string.Join(" | ", replies.Select(reply => JsonText.Of(reply)))}");
             Assert.True((bool)replies[0]["ok"]! || (string?)replies[0]["error"]!["code"] != MeshErrors.Internal, JsonText.Of(replies[0]));
         }
 

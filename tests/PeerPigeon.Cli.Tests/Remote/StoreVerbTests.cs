@@ -42,6 +42,16 @@ public sealed class StoreVerbTests : IAsyncLifetime
         Assert.Equal("no documents", await OneAsync("store", "list", "--prefix", "list/"));
     }
 
+    [Theory]
+    [InlineData("1.10")]
+    [InlineData("""[25000000.12345678,1.000000000000000001,3.14159265358979323846264338327950288,"2027-01-04T01:30:00.1234567+09:00"]""")]
+    public async Task Numbers_and_times_read_back_as_they_were_typed(string value)
+    {
+        await OneAsync("store", "put", "value", value);
+
+        Assert.Equal(value, await OneAsync("store", "get", "value"));
+    }
+
     [Fact]
     public async Task With_json_each_answer_is_one_event()
     {

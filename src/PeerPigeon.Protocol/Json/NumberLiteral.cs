@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.Text;
+
+namespace PeerPigeon.Protocol;
+
+/// <summary>The text of a JSON number, which may hold more than the double that JavaScript makes of it.</summary>
+internal static class NumberLiteral
+{
+    /// <summary>Significant digits that survive a conversion to a double and back, whatever the value.</summary>
+    public const int SafeDigits = 15;
+
+    /// <summary>Whether JavaScript writes this text again after it has read it.</summary>
+    public static bool IsStable(ReadOnlySpan<byte> text)
+    {
+        if (text.Length <= SafeDigits && !text.ContainsAnyExceptInRange((byte)'0', (byte)'9'))
+            return true;
+        double value = JsonNumber.ToDouble(text);
+        Span<byte> written = stackalloc byte[JsonNumber.MaxLength];
+        return double.IsFinite(value) && written[..JsonNumber.Format(value, written)].SequenceEqual(text);
+    }
+
+    /// <summary>Whether JavaScript writes the same value again, though perhaps as another text: <c>1.1</c> for <c>1.10</c>.</summary>
+    public static bool FitsDouble(ReadOnlySpan<byte> text)
+    {
+        double value = JsonNumber.ToDouble(text);
+        Span<byte> written = stackalloc byte[JsonNumber.MaxLength];
+        return double.IsFinite(value) && Normalize(written[..JsonNumber.Format(value, written)]) == Normalize(text);
+    }
+
+    /// <summary>Reads a number that a decimal holds without rounding.</summary>
+    public static bool TryDecimal(ReadOnlySpan<byte> text, out decimal value)
+    {
+        Span<byte> written = stackalloc byte[JsonNumber.MaxLength];
+        return decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out value)
+            && value.TryFormat(written, out int length, default, CultureInfo.InvariantCulture)
+            && Normalize(written[..length]) == Normalize(text);
+    }
+
+    /// <summary>The text that all spellings of a value share: its significant digits and an exponent, as in <c>11e-1</c>.</summary>
+    public static string Normalize(ReadOnlySpan<byte> utf8)
+    {
+        string text = Encoding.ASCII.GetString(utf8);
+        int mark = text.AsSpan().IndexOfAny('e', 'E'), exponent = 0;
+        if (mark >= 0 && !int.TryParse(text.AsSpan(mark + 1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent))
+            return text;
+        string mantissa = (mark < 0 ? text : text[..mark]).TrimStart('-');
+        int point = mantissa.IndexOf('.', StringComparison.Ordinal);
+        string digits = (point < 0 ? mantissa : mantissa.Remove(point, 1)).TrimStart('0'), significant = digits.TrimEnd('0');
+        long scale = (long)exponent - (point < 0 ? 0 : mantissa.Length - point - 1) + digits.Length - significant.Length;
+        return significant.Length == 0 ? "0" : string.Create(CultureInfo.InvariantCulture, $"{(text[0] == '-' ? "-" : "")}{significant}e{scale}");
+    }
+}
