@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.WebSockets;
 using Microsoft.AspNetCore.Http;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
@@ -27,6 +28,19 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
 
     public async Task RunAsync(HttpContext http, WatchedUpgrade upgrade)
     {
+        try
+        {
+            await ServeAsync(http, upgrade);
+        }
+        finally
+        {
+            // On every path: a close timer that outlived the request would throw on the disposed context, and that ends the process.
+            socket.Release();
+        }
+    }
+
+    private async Task ServeAsync(HttpContext http, WatchedUpgrade upgrade)
+    {
         using WebSocket web = await http.WebSockets.AcceptWebSocketAsync(new WebSocketAcceptContext { KeepAliveInterval = Timeout.InfiniteTimeSpan });
         _session = gate.Open(http.Request.Query["peerId"], socket, visit, pass);
         upgrade.Stream!.Observe(_session);
@@ -37,7 +51,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
             _session.OnHungUp();
             socket.Close(_closeCode ?? (int)WebSocketCloseStatus.NormalClosure, "");
         }
-        catch (Exception failure) when (failure is WebSocketException or IOException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (ConnectionFault.Is(failure))
         {
             // .NET's WebSocket has queued a close frame with the code of the rule that was broken; ours is for whoever got none.
             _isBroken = true;
@@ -48,11 +62,11 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         {
             HandOver();
             _session.OnClosed(_closeCode, _closeReason);
-            if (_isBroken)
-                await HangUpAsync(upgrade.Inner!);
-            await socket.Ended;
-            socket.Release();
         }
+
+        if (_isBroken)
+            await HangUpAsync(upgrade.Inner!);
+        await socket.Ended;
     }
 
     // The connection is cut when we return, and what was not sent is lost. So the client gets the time of a close to read why and to hang up.
@@ -65,7 +79,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
             {
             }
         }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException)
+        catch (Exception failure) when (ConnectionFault.Is(failure))
         {
             // It is gone already, or its time is over.
         }

@@ -36,7 +36,7 @@ internal sealed class WebSocketHubSocket(
     private bool _overrun;
     private bool _released;
 
-    public string? RemoteAddress => http.Connection.RemoteIpAddress?.ToString();
+    public string? RemoteAddress { get; } = http.Connection.RemoteIpAddress?.ToString();
 
     /// <summary>The port that the client connected to.</summary>
     public int LocalPort { get; } = http.Connection.LocalPort;

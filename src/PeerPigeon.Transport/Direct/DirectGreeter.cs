@@ -56,7 +56,7 @@ internal sealed class DirectGreeter(
         {
             await SendAsync(socket, answer, patience.Token);
         }
-        catch (Exception e) when (IsLost(e))
+        catch (Exception e) when (ConnectionFault.Is(e))
         {
             counters.Refuse(DirectRefusal.HungUp);
             socket.Abort();
@@ -117,7 +117,7 @@ internal sealed class DirectGreeter(
                     return (null, DirectRefusal.HungUp);
             }
         }
-        catch (Exception e) when (IsLost(e))
+        catch (Exception e) when (ConnectionFault.Is(e))
         {
             return (null, stop.IsCancellationRequested ? DirectRefusal.HelloTimeout : DirectRefusal.HungUp);
         }
@@ -140,11 +140,9 @@ internal sealed class DirectGreeter(
                 await socket.Socket.CloseOutputAsync(Refused, "handshake refused", bound.Token);
             socket.Finish();
         }
-        catch (Exception e) when (IsLost(e))
+        catch (Exception e) when (ConnectionFault.Is(e))
         {
             socket.Abort();
         }
     }
-
-    private static bool IsLost(Exception e) => e is WebSocketException or IOException or OperationCanceledException or ObjectDisposedException;
 }

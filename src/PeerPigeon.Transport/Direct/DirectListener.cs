@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using System.Net.WebSockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -128,7 +127,7 @@ internal sealed class DirectListener : IAsyncDisposable
             OpenSocket socket = await WebSocketUpgrade.AcceptAsync(context, _options.KeepAliveInterval, _options.KeepAliveTimeout);
             return await _greeter.ReceiveAsync(socket, ticket);
         }
-        catch (Exception e) when (e is IOException or WebSocketException or InvalidOperationException)
+        catch (Exception e) when (ConnectionFault.Is(e))
         {
             _counters.Refuse(DirectRefusal.HungUp);
             return null;

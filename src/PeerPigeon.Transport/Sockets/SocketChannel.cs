@@ -170,7 +170,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
             }
             while ((!_queue.IsEmpty || _closing) && Interlocked.Exchange(ref _draining, 1) == 0);
         }
-        catch (Exception e) when (IsBroken(e))
+        catch (Exception e) when (ConnectionFault.Is(e))
         {
             _closing = true;
             Cut();
@@ -210,7 +210,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         {
             end = await ReadAllAsync(receiver);
         }
-        catch (Exception e) when (IsBroken(e))
+        catch (Exception e) when (ConnectionFault.Is(e))
         {
             end.Reason = $"connection lost: {e.Message}";
         }
@@ -306,9 +306,6 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         _socket.Abort();
         Interlocked.Exchange(ref _window, null)?.TrySetResult();
     }
-
-    private static bool IsBroken(Exception e) =>
-        e is WebSocketException or IOException or OperationCanceledException or ObjectDisposedException or InvalidOperationException;
 
     private static string Clip(string reason)
     {
