@@ -13,6 +13,10 @@ public sealed record HubClusterOptions
     /// Processes of this hub, as <c>HOST:PORT</c>; this one may be among them. All should have the same list: where none of them is there,
     /// the first one begins. Empty: this process begins, or has a configuration that says whom it joins.
     /// </summary>
+    /// <remarks>
+    /// If the first one started a second hub because it could not reach the others, the actor systems of the smaller hub terminate once the two
+    /// are in contact. Start the <see cref="HubServer"/> again when its <see cref="HubServer.System"/> has terminated, and it joins the other hub.
+    /// </remarks>
     public IReadOnlyList<string> Members { get; init; } = [];
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -94,9 +95,14 @@ public static class HubClusterServer
         tls?.StartReloading(system, cluster.ReloadEvery);
         if (cluster.Discovery is { } discovery)
         {
-            Membership membership = new(system);
+            Membership membership = new(system, CoordinatedShutdown.ClusterDowningReason.Instance);
             ProcessFinder finder = new(discovery, cluster.Service, membership.Self);
             system.ActorOf(SearchActor.Props(membership, finder, cluster.Quorum, cluster.Settle), SearchActor.Name);
+        }
+        else
+        {
+            ImmutableArray<Address> seeds = [.. Akka.Cluster.Cluster.Get(system).Settings.SeedNodes];
+            system.ActorOf(SeedProbeActor.Props(new Membership(system, RejoinReason.Instance), seeds, cluster.Settle), SearchActor.Name);
         }
     }
 

@@ -84,4 +84,10 @@ internal static class HubLog
     public static void CertificateRefused(ILoggingAdapter log, string remote, string subject, string problem) => log.Log(
         LogLevel.WarningLevel, null, "Refused the certificate of {Remote} ({Subject}): it {Problem}",
         [remote, subject, problem, new EventId(2109, nameof(CertificateRefused))]);
+
+    /// <summary>Processes with the same list of members have formed two hubs, and this one is in the hub that gives way.</summary>
+    public static void Rejoining(ILoggingAdapter log, int processes) => log.Log(
+        LogLevel.WarningLevel, null,
+        "Other listed members run a separate hub that takes precedence over this one (processes: {Count}); closing all sessions to join it",
+        [processes, new EventId(2110, nameof(Rejoining))]);
 }

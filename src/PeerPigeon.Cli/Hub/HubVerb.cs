@@ -45,20 +45,30 @@ internal static class HubVerb
             },
             Endpoints = static endpoints => endpoints.MapPeerPigeonDashboard("/dashboard"),
         };
-        HubServer server = await StartAsync("hub", "--listen", arguments.Listen, arguments.Config, options, arguments.Cluster, signals.Stopping);
+        IReadOnlyList<string> urls = arguments.Listen;
+        while (true)
+        {
+            HubServer server = await StartAsync("hub", "--listen", urls, arguments.Config, options, arguments.Cluster, signals.Stopping);
+            urls = server.Urls;      // a port that the system chose stays the same after a rejoin
+            IHubView view = arguments.Json
+                ? new HubJsonView(urls, server.Gate, output, around.Time)
+                : new HubTextView(urls, server.Gate, arguments.Tokens is not null, output, around.Time);
+            Watch(server.System, view);
 
-        IHubView view = arguments.Json
-            ? new HubJsonView(server.Urls, server.Gate, output, around.Time)
-            : new HubTextView(server.Urls, server.Gate, arguments.Tokens is not null, output, around.Time);
-        Watch(server.System, view);
+            await Endings.FirstAsync(output, server.System.WhenTerminated, signals.Stopping);
+            bool hasTerminated = server.System.WhenTerminated.IsCompleted;
+            bool rejoins = hasTerminated && CoordinatedShutdown.Get(server.System).ShutdownReason is RejoinReason;
+            await Endings.WithinAsync(arguments.Cluster is null ? StopPatience : LeavePatience, server.StopAsync());
+            if (hasTerminated && !rejoins)
+            {
+                throw new CliException(
+                    ExitCodes.DidNotHold,
+                    "pigeon hub: this process was cut off from the others of its hub, which go on without it; start it again to have it join them");
+            }
 
-        await Endings.FirstAsync(output, server.System.WhenTerminated, signals.Stopping);
-        bool isCutOff = server.System.WhenTerminated.IsCompleted;
-        await Endings.WithinAsync(arguments.Cluster is null ? StopPatience : LeavePatience, server.StopAsync());
-        return isCutOff
-            ? throw new CliException(
-                ExitCodes.DidNotHold, "pigeon hub: this process was cut off from the others of its hub, which go on without it; start it again to have it join them")
-            : signals.ExitCode ?? ExitCodes.Failed;
+            if (!rejoins || signals.Stopping.IsCancellationRequested)
+                return signals.ExitCode ?? ExitCodes.Failed;
+        }
     }
 
     private static void Watch(ActorSystem system, IHubView view)

@@ -5,7 +5,7 @@ using Akka.Cluster;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <inheritdoc />
-internal sealed class Membership(ActorSystem system) : IMembership
+internal sealed class Membership(ActorSystem system, CoordinatedShutdown.Reason giveWayReason) : IMembership
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(system);
 
@@ -26,5 +26,5 @@ internal sealed class Membership(ActorSystem system) : IMembership
 
     public void Join(ImmutableArray<Address> members) => _cluster.JoinSeedNodes(members);
 
-    public void GiveWay() => _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+    public void GiveWay() => _ = CoordinatedShutdown.Get(system).Run(giveWayReason);
 }

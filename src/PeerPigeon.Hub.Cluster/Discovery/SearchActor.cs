@@ -117,8 +117,7 @@ internal sealed class SearchActor : UntypedActor, IWithTimers
 
     private void Watch(ImmutableHashSet<Address> members)
     {
-        ImmutableHashSet<Address> there = members.Except(_membership.Unreachable);
-        Presence own = new(IsInHub: true, there.Select(static member => member.ToString()).Min(StringComparer.Ordinal) ?? "", there.Count);
+        var own = Presence.OfHub(members.Except(_membership.Unreachable));
         // A process that was started again may still be a member from before.
         Speak(own, _found.Keys.Union(_search.Heard).Where(other => !members.Contains(other) || _search.IsSeeking(other)));
         if (_search.Watch(own, members, Now) is SearchStep.GiveWay)

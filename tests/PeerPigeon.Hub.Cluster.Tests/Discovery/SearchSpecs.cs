@@ -117,4 +117,26 @@ public sealed class SearchSpecs
         Assert.Equal(["0 1 2 3 4"], world.Hubs);
         Assert.Equal(2, world.GaveWay);
     }
+
+    [Theory]
+    [InlineData(2, "0 1")]
+    [InlineData(3, "0 1 2")]
+    public void First_listed_member_that_started_alone_is_merged_when_contact_returns(int count, string merged)
+    {
+        using SearchWorld world = new() { Listed = count };
+        world.Start(count);
+        world.Run(120);
+        Assert.Equal(0, world.GaveWay);
+
+        world.Reaches = static (a, b) => a == 0 == (b == 0);
+        world.Remove(0);
+        world.Restart(0);
+        world.Run(3_600);
+        Assert.Equal(2, world.Hubs.Count());
+
+        world.Reaches = static (_, _) => true;
+        world.Run(45);
+        Assert.Equal([merged], world.Hubs);
+        Assert.Equal(1, world.GaveWay);
+    }
 }

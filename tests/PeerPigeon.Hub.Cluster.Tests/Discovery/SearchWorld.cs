@@ -31,6 +31,9 @@ internal sealed class SearchWorld : IDisposable
     /// <summary>How often a process ended for another hub.</summary>
     public int GaveWay { get; private set; }
 
+    /// <summary>The length of the list of members; 0 if processes are looked up.</summary>
+    public int Listed { get; init; }
+
     /// <summary>How much of what processes say is lost.</summary>
     public double Loss { get; set; }
 
@@ -60,6 +63,9 @@ internal sealed class SearchWorld : IDisposable
         _processes[process].Stop();
         _processes[process].Start();
     }
+
+    /// <summary>The hub of a process removes it.</summary>
+    public void Remove(int process) => _processes[process].Leave();
 
     public void Run(double seconds) => _time.Advance(TimeSpan.FromSeconds(seconds));
 
@@ -92,8 +98,23 @@ internal sealed class SearchWorld : IDisposable
         public ImmutableHashSet<Address> Unreachable =>
             [.. Members.Where(member => !world.Reaches(number, NumberOf(member)) || world._processes[NumberOf(member)].Hub != Hub)];
 
-        public void Start() => _actor = world._system.ActorOf(
-            SearchActor.Props(this, this, world._quorum, TimeSpan.FromSeconds(5)), $"{number}-{++_starts}");
+        public void Start()
+        {
+            TimeSpan settle = TimeSpan.FromSeconds(5);
+            ImmutableArray<Address> seeds = [.. Enumerable.Range(0, world.Listed).Select(AddressAt)];
+            _actor = world._system.ActorOf(
+                seeds.IsEmpty ? SearchActor.Props(this, this, world._quorum, settle) : SeedProbeActor.Props(this, seeds, settle),
+                $"{number}-{++_starts}");
+            if (seeds.IsEmpty)
+                return;
+
+            // As Akka.Cluster does with seed nodes.
+            Join([.. world._processes.Where(other => other != this && world.Reaches(number, other.Number)).Select(static other => other.Self)]);
+            if (Hub is null && number == 0)
+                Begin();
+        }
+
+        public void Leave() => Hub!.Members = Hub.Members.Remove(Self);
 
         public void Stop()
         {
@@ -130,7 +151,7 @@ internal sealed class SearchWorld : IDisposable
         public void GiveWay()
         {
             world.GaveWay++;
-            Hub!.Members = Hub.Members.Remove(Self);
+            Leave();
             Stop();
             Start();
         }

@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+
+namespace PeerPigeon.Hub.Cluster;
+
+/// <summary>
+/// Detects a second hub among processes that have a list of members. Akka.Cluster lets the first seed node start a cluster when no other answers
+/// in time, and never merges two clusters. This actor keeps probing the listed processes that are not members, and the smaller hub gives way.
+/// </summary>
+internal sealed class SeedProbeActor : UntypedActor, IWithTimers
+{
+    // Akka.Remote logs each failed connection attempt, and a listed process may be down for days.
+    private static readonly TimeSpan ProbeEvery = TimeSpan.FromSeconds(10);
+
+    private readonly IMembership _membership;
+    private readonly ImmutableArray<Address> _seeds;
+    private readonly HubSearch _search;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private DateTimeOffset _probeAt;
+
+    public SeedProbeActor(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle) =>
+        (_membership, _seeds, _search) = (membership, seeds, new(membership.Self, quorum: 1, settle));
+
+    /// <inheritdoc />
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    private static DateTimeOffset Now => Context.System.Scheduler.Now;
+
+    public static Props Props(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle) =>
+        Akka.Actor.Props.Create<SeedProbeActor>(membership, seeds, settle);
+
+    /// <inheritdoc />
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Round), Round.Instance, _search.SpeakEvery);
+
+    /// <inheritdoc />
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Round: OnRound(); break;
+            case Presence m: _search.Hear(_membership.AddressOf(Sender), m, Now); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    private void OnRound()
+    {
+        ImmutableHashSet<Address> members = _membership.Members;
+        if (_membership.IsEnding || members.IsEmpty)
+            return;
+        var own = Presence.OfHub(members.Except(_membership.Unreachable));
+        if (_search.Watch(own, members, Now) is SearchStep.GiveWay)
+        {
+            Timers.Cancel(nameof(Round));
+            HubLog.Rejoining(_log, own.Members);
+            _membership.GiveWay();
+            return;
+        }
+
+        IEnumerable<Address> targets = _search.Heard;
+        if (Now >= _probeAt)
+            (targets, _probeAt) = (targets.Union(_seeds), Now + ProbeEvery);
+        foreach (Address other in targets.Except(members))
+            _membership.At(other).Tell(own, Self);
+    }
+
+    private sealed record Round
+    {
+        public static readonly Round Instance = new();
+    }
+}
