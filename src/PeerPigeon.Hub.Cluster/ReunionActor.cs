@@ -43,12 +43,21 @@ internal sealed class ReunionActor : UntypedActor
             case ClusterEvent.ReachableMember m: OnChanged(m.Member, HubProcessState.Reachable); break;
             case ClusterEvent.UnreachableMember m: OnChanged(m.Member, HubProcessState.Unreachable); break;
             case ClusterEvent.MemberRemoved m: OnChanged(m.Member, HubProcessState.Gone); break;
-            case AssociatedEvent m: _broken.Remove(m.RemoteAddress); break;
+            case AssociatedEvent m: OnAssociated(m.RemoteAddress); break;
             case DisassociatedEvent m: _broken.Add(m.RemoteAddress); break;
             case AssociationErrorEvent: break;      // an attempt to connect anew
             case ThisActorSystemQuarantinedEvent: _cluster.Down(_cluster.SelfAddress); break;      // the others have given it up: it stood still, say
             default: Unhandled(message); break;
         }
+    }
+
+    // A connection that is replaced quickly loses messages too, although the failure detector never reports the member as unreachable.
+    private void OnAssociated(Address address)
+    {
+        _broken.Remove(address);
+        if (_cluster.State.Members.Any(
+            member => member.Address.Equals(address) && member.Status == MemberStatus.Up && (_role is null || member.HasRole(_role))))
+            Context.System.EventStream.Publish(new Reunion(address));
     }
 
     private void OnChanged(Akka.Cluster.Member member, HubProcessState state)

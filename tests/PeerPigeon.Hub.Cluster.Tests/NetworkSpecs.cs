@@ -147,4 +147,21 @@ public sealed class NetworkSpecs
         hub.Time.RunUntilIdle();
         Assert.Empty(hub[0].Bans);
     }
+
+    [Fact]
+    public void Members_that_left_during_a_broken_connection_are_removed_when_it_is_restored()
+    {
+        using VirtualCluster hub = new();
+        VirtualClient alice = hub.Join(0, 1, "gaming", Counts), bob = hub.Join(1, 2, "gaming"), carol = hub.Join(1, 3, "gaming");
+        hub.Time.Advance(TimeSpan.FromSeconds(10));
+        hub.DropNetworkMessages(true);
+        bob.Break();
+        hub.DropNetworkMessages(false);
+        hub.Reunite();
+        hub.Time.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(bob.Id, (string?)alice.Of("peer-disconnected").Single()["data"]!["peerId"]);
+        Assert.Equal("2+0", alice.Counts.Last());
+        Assert.Equal([alice.Id, carol.Id], hub.Join(0, 4, "gaming").Discovered.Order(StringComparer.Ordinal));
+    }
 }

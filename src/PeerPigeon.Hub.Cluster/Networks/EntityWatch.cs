@@ -41,9 +41,12 @@ internal sealed class EntityWatch(Action<IActorRef> watch, Action tellAgain)
         tellAgain();
     }
 
-    public void OnReunion(Address address)
+    /// <returns>Whether the entity may be at that address, and so may have missed messages.</returns>
+    public bool OnReunion(Address address)
     {
-        if (_entity is null || _entity.Path.Address.Equals(address))
-            tellAgain();
+        if (_entity is not null && !_entity.Path.Address.Equals(address))
+            return false;
+        tellAgain();
+        return true;
     }
 }

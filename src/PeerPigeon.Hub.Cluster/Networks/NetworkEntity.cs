@@ -67,6 +67,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
             case NetworkMessages.Leave m: OnLeave(m.Peer, m.Goodbye, Sender); break;
             case NetworkMessages.Seat m: OnSeat(network, m); break;
             case NetworkMessages.Unseat m: OnUnseat(m.Peer, Sender); break;
+            case NetworkMessages.Roster m: OnRoster(m); break;
             default: Unhandled(message); break;
         }
     }
@@ -185,9 +186,23 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
     private void OnTerminated(IActorRef process)
     {
         _processes.Remove(process);
-        foreach (HubSession member in _members.Values.Where(session => IsAt(session, process)).ToArray())
+        RemovePeersOf(process, except: []);
+    }
+
+    private void OnRoster(NetworkMessages.Roster roster)
+    {
+        if (_members.Count + _counted.Count == 0)
+            EndIfEmpty();      // the roster itself may have started this entity
+        else
+            RemovePeersOf(Sender, except: [.. roster.Peers]);
+    }
+
+    private void RemovePeersOf(IActorRef process, HashSet<PeerId> except)
+    {
+        bool IsGone(HubSession session) => IsAt(session, process) && !except.Contains(session.Peer);
+        foreach (HubSession member in _members.Values.Where(IsGone).ToArray())
             OnLeave(member.Peer, goodbye: null, process);
-        foreach (HubSession counted in _counted.Values.Where(session => IsAt(session, process)).ToArray())
+        foreach (HubSession counted in _counted.Values.Where(IsGone).ToArray())
             OnUnseat(counted.Peer, process);
     }
 

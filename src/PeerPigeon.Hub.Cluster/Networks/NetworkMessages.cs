@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
@@ -28,6 +29,12 @@ internal static class NetworkMessages
 
     /// <summary>Somebody does not count in the network any more.</summary>
     public sealed record Unseat(PeerId Peer) : IClusterMessage;
+
+    /// <summary>
+    /// All peers that the sender has in the network. The entity removes the sender's other peers, whose <see cref="Leave"/> or
+    /// <see cref="Unseat"/> was lost with a connection.
+    /// </summary>
+    public sealed record Roster(ImmutableArray<PeerId> Peers) : IClusterMessage;
 
     /// <summary>From the entity to a process that it has not heard of before: it has members of nobody else there.</summary>
     public sealed record Begun(NetworkName Network) : IClusterMessage;

@@ -61,7 +61,7 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
             case NetworkProtocol.Leave m: OnLeave(m); break;
             case NetworkMessages.Begun: _entity.OnBegun(Sender, _members.Count); break;
             case Terminated m: OnTerminated(m.ActorRef); break;
-            case Reunion m: _entity.OnReunion(m.Address); break;
+            case Reunion m: OnReunion(m.Address); break;
             case Look when !_entity.IsThere: TellAgain(); break;
             case Look: break;
             default: Unhandled(message); break;
@@ -173,6 +173,12 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
     {
         _routes.Forget(actor);
         _entity.OnTerminated(actor);
+    }
+
+    private void OnReunion(Address address)
+    {
+        if (_entity.OnReunion(address))
+            Tell(new NetworkMessages.Roster([.. _members.Keys]));
     }
 
     private void TellAgain()

@@ -115,8 +115,11 @@ internal sealed class SeatsActor : UntypedActor, IWithTimers
 
     private void OnReunion(Address address)
     {
-        foreach (CountedNetwork network in _networks.Values)
-            network.Entity.OnReunion(address);
+        foreach ((NetworkName name, CountedNetwork network) in _networks)
+        {
+            if (network.Entity.OnReunion(address))
+                _entities.Tell(new NetworkMessages.ToNetwork(name, new NetworkMessages.Roster([.. network.Peers])));
+        }
     }
 
     private void LookLater()
