@@ -4,6 +4,7 @@ using Akka.Configuration;
 using PeerPigeon.ActorKernel;
 using PeerPigeon.Hocon;
 using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
@@ -37,6 +38,9 @@ internal sealed class VirtualCluster : IDisposable
 
     public DeterministicRuntime Time { get; }
 
+    /// <summary>Whether the processes count as members of the cluster, and so accept clients.</summary>
+    public bool IsFormed { get; set; } = true;
+
     public HubGate this[int process] => _processes[process].Gate;
 
     public VirtualClient Connect(int process, int id) => Connect(process, VirtualClient.Name(id));
@@ -54,6 +58,10 @@ internal sealed class VirtualCluster : IDisposable
         client.Announce(network, moreData);
         return client;
     }
+
+    /// <summary>Connects a process to a legacy hub.</summary>
+    public void Federate(int process, ISignalingConnector connector) =>
+        _system.ActorOf(ForeignHubActor.Props(new("ws://legacy.test"), this[process], connector, new Random(1)));
 
     /// <summary>A process ends without a word. Its clients hear nothing either.</summary>
     public void Kill(int process)
@@ -111,7 +119,7 @@ internal sealed class VirtualCluster : IDisposable
 
         public HubGate Gate { get; set; } = null!;
 
-        public bool IsMember => true;
+        public bool IsMember => cluster.IsFormed;
 
         public void Start(HubContext context) => Context = context;
 

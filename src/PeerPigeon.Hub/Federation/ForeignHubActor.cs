@@ -73,8 +73,28 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Connect() => _connector.ConnectAsync(_hub, _self, _stop.Token).PipeTo(
-        Self, useConfigureAwait: true, success: connection => new Opened(connection), failure: error => new Failed(error.GetBaseException().Message));
+    // The other hub names its clients once for each connection, and a process outside its cluster would refuse them all.
+    private void Connect()
+    {
+        if (!_gate.IsInCluster)
+        {
+            Timers.StartSingleTimer("again", TryAgain.Instance, ShortestPause);
+            return;
+        }
+
+        _connector.ConnectAsync(_hub, _self, _stop.Token).PipeTo(
+            Self, useConfigureAwait: true, success: connection => new Opened(connection),
+            failure: error => new Failed(error.GetBaseException().Message));
+    }
+
+    // A new connection makes the other hub name all its clients again, so the refused ones need not be remembered.
+    private void ReconnectWhenInCluster()
+    {
+        const string Reason = "this process is cut off from its cluster";
+        _connections++;
+        _connection?.Close(Reason);
+        Retry(Reason);
+    }
 
     private void OnOpened(ISignalingConnection connection)
     {
@@ -117,6 +137,8 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
             case SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate when message.From is { } from && from != _self:
                 if (!_clients.ContainsKey(from))
                     Announce(from, message.Network, AnnounceOf(from));      // the other hub named it before we came, or never
+                if (!_clients.ContainsKey(from))
+                    break;
                 _ = SayAsync(from, heard.Utf8, heard.Release);
                 return;
         }
@@ -128,8 +150,16 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
     {
         if (!_clients.TryGetValue(peer, out ForeignClient? client))
         {
+            Knock knock = _gate.Knock(address: null, peer.ToString());
+            if (knock.Visit is not { } visit)
+            {
+                if (knock.Reason == Refusal.NoCluster)
+                    ReconnectWhenInCluster();
+                return;
+            }
+
             _clients[peer] = client = new(peer, _connection!, new Owner(Self, _clients));
-            client.Session = _gate.Open(peer.ToString(), client);
+            client.Session = _gate.Open(peer.ToString(), client, visit, pass: null);
         }
 
         SignalMessage announce = SignalMessage.Create(SignalKind.Announce, data) with { Network = network ?? NetworkName.Global };
