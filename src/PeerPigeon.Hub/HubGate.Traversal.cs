@@ -20,6 +20,8 @@ public sealed partial class HubGate
         _context.Stun?.Start(addresses, _log, time);
         if (!hasAdmission && Settings.IceServers is { HasTurn: true, ServesAnonymous: false })
             HubLog.TurnUnused(_log);
+        foreach (Uri hub in hasAdmission ? Settings.ForeignHubs : [])
+            HubLog.AdmissionBypassed(_log, hub);
     }
 
     internal RelayAccess RelayAccessOf(string? address, PeerId peer, HubPass? pass) => new(

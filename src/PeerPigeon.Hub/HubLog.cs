@@ -90,4 +90,11 @@ internal static class HubLog
         LogLevel.WarningLevel, null,
         "Other listed members run a separate hub that takes precedence over this one (processes: {Count}); closing all sessions to join it",
         [processes, new EventId(2110, nameof(Rejoining))]);
+
+    /// <summary>A hub has an admission, which cannot check the clients of a hub in <c>foreign-hubs</c>.</summary>
+    public static void AdmissionBypassed(ILoggingAdapter log, Uri hub) => log.Log(
+        LogLevel.WarningLevel, null,
+        "Clients of hub {Hub} can enter every network of this hub without a token or an admission check; "
+        + "restrict access to that hub, or remove it from peerpigeon.hub.foreign-hubs",
+        [WebSocketSignalingConnector.Describe(hub), new EventId(2008, nameof(AdmissionBypassed))]);
 }

@@ -86,7 +86,8 @@ public static class HubEndpointExtensions
     // A hub that has nothing to start here is still created by its first request.
     private static void OnListening(IServiceProvider services, Lazy<HubGate> gate, TimeProvider time)
     {
-        if (services.GetService<ActorSystem>() is { } system && HubSettings.From(system.Settings.Config) is { Stun: null, IceServers: null })
+        if (services.GetService<ActorSystem>() is { } system
+            && HubSettings.From(system.Settings.Config) is { Stun: null, IceServers: null, ForeignHubs.Count: 0 })
             return;
         IEnumerable<string> addresses = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
         gate.Value.OnListening(addresses, hasAdmission: services.GetService<IHubAdmission>() is not null, time);
