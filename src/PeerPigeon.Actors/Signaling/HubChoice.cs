@@ -25,8 +25,8 @@ internal sealed class HubChoice
     /// <summary>The hub in use, or the one that is tried.</summary>
     public Uri Current => _hubs[_current];
 
-    /// <summary>The hub where the others will be as soon as it is there again; null: it is in use.</summary>
-    public Uri? Better => _current == 0 ? null : _hubs[0];
+    /// <summary>The hubs before the current one, best first. Peers that connect now stop at the first of them that is up.</summary>
+    public ImmutableArray<Uri> Better => _hubs[.._current];
 
     /// <summary>When to look for the better hub: later each time that it took us and let us go at once.</summary>
     public TimeSpan LookAfter(TimeSpan every) => every * (1 << _inVain);
@@ -50,6 +50,6 @@ internal sealed class HubChoice
         return false;
     }
 
-    /// <summary>The better hub is there, and in use from now on.</summary>
-    public void Prefer() => (_current, _tried, _isPreferred) = (0, 0, true);
+    /// <summary>The hub at this index of <see cref="Better"/> is up, and in use from now on.</summary>
+    public void Prefer(int index) => (_current, _tried, _isPreferred) = (index, 0, true);
 }

@@ -114,9 +114,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             case HubCallbacks.Closed m when m.Connection == _attempt: OnClosed(m); break;
             case AnnounceNow: Announce(_session!); break;
             case Move m: OnMove(m, _session!); break;
-            case LookForBetter: OnLookForBetter(); break;
-            case BetterFound m when m.Connection is not null && m.Attempt == _attempt: OnBetterFound(m.Connection, _session!); break;
-            case BetterFound { Connection: null }: LookForBetterLater(); break;
+            case LookForBetter: ProbeBetter(0); break;
+            case BetterFound m when m.Attempt == _attempt: OnProbed(m, _session!); break;
             case AnnounceAgain m: OnAnnounceAgain(m, _session!); break;
             case HubSuspected m: Verify(_session!, m.HasNetworkChanged); break;
             case PongOverdue: OnPongOverdue(_session!); break;
@@ -277,35 +276,6 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         LookForBetterLater();
     }
 
-    // Peers that came to another hub since then do not hear of us at this one.
-    private void LookForBetterLater()
-    {
-        if (_hubs!.Better is not null)
-            Timers.StartSingleTimer(
-                "better", LookForBetter.Instance, _hubs.LookAfter(_mesh.Settings.Signaling.PreferEvery) * (0.5 + _random.NextDouble()));
-    }
-
-    private void OnLookForBetter()
-    {
-        int attempt = _attempt;
-        _looking?.Dispose();
-        _looking = new();
-        _mesh.Ports.Signaling.ConnectAsync(_hubs!.Better!, _mesh.Self, _looking.Token).PipeTo(
-            Self, useConfigureAwait: true, success: connection => new BetterFound(attempt, connection), failure: _ => new BetterFound(attempt, null));
-    }
-
-    private void OnBetterFound(ISignalingConnection connection, HubSession session)
-    {
-        session.Change();
-        EndSession();
-        Timers.Cancel("announce");
-        _hubs!.Prefer();
-        _pauses.Left();
-        _wanted.Value = _wanted.Value! with { Hub = _hubs.Current };
-        _attempt = _mesh.Hub.NextConnection();
-        OnOpened(new(_attempt, connection));
-    }
-
     // A hub introduces anew whoever announces itself again. Who has not yet will do so anyway.
     private void OnAnnounceAgain(AnnounceAgain again, HubSession session)
     {
@@ -435,13 +405,6 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private sealed record Opened(int Attempt, ISignalingConnection Connection);
 
     private sealed record OpenFailed(int Attempt, string Reason);
-
-    private sealed record BetterFound(int Attempt, ISignalingConnection? Connection);
-
-    private sealed class LookForBetter
-    {
-        public static readonly LookForBetter Instance = new();
-    }
 
     private sealed class AnnounceNow
     {

@@ -35,6 +35,27 @@ public sealed class SeveralHubsTests : IDisposable
     }
 
     [Fact]
+    public void Peers_at_the_third_hub_move_to_the_second_while_the_first_stays_down()
+    {
+        TestHub first = _world.Hub, second = _world.AddHub("second"), third = _world.AddHub("third");
+        first.Crash();
+        second.Crash();
+        TestPeer early = Add(first, second, third);
+        _world.Advance(Minute);
+        Assert.Equal((true, third.Address), At(early));
+
+        second.Start();
+        TestPeer late = Add(first, second, third);
+        _world.Advance(3 * Minute);
+        Assert.All([early, late], peer => Assert.Equal((true, second.Address), At(peer)));
+        Assert.Equal(1, late.Mesh.GetStatus().ConnectedCount);
+
+        first.Start();
+        _world.Advance(2 * Minute);
+        Assert.All([early, late], peer => Assert.Equal((true, first.Address), At(peer)));
+    }
+
+    [Fact]
     public void Whoever_names_a_hub_stays_with_it()
     {
         TestHub other = _world.AddHub("other");
