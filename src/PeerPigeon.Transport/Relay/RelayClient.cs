@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.InteropServices;
 using PeerPigeon.Protocol;
 using PeerPigeon.WebRtc;
 
@@ -9,14 +8,22 @@ namespace PeerPigeon.Transport;
 /// One peer's connection to the relay of its hub, for one network. It stands by while any link has a channel, so that a link whose direct
 /// path dies needs no handshake first. Channels outlive connections: they are bound again on the next one, also at another hub.
 /// </summary>
-internal sealed class RelayClient : IPacketRelay, IDisposable
+/// <remarks>
+/// The two peers of a link change hubs at different times. So the connection to the former hub stays open, and a channel sends through both hubs
+/// until it receives through the new one. DTLS discards the duplicates.
+/// </remarks>
+internal sealed partial class RelayClient : IPacketRelay, IDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PongTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<UInt128, IRelayReceiver> _channels = new();
+    // Longer than a link survives without traffic, so a former connection that was silent for this long carries none.
+    private static readonly TimeSpan FormerIdle = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<UInt128, Channel> _channels = new();
+    private readonly List<Connection> _former = [];
     private readonly Lock _gate = new();
     private readonly IRelayConnector _connector;
     private readonly PeerId _self;
@@ -24,6 +31,7 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
     private readonly ITimer _retryTimer;
     private readonly ITimer _pongTimer;
     private readonly ITimer _lingerTimer;
+    private readonly ITimer _formerTimer;
     private volatile Connection? _active;
     private volatile string? _fault;
     private CancellationTokenSource? _dialing;
@@ -38,6 +46,7 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
         _retryTimer = NewTimer(time, Resume);
         _pongTimer = NewTimer(time, OnPongOverdue);
         _lingerTimer = NewTimer(time, OnLingerOver);
+        _formerTimer = NewTimer(time, CloseIdleFormer);
     }
 
     /// <summary>Why the relay cannot be used; null while it works, or before it was tried.</summary>
@@ -54,7 +63,7 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
             if (hub != _hub)
             {
                 CancelDial();
-                Deactivate("another hub");
+                RetireActive();
                 _fault = null;
             }
 
@@ -93,14 +102,15 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
 
     public IRelayChannel Open(UInt128 key, IRelayReceiver receiver)
     {
+        Channel channel = new(this, key, receiver);
         lock (_gate)
         {
-            _channels[key] = receiver;
+            _channels[key] = channel;
             _active?.SendControl(RelayFrame.Bind(key));
             Resume();
         }
 
-        return new Channel(this, key);
+        return channel;
     }
 
     public void Dispose()
@@ -110,6 +120,9 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
             _isDisposed = true;
             CancelDial();
             Deactivate("Client disconnect");
+            foreach (Connection former in _former.ToArray())
+                CloseFormer(former, "Client disconnect");
+            _formerTimer.Dispose();
             _retryTimer.Dispose();
             _pongTimer.Dispose();
             _lingerTimer.Dispose();
@@ -128,8 +141,9 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
     {
         lock (_gate)
         {
-            if (!_channels.TryRemove(key, out _) || _isDisposed)
+            if (!_channels.TryRemove(key, out Channel? channel) || _isDisposed)
                 return;
+            channel.Former?.SendControl(RelayFrame.Unbind(key));
             _active?.SendControl(RelayFrame.Unbind(key));
             if (_channels.IsEmpty)
                 _lingerTimer.Change(Linger, Timeout.InfiniteTimeSpan);
@@ -212,8 +226,8 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
         connection.Send(RelayFrame.Ping);
         _active = connection;
         connection.Start();
-        foreach (IRelayReceiver receiver in _channels.Values)
-            receiver.OnReady();
+        foreach (Channel channel in _channels.Values)
+            channel.Receiver.OnReady();
         if (_channels.IsEmpty)
             _lingerTimer.Change(Linger, Timeout.InfiniteTimeSpan);
     }
@@ -222,6 +236,59 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
     {
         _active?.Close(reason);
         _active = null;
+    }
+
+    // A channel that has not received through this connection yet still depends on the one before it.
+    private void RetireActive()
+    {
+        Channel[] dependent = [.. _channels.Values.Where(static channel => channel.Former is null)];
+        if (_active is not { } active || dependent.Length == 0)
+        {
+            Deactivate("another hub");
+            return;
+        }
+
+        foreach (Channel channel in dependent)
+            channel.Former = active;
+        _active = null;
+        active.HasReceived = true;      // the next check may be due at once
+        _former.Add(active);
+        if (_former.Count == 1)
+            _formerTimer.Change(FormerIdle, Timeout.InfiniteTimeSpan);
+    }
+
+    private void CloseIdleFormer()
+    {
+        foreach (Connection former in _former.ToArray())
+        {
+            if (!former.HasReceived)
+                CloseFormer(former, "another hub");
+            former.HasReceived = false;
+        }
+
+        if (_former.Count > 0)
+            _formerTimer.Change(FormerIdle, Timeout.InfiniteTimeSpan);
+    }
+
+    private void CloseFormer(Connection former, string reason)
+    {
+        if (!_former.Remove(former))
+            return;
+        foreach (Channel channel in _channels.Values.Where(channel => channel.Former == former))
+            channel.Former = null;
+        former.Close(reason);
+    }
+
+    private void OnData(Connection connection, Channel channel)
+    {
+        connection.HasReceived = true;
+        if (channel.Former is null || _active != connection)
+            return;
+        lock (_gate)
+        {
+            if (_active == connection)
+                channel.Former = null;
+        }
     }
 
     private void Pause(string fault)
@@ -241,76 +308,11 @@ internal sealed class RelayClient : IPacketRelay, IDisposable
     {
         lock (_gate)
         {
+            CloseFormer(connection, reason);
             if (_active != connection)
                 return;
             _active = null;
             Pause(reason);
         }
-    }
-
-    private sealed class Channel(RelayClient client, UInt128 key) : IRelayChannel
-    {
-        public void Send(ReadOnlySpan<byte> datagrams, int segment)
-        {
-            if (client._active is not { } connection)
-                return;
-            int most = (RelayFrame.MaxBytes - RelayFrame.DataHeaderBytes) / segment * segment;
-            for (var at = 0; at < datagrams.Length; at += most)
-                connection.Send(RelayFrame.Data(RelayFrame.Counterpart(key), datagrams.Slice(at, Math.Min(most, datagrams.Length - at)), segment));
-        }
-
-        public void Dispose() => client.Close(key);
-    }
-
-    private sealed class Connection(RelayClient client, SocketChannel socket) : ISocketReceiver
-    {
-        // Data is dropped beyond this, which leaves the rest of the socket's queue to control frames.
-        private const int MaxQueuedData = 1 << 20;
-
-        public volatile bool IsAccepted;
-        public volatile bool IsAwaitingPong;
-        public volatile bool IsSuspect;
-
-        public void Start() => socket.Start(this);
-
-        public void Close(string reason) => socket.Close(1000, reason);
-
-        public void Send(ReadOnlyMemory<byte> frame)
-        {
-            if (socket.PendingBytes < MaxQueuedData)
-                socket.TrySend(new(frame, IsBinary: true));
-        }
-
-        // A lost frame would leave a channel unbound for good; the next connection binds them all.
-        public void SendControl(byte[] frame)
-        {
-            if (socket.TrySend(new(frame, IsBinary: true)) == SendOutcome.Full)
-                Close("the hub does not read");
-        }
-
-        void ISocketReceiver.OnMessage(ReadOnlyMemory<byte> payload, bool isBinary)
-        {
-            socket.Release(payload.Length);
-            // A process of an older version in a clustered hub takes the connection for a signalling session.
-            if (!isBinary)
-            {
-                Close("the hub process has no relay");
-                return;
-            }
-
-            IsAwaitingPong = IsSuspect = false;
-            if (!IsAccepted)
-            {
-                IsAccepted = true;
-                client.OnAccepted();
-            }
-
-            ReadOnlySpan<byte> frame = payload.Span;
-            if (RelayFrame.TypeOf(frame) == RelayFrameType.Data
-                && client._channels.TryGetValue(RelayFrame.KeyOf(frame), out IRelayReceiver? receiver))
-                receiver.OnDatagrams(MemoryMarshal.AsMemory(payload)[RelayFrame.DataHeaderBytes..], RelayFrame.SegmentOf(frame));
-        }
-
-        void ISocketReceiver.OnClosed(int? code, string reason) => client.OnClosed(this, reason);
     }
 }
