@@ -17,7 +17,7 @@ spec:
       labels: { app: pigeon-hub }
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 30 # it hands over what it keeps for the others
+      terminationGracePeriodSeconds: 40 # the preStop pause, and 30 s to hand over to the other processes
       securityContext:
         runAsNonRoot: true
         runAsUser: 1654
@@ -47,6 +47,9 @@ spec:
           ports:
             - { name: http, containerPort: 3000 }
             - { name: cluster, containerPort: 4053 }
+          lifecycle:
+            preStop: # the Service still sends clients here for a moment after the pod starts to terminate
+              sleep: { seconds: 10 } # needs Kubernetes 1.30
           startupProbe:
             httpGet: { path: /health/live, port: http }
             periodSeconds: 2

@@ -48,6 +48,13 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
+    public void Terminating_pod_serves_until_the_service_drops_it_and_still_has_time_to_leave()
+    {
+        long pause = Container.Lifecycle.PreStop.Sleep.Seconds;
+        Assert.InRange(pause, 5, Deployment.Spec.Template.Spec.TerminationGracePeriodSeconds!.Value - 30);
+    }
+
+    [Fact]
     public void All_objects_choose_the_pods_of_the_hub()
     {
         IDictionary<string, string> labels = Deployment.Spec.Template.Metadata.Labels;
