@@ -24,6 +24,14 @@ public sealed class LabFileTests : IDisposable
     }
 
     [Fact]
+    public void Shipped_labs_allow_a_slow_machine_a_minute_for_each_step()
+    {
+        Environment.SetEnvironmentVariable("PIGEON_0_1_0", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
+        IEnumerable<LabStep> steps = Directory.GetFiles(Repository.PathOf("hocon/lab"), "*.conf").SelectMany(file => LabFile.Read(new(file)).Steps);
+        Assert.DoesNotContain(steps, step => step.Within > TimeSpan.Zero && step.Within < TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
     public void A_group_is_as_many_peers_as_it_counts_and_its_name_means_them_all()
     {
         LabPlan plan = Read("peers { gamer { network = gaming, count = 2, state = on }, loner { strict = on } }, steps = [ { kill = [gamer, hub, gamer-2], }, { linked = everybody } ]");
