@@ -13,6 +13,8 @@ internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions L
         string bind = read.Text("webrtc.bind");
         if (!IPAddress.TryParse(bind, out IPAddress? address))
             throw new ConfigurationException($"peerpigeon.webrtc.bind ({bind}) must be an IP address; \"::\" is every address of this machine");
+        if (HostText.IsPort(bind))
+            throw new ConfigurationException($"peerpigeon.webrtc.bind ({bind}) must be an IP address; the port belongs in peerpigeon.webrtc.port");
 
         RelayUse relay = read.OneOf<RelayUse>("webrtc.relay");
         var stack = new RtcStackOptions

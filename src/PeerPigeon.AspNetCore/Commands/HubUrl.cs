@@ -10,6 +10,14 @@ internal static class HubUrl
     {
         error = null;
         bool isHub = Uri.TryCreate(text, UriKind.Absolute, out hub) && hub.Scheme is "ws" or "wss" or "http" or "https" && hub.Host.Length > 0;
+        // Uri reads ws://3000 as ws://0.0.11.184.
+        if (ushort.TryParse(text.TrimEnd('/').Split("://", 2)[^1], out ushort port) && port > 0)
+        {
+            error = $"hub URL '{Printable.Address(text)}' has a port but no host; try ws://127.0.0.1:{port}";
+            hub = null;
+            return false;
+        }
+
         if (isHub && hub!.UserInfo.Length == 0)
             return true;
         if (isHub)

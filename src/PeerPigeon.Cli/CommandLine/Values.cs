@@ -134,9 +134,14 @@ internal static class Values
         CustomParser = result =>
         {
             string text = result.Tokens[^1].Value;
-            if (IPEndPoint.TryParse(text, out IPEndPoint? address))
+            // "0" has always meant 0.0.0.0:0. Any other number is a port, for which only the user can choose the address.
+            bool isNumber = text.All(char.IsAsciiDigit) && text.Any(digit => digit != '0');
+            if (!isNumber && IPEndPoint.TryParse(text, out IPEndPoint? address) && !HostText.IsPort(address.Address.ToString()))
                 return address;
-            result.AddError($"{name} '{Shown(text)}' must be IP:PORT with a port from 0 to 65535, and [IP]:PORT for IPv6");
+            result.AddError(
+                isNumber && ushort.TryParse(text, CultureInfo.InvariantCulture, out ushort port)
+                    ? $"{name} '{Shown(text)}' has no IP address; write [::]:{port} for all addresses, or 127.0.0.1:{port} for this machine only"
+                    : $"{name} '{Shown(text)}' must be IP:PORT with a port from 0 to 65535, and [IP]:PORT for IPv6");
             return null;
         },
     };

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.NodeApi;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Hub;
 
@@ -93,6 +94,8 @@ internal static class HubCommand
                 error = $"must start with http:// or https://; clients then connect with ws:// or wss://";
             else if (address.PathBase.Length > 0 && address.PathBase != "/")
                 error = $"has the path {Values.Shown(address.PathBase)}; leave it out, the hub takes any path";
+            else if (HostText.IsPort(address.Host))
+                error = "has a port in place of its address; write http://IP:PORT, for example http://127.0.0.1:3000";
             else if (address.Port is < 0 or > IPEndPoint.MaxPort)
                 error = $"has port {address.Port}, which must be from 0 to {IPEndPoint.MaxPort}";
             else if (address.Port == 0 && address.Host == "localhost")

@@ -57,6 +57,8 @@ internal static class JoinCommand
             string text = result.Tokens[^1].Value;
             if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Scheme is not ("ws" or "wss") || url.Query.Length + url.UserInfo.Length > 0)
                 result.AddError($"--direct-advertise '{Values.Shown(text)}' must be ws://HOST:PORT or wss://HOST[:PORT][/PATH], without query or user");
+            else if (HostText.IsPort(url.Host) || HostText.IsWildcard(url.DnsSafeHost))
+                result.AddError($"--direct-advertise '{Values.Shown(text)}' names no machine; write ws://HOST:PORT with a host that peers can reach");
             return text;
         },
     };

@@ -17,6 +17,13 @@ internal sealed record StunSettings(ImmutableArray<IPEndPoint> Listen, string? P
         {
             if (!RtcIceServer.TrySplit(text, defaultPort: 0, out string host, out int port))
                 throw new ConfigurationException($"peerpigeon.hub.stun.public-address is '{text}' and must be HOST or HOST:PORT, IPv6 in brackets");
+            if (HostText.IsWildcard(host))
+            {
+                throw new ConfigurationException(
+                    $"peerpigeon.hub.stun.public-address is '{text}', which peers cannot send to; "
+                    + "give this machine's public name or address, or leave it out to use the host in their hub URL");
+            }
+
             settings = settings with { PublicHost = host, PublicPort = port == 0 ? null : port };
         }
 

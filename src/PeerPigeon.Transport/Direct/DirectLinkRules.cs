@@ -20,6 +20,7 @@ internal static class DirectLinkRules
             {
                 Require(url.IsAbsoluteUri && url.Scheme is "ws" or "wss" && url.Query.Length == 0 && url.UserInfo.Length == 0,
                     $"advertise URL '{url}' must be ws://HOST[:PORT][/PATH] or wss://…, without query or user");
+                Require(!HostText.IsPort(url.Host), $"advertise URL '{url.OriginalString}' has a port in place of its host; write ws://HOST:PORT");
             }
         }
 
@@ -43,6 +44,7 @@ internal static class DirectLinkRules
     {
         Require(listen.IsAbsoluteUri && listen.Scheme is "http" && listen.PathAndQuery is "/",
             $"listen URL '{listen}' must be http://IP:PORT or http://localhost:PORT; TLS belongs to a proxy, whose wss URL is advertised");
+        Require(!HostText.IsPort(listen.Host), $"listen URL '{listen.OriginalString}' has a port in place of its address; write http://IP:PORT");
         bool isAddress = IPAddress.TryParse(listen.DnsSafeHost, out _);
         Require(isAddress || listen.Host is "localhost", $"listen URL '{listen}' must name an IP address or localhost, not a host name");
     }

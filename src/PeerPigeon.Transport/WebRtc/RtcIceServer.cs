@@ -85,6 +85,8 @@ public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp
         int end = text.StartsWith('[') ? text.IndexOf(']', StringComparison.Ordinal) + 1 : text.IndexOf(':', StringComparison.Ordinal);
         host = (end > 0 ? text[..end] : text).Trim('[', ']');
         string tail = end > 0 ? text[end..] : "";
+        if (HostText.IsPort(host))
+            return false;
         if (tail.Length == 0)
             return host.Length > 0 && Uri.CheckHostName(host) != UriHostNameType.Unknown;
         return tail[0] == ':'

@@ -22,12 +22,23 @@ public sealed class WebRtcHostingTests
     [Theory]
     [InlineData("links = [pigeon]", "'pigeon', which is no kind of link")]
     [InlineData("webrtc.bind = everywhere", "peerpigeon.webrtc.bind (everywhere) must be an IP address")]
+    [InlineData("webrtc.bind = 4000", "the port belongs in peerpigeon.webrtc.port")]
     [InlineData("webrtc.port = 70000", "peerpigeon.webrtc.port (70000)")]
     [InlineData("webrtc.ice-servers = [\"turn:host\"]", "peerpigeon.webrtc.ice-servers: a TURN server needs a user and a password")]
     public async Task A_setting_that_cannot_be_used_is_named(string setting, string named)
     {
         ConfigurationException error = await Assert.ThrowsAsync<ConfigurationException>(
             () => StartAsync(setting, _ => throw new IOException("not asked for")));
+
+        Assert.Contains(named, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""links = [direct], direct.listen = ["http://4001"]""", "'http://4001' has a port in place of its address")]
+    [InlineData("""links = [direct], direct.advertise = ["ws://4001"]""", "'ws://4001' has a port in place of its host")]
+    public async Task Port_in_place_of_a_direct_link_address_is_refused(string setting, string named)
+    {
+        ArgumentException error = await Assert.ThrowsAsync<ArgumentException>(() => StartAsync(setting, _ => throw new IOException("not asked for")));
 
         Assert.Contains(named, error.Message, StringComparison.Ordinal);
     }

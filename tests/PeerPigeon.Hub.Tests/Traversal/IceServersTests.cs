@@ -108,6 +108,9 @@ public sealed class IceServersTests
     [InlineData("relay.global-share = 10", "'relay.global-share' is 10 and must be 0 to 1")]
     [InlineData("""stun.listen = ["3478"]""", "'3478', which is not IP:PORT")]
     [InlineData("""stun.public-address = "http://a.example" """, "must be HOST or HOST:PORT")]
+    [InlineData("stun.public-address = 3478", "must be HOST or HOST:PORT")]
+    [InlineData("""stun.public-address = "[::]:3478" """, "which peers cannot send to")]
+    [InlineData("""ice-servers = ["stun:3478"]""", "entry 1: an ICE server must be")]
     [InlineData("""ice-servers = ["turn:a.example"]""", "entry 1: turn:a.example:3478 has no credentials")]
     [InlineData("""ice-servers = ["stun:a", "relay:me:hunter2@a"]""", "entry 2: an ICE server must be")]
     public void A_setting_that_cannot_be_used_is_named(string setting, string named)
