@@ -43,6 +43,30 @@ internal sealed class KnownSettings(Config reference)
             .SelectMany(key => FindUnknown(AkkaValues.From(system, key)))
             .Where(unknown => unknown.Suggestion is not null || unknown.Path.StartsWith(Root + ".", StringComparison.OrdinalIgnoreCase));
 
+    /// <summary>
+    /// The error for a single value in place of a section, as in <c>relay = off</c>; null if there is none. Such a value hides the defaults
+    /// of the section, so reading the settings fails at a key that the user never wrote.
+    /// </summary>
+    public string? FindValueInPlaceOfSection(HoconSettings settings) =>
+        settings.GetValue(Root) is { } given ? ValueInPlaceOfSection(Root, given, _known) : null;
+
+    // Only on and off are repeated, because another value may be a secret.
+    private static string? ValueInPlaceOfSection(string path, HoconValue given, HoconObject known)
+    {
+        if (given.GetObject() is { } fields)
+        {
+            return fields.Items
+                .Select(item => known.Items.TryGetValue(item.Key, out HoconValue? expected) && expected.GetObject() is { Items.Count: > 0 } section
+                    ? ValueInPlaceOfSection($"{path}.{item.Key}", item.Value, section)
+                    : null)
+                .FirstOrDefault(error => error is not null);
+        }
+
+        return given.GetString() is ("on" or "off" or "true" or "false" or "yes" or "no") and var value && known.Items.ContainsKey("enabled")
+            ? $"{path} is a section and cannot be '{value}'; write {path}.enabled = {value}"
+            : $"{path} is a section and cannot be a single value; set its keys, such as {path}.{known.Items.Keys.First()} (see docs/settings.md)";
+    }
+
     private static bool IsLikeRoot(string key) => Distance(key, Root) <= MaxTypos;
 
     private static int Distance(string a, string b) => NearName.Distance(a.ToUpperInvariant(), b.ToUpperInvariant());

@@ -82,7 +82,7 @@ internal sealed class SharedSockets : IExtension
         {
             if (kind == WebRtcLinkTransport.KindName)
             {
-                _opened.Add(StartWebRtc(WebRtcSettings.Read(_read)));
+                _opened.Add(StartWebRtc(_read.Parse(WebRtcSettings.Read)));
                 continue;
             }
 

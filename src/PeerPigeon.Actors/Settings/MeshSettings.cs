@@ -54,8 +54,11 @@ public sealed record MeshSettings(
     {
         ArgumentNullException.ThrowIfNull(root);
         ArgumentNullException.ThrowIfNull(options);
-        var read = SettingsReader.Of(root);
+        return SettingsReader.Of(root).Parse(read => Read(read, options));
+    }
 
+    private static MeshSettings Read(SettingsReader read, MeshOptions options)
+    {
         var rules = new TopologyRules
         {
             MinPeers = options.MinPeers,

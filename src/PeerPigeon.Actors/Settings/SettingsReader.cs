@@ -21,6 +21,19 @@ internal sealed class SettingsReader
     /// <summary>The settings of a configuration; what it lacks comes from <see cref="MeshSettings.Reference"/>.</summary>
     public static SettingsReader Of(Config root) => Known.GetValue(root, static config => new(config));
 
+    /// <summary>Runs a parser. If it fails while a section is set to a single value, the error names that section.</summary>
+    public T Parse<T>(Func<SettingsReader, T> parse)
+    {
+        try
+        {
+            return parse(this);
+        }
+        catch (ConfigurationException symptom) when (UnknownSettings.Known.FindValueInPlaceOfSection(_settings) is { } cause)
+        {
+            throw new ConfigurationException(cause, symptom);
+        }
+    }
+
     public TimeSpan Time(string path)
     {
         TimeSpan value = _settings.GetTimeSpan(Root + path);

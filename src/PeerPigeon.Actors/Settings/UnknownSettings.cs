@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Warns of settings that no mesh reads.</summary>
 internal static class UnknownSettings
 {
-    private static readonly KnownSettings Known = new(MeshSettings.Reference);
+    public static readonly KnownSettings Known = new(MeshSettings.Reference);
 
     /// <summary>Checks the HOCON of an actor system. A hub checks its own section.</summary>
     public static void Warn(ActorSystem system) => Warn(

@@ -76,7 +76,19 @@ public sealed record HubSettings
     public static HubSettings From(Config root)
     {
         ArgumentNullException.ThrowIfNull(root);
-        HoconSettings hub = Read.Section(HoconSettings.Of(root.WithFallback(HubConfig.Reference), "peerpigeon"), "peerpigeon.hub");
+        HoconSettings all = HoconSettings.Of(root.WithFallback(HubConfig.Reference), "peerpigeon");
+        try
+        {
+            return Parse(Read.Section(all, "peerpigeon.hub"));
+        }
+        catch (ConfigurationException symptom) when (UnknownHubSettings.Known.FindValueInPlaceOfSection(all) is { } cause)
+        {
+            throw new ConfigurationException(cause, symptom);
+        }
+    }
+
+    private static HubSettings Parse(HoconSettings hub)
+    {
         HubSettings settings = new()
         {
             Name = hub.GetString("name") ?? "",

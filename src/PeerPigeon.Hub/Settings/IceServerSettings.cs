@@ -24,6 +24,10 @@ internal sealed class IceServerSettings
         _servers = [.. hub.GetStringList("ice-servers").Select(Parse)];
         if (_servers.Length > IceServersData.MaxServers)
             throw new ConfigurationException($"peerpigeon.hub.ice-servers has {_servers.Length} entries; peers take {IceServersData.MaxServers} at most");
+        if (_secret.Length > 0 && !_servers.Any(entry => entry.UsesSecret))
+            throw Unused("turn.secret (--turn-secret-file) is set, but ice-servers has no TURN server without credentials of its own");
+        if (ServesAnonymous && !HasTurn)
+            throw Unused("turn.anonymous (--turn-anonymous) is on, but ice-servers has no TURN server");
     }
 
     /// <summary>Whether clients that are not authenticated get TURN credentials.</summary>
@@ -49,6 +53,9 @@ internal sealed class IceServerSettings
             RefreshAfter = granted.Any(entry => entry.UsesSecret) ? Math.Max(1, (int)(_lifetime.TotalSeconds / 2)) : null,
         };
     }
+
+    private static ConfigurationException Unused(string problem) =>
+        new($"peerpigeon.hub.{problem}; add one (--ice-server turn:HOST), or leave the setting out");
 
     // coturn's use-auth-secret: the user name holds the expiry, and the password is its HMAC.
     private RtcIceServer WithCredentials(RtcIceServer server, PeerId client, DateTimeOffset now)

@@ -7,7 +7,7 @@ namespace PeerPigeon.Hub;
 /// <summary>Warns of settings that are meant for the hub, and that it does not read.</summary>
 internal static class UnknownHubSettings
 {
-    private static readonly KnownSettings Known = new(HubConfig.Reference);
+    public static readonly KnownSettings Known = new(HubConfig.Reference);
 
     /// <summary>Checks the HOCON of an actor system. A setting outside of the hub's section may be a mesh's, unless it resembles one of the hub's.</summary>
     public static void Warn(ActorSystem system) => Warn(system, Known.FindUnknown(system.Settings.Config)

@@ -23,6 +23,7 @@ public sealed class WebRtcHostingTests
     [InlineData("links = [pigeon]", "'pigeon', which is no kind of link")]
     [InlineData("webrtc.bind = everywhere", "peerpigeon.webrtc.bind (everywhere) must be an IP address")]
     [InlineData("webrtc.bind = 4000", "the port belongs in peerpigeon.webrtc.port")]
+    [InlineData("webrtc = off", "peerpigeon.webrtc is a section")]
     [InlineData("webrtc.port = 70000", "peerpigeon.webrtc.port (70000)")]
     [InlineData("webrtc.ice-servers = [\"turn:host\"]", "peerpigeon.webrtc.ice-servers: a TURN server needs a user and a password")]
     public async Task A_setting_that_cannot_be_used_is_named(string setting, string named)

@@ -37,6 +37,8 @@ public sealed class SettingsTests
     [InlineData("outbox.messages = 99999999999", "peerpigeon.outbox.messages", "99999999999", "")]
     [InlineData("outbox.age = soon", "peerpigeon.outbox.age", "soon", "")]
     [InlineData("topology.eviction = perhaps", "peerpigeon.topology.eviction", "perhaps", "")]
+    [InlineData("fallback = off", "peerpigeon.fallback is a section", "", "")]
+    [InlineData("dht.replication = 3", "peerpigeon.dht.replication is a section", "", "set its keys")]
     public void A_value_that_cannot_be_used_is_named_with_its_path_and_bound(string setting, string path, string value, string bound)
     {
         var error = Assert.Throws<ConfigurationException>(() => Parse(setting));

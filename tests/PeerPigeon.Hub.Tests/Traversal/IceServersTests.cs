@@ -104,6 +104,13 @@ public sealed class IceServersTests
 
     [Theory]
     [InlineData("relay.enabled = maybe", "'relay.enabled' is 'maybe' and must be on, off or auto")]
+    [InlineData("relay = off", "peerpigeon.hub.relay is a section and cannot be 'off'; write peerpigeon.hub.relay.enabled = off")]
+    [InlineData("stun = on", "write peerpigeon.hub.stun.enabled = on")]
+    [InlineData("turn = hunter2", "peerpigeon.hub.turn is a section and cannot be a single value; set its keys")]
+    [InlineData("limits = off", "peerpigeon.hub.limits is a section")]
+    [InlineData("turn.secret = hunter2", "turn.secret (--turn-secret-file) is set, but ice-servers has no TURN server")]
+    [InlineData("""turn.secret = hunter2, ice-servers = ["turn:me:pass@a"]""", "no TURN server without credentials of its own")]
+    [InlineData("""turn.anonymous = on, ice-servers = ["stun:a"]""", "turn.anonymous (--turn-anonymous) is on, but")]
     [InlineData("relay.rate = 1", "'relay.rate' is 1 and must be 16384 to")]
     [InlineData("relay.global-share = 10", "'relay.global-share' is 10 and must be 0 to 1")]
     [InlineData("""stun.listen = ["3478"]""", "'3478', which is not IP:PORT")]
