@@ -37,7 +37,8 @@ internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions L
             MaxQueuedCandidates = read.Count("webrtc.queued-candidates", 1, 1024),
             MaxAttempts = read.Count("webrtc.attempts", 1, 1_000_000),
         };
-        return new(stack, links, new(UsesRelay: relay != RelayUse.Off, UsesIceServers: read.Switch("webrtc.hub-ice-servers")));
+        return new(
+            stack, links, new(UsesRelay: relay != RelayUse.Off, UsesIceServers: read.Switch("webrtc.hub-ice-servers"), IsRelayOnly: stack.RelayOnly));
     }
 
     private static ImmutableArray<RtcIceServer> IceServers(SettingsReader read) =>

@@ -132,7 +132,7 @@ internal static class DoctorCommand
             RtcIceServer server = RtcIceServer.TryParse(text, out RtcIceServer? read, out string? error)
                 ? read
                 : throw new UnreachableException(error);
-            given.Add((server, await IceChecks.RunAsync(server, around.Time, stop)));
+            given.Add((server, await IceChecks.RunAsync(server, isFromHub: false, around.Time, stop)));
             yield return given[^1].Finding;
         }
 

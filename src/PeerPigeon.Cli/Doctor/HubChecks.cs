@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using System.Security.Cryptography;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
@@ -15,6 +16,8 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     // A record that is stamped further ahead than five minutes is refused by everybody.
     private static readonly TimeSpan WorstSkew = TimeSpan.FromMinutes(5), LittleSkew = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan SlowHub = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(10);
+
+    private const string SetClock = "set the clock that is wrong, here or at the hub: timedatectl set-ntp true";
 
     // Bytes of the object that /health answers, 1 MiB; it has a few hundred.
     private const int MaxHealthBytes = 1 << 20;
@@ -88,8 +91,8 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         string text = $"this clock and the hub's differ by {Math.Abs(skew.TotalSeconds):0.0} s";
         return skew.Duration() >= WorstSkew ? Finding.Error(
             "clock", $"{text}; records of peers more than {WorstSkew.TotalMinutes:0} min ahead are refused",
-            "set the clock: timedatectl set-ntp true")
-            : skew.Duration() >= LittleSkew ? Finding.Warning("clock", text, "set the clock: timedatectl set-ntp true")
+            SetClock)
+            : skew.Duration() >= LittleSkew ? Finding.Warning("clock", text, SetClock)
             : Finding.Ok("clock", text);
     }
 
@@ -118,9 +121,19 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         {
             return Finding.Error(
                 "session", Printable.Of(refused is TimeoutException ? $"{HubAddress.Shown(hub)} says nothing for {Timeout.TotalSeconds:0} s" : refused.Message),
-                "start the hub (pigeon hub), check its address, and that proxies let WebSockets through");
+                RemedyFor(HttpFault.StatusOf(refused)));
         }
     }
+
+    private string RemedyFor(HttpStatusCode? status) => status switch
+    {
+        HttpStatusCode.Unauthorized when token is null => "get the hub's token from its operator, and give it with --hub-token-file FILE",
+        HttpStatusCode.Unauthorized => "ask the hub's operator for the current token, and put it into the last line of --hub-token-file",
+        HttpStatusCode.Forbidden => "ask the operator of the hub, or of a proxy in front of it, for access; give a token with --hub-token-file FILE",
+        HttpStatusCode.TooManyRequests => "try again later, or have the hub's operator raise the limit that the refusal names",
+        HttpStatusCode.ServiceUnavailable => "try again later; if it lasts, have the hub's operator look at the logs of hub and proxy",
+        _ => "start the hub (pigeon hub), check its address, and that proxies let WebSockets through",
+    };
 
     private async Task<HubOffer> AskOfferAsync(ISignalingConnection connection, Greeting greeting, SignalMessage said, CancellationToken stop)
     {

@@ -10,7 +10,7 @@ internal static class IceChecks
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks one server.</summary>
-    public static async Task<Finding> RunAsync(RtcIceServer server, TimeProvider time, CancellationToken stop)
+    public static async Task<Finding> RunAsync(RtcIceServer server, bool isFromHub, TimeProvider time, CancellationToken stop)
     {
         string wanted = server.IsTurn ? "relay" : "srflx";
         Gathering gathering = new(wanted);
@@ -27,12 +27,13 @@ internal static class IceChecks
             string found = await gathering.Found.WaitAsync(Patience, time, stop);
             return found.Length > 0
                 ? Finding.Ok("ice", server.IsTurn ? $"{server} relays for us at {found}" : $"{server} sees us as {found}")
-                : Finding.Error("ice", Printable.Of(gathering.Trouble ?? $"{server} gave no address"), Remedy(server));
+                : Finding.Error("ice", Printable.Of(gathering.Trouble ?? $"{server} gave no address"), Remedy(server, isFromHub));
         }
         catch (TimeoutException)
         {
             return Finding.Error(
-                "ice", Printable.Of(gathering.Trouble ?? $"{server} does not answer within {Patience.TotalSeconds:0} s"), Remedy(server));
+                "ice", Printable.Of(gathering.Trouble ?? $"{server} does not answer within {Patience.TotalSeconds:0} s"),
+                Remedy(server, isFromHub));
         }
         catch (Exception missing) when (missing is WebRtc.OpenSslMissingException or IOException)
         {
@@ -40,9 +41,10 @@ internal static class IceChecks
         }
     }
 
-    private static string Remedy(RtcIceServer server) => server.IsTurn
-        ? "check its address, user and password, and that its port and its range of relay ports are open"
-        : "check its address, and that UDP may leave and come back";
+    private static string Remedy(RtcIceServer server, bool isFromHub) =>
+        !server.IsTurn ? "check its address, and that UDP may leave and come back"
+        : isFromHub ? $"if it refuses the credentials, {PathDiagnosis.HubCredentials}; otherwise its address, and that its ports are open"
+        : "check its address, user and password, and that its port and its range of relay ports are open";
 
     private static PeerId One(byte digit) => PeerId.FromBytes(Enumerable.Repeat(digit, 20).ToArray());
 

@@ -17,7 +17,7 @@ internal sealed class ReachChecks(Uri hub, HubOffer offer, NetworkName network, 
     {
         List<(RtcIceServer Server, Finding Finding)> named = [];
         foreach (RtcIceServer server in NatTraversal.OtherServersOf(offer.IceServers))
-            named.Add((server, await IceChecks.RunAsync(server, time, stop)));
+            named.Add((server, await IceChecks.RunAsync(server, isFromHub: true, time, stop)));
         List<Finding> findings = [.. named.Select(entry => entry.Finding)];
 
         Finding relay = offer.HasRelay ? await RelayCheck.RunAsync(hub, network, token, time, stop) : Finding.Ok("relay", "the hub does not relay");
@@ -31,6 +31,7 @@ internal sealed class ReachChecks(Uri hub, HubOffer offer, NetworkName network, 
             stop);
         bool hasRelay = (offer.HasRelay && relay.Severity == Severity.Ok)
             || servers.Any(entry => entry is { Server.IsTurn: true, Finding.Severity: Severity.Ok });
-        return [.. findings, .. ReachFindings.Of(nat), relay, ReachFindings.Verdict(nat.Type, hasRelay)];
+        bool hasFailedRelay = !hasRelay && (offer.HasRelay || servers.Any(entry => entry.Server.IsTurn));
+        return [.. findings, .. ReachFindings.Of(nat), relay, ReachFindings.Verdict(nat.Type, hasRelay, hasFailedRelay)];
     }
 }

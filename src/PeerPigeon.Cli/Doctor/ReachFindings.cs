@@ -4,6 +4,7 @@ namespace PeerPigeon.Cli.Doctor;
 internal static class ReachFindings
 {
     private const string GetRelay = "use a hub that relays (pigeon hub without --no-relay), or name a TURN server with --ice-server";
+    private const string FixRelay = "the relay or TURN server above failed its check; follow the remedy there";
 
     /// <summary>Whether UDP gets out, and through which type of NAT.</summary>
     public static IReadOnlyList<Finding> Of(NatResult nat) => nat.Type switch
@@ -26,7 +27,8 @@ internal static class ReachFindings
     /// <summary>Whether peers elsewhere could connect.</summary>
     /// <param name="nat">The type of this machine's NAT.</param>
     /// <param name="hasRelay">Whether the hub's relay or a TURN server works.</param>
-    public static Finding Verdict(NatType nat, bool hasRelay) => hasRelay
+    /// <param name="hasFailedRelay">Whether the hub's relay or a TURN server exists and failed its check.</param>
+    public static Finding Verdict(NatType nat, bool hasRelay, bool hasFailedRelay = false) => hasRelay
         ? Finding.Ok("reach", nat switch
         {
             NatType.UdpBlocked => "peers on other networks can connect, through the relay",
@@ -35,12 +37,13 @@ internal static class ReachFindings
         })
         : Finding.Warning("reach", nat switch
         {
-            NatType.None => "peers in networks that block UDP could not connect, because there is no relay",
-            NatType.EndpointIndependent or NatType.Unknown => "peers behind a symmetric NAT or a strict firewall could not connect, because there is no relay",
-            NatType.Symmetric => "only peers with a public address could connect from other networks, because there is no relay",
-            NatType.UdpBlocked => "peers on other networks could not connect, because UDP does not get through and there is no relay",
-            _ => "peers on other networks could not connect unless one side has a public address, because there is neither STUN nor a relay",
-        }, GetRelay);
+            NatType.None => "peers in networks that block UDP could not connect, because no relay works",
+            NatType.EndpointIndependent or NatType.Unknown =>
+                "peers behind a symmetric NAT or a strict firewall could not connect, because no relay works",
+            NatType.Symmetric => "only peers with a public address could connect from other networks, because no relay works",
+            NatType.UdpBlocked => "peers on other networks could not connect, because UDP does not get through and no relay works",
+            _ => "peers on other networks could not connect unless one side has a public address, because neither STUN nor a relay works",
+        }, hasFailedRelay ? FixRelay : GetRelay);
 
     private static string Describe(NatType type) => type switch
     {

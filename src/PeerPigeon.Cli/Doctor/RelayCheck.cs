@@ -11,6 +11,8 @@ namespace PeerPigeon.Cli.Doctor;
 internal static class RelayCheck
 {
     private const string Check = "relay";
+    private const string CheckAccess =
+        "check that proxies pass WebSockets with their query; if the hub admits clients to some networks only, name yours with --network";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(12), Poll = TimeSpan.FromMilliseconds(20);
 
@@ -40,8 +42,8 @@ internal static class RelayCheck
         return echo.Received.IsCompleted
             ? Finding.Ok(Check, $"the hub's relay returns a packet in {time.GetElapsedTime(sentAt, await echo.Received).TotalMilliseconds:0} ms")
             : Finding.Warning(
-                Check, $"the hub's relay cannot be used: {Printable.Of(relay.Fault ?? $"no answer within {Timeout.TotalSeconds:0} s")}",
-                "check that proxies pass WebSockets with their query; if the hub admits clients to some networks only, name yours with --network");
+                Check, $"the hub's relay cannot be used: {Printable.Of(relay.Fault?.Reason ?? $"no answer within {Timeout.TotalSeconds:0} s")}",
+                relay.Fault is { IsFull: true } ? PathDiagnosis.RelayFull : CheckAccess);
     }
 
     // The relay carries nothing but STUN and DTLS.

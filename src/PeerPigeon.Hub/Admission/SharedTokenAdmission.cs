@@ -11,7 +11,8 @@ internal sealed class SharedTokenAdmission : IHubAdmission
     private const string Scheme = "Bearer ";
 
     private static readonly HubVerdict NoToken = HubVerdict.Unknown(
-        $"this hub wants its token; send the header Authorization: Bearer TOKEN, or in a browser {QueryToken.Parameter}=TOKEN in the hub's URL");
+        "this hub wants its token; give it with --hub-token-file FILE or MeshOptions.HubToken, as the header Authorization: Bearer TOKEN, "
+        + $"or in a browser as {QueryToken.Parameter}=TOKEN in the hub's URL");
 
     private static readonly HubVerdict WrongToken = HubVerdict.Unknown("this is not a token of this hub; ask whoever runs it for the present one");
 

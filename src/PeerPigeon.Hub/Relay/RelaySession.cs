@@ -90,7 +90,7 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
         else if (await access.AdmitAsync(_network) is { IsAdmitted: false } verdict)
             Refuse(Refusal.NetworkNotAdmitted, verdict.Reason);
         else if (_network.IsGlobal && !server.Limiter.TryEnterGlobal(lease))
-            Refuse(Refusal.RelayConnections, "the relay takes no more connections in the network 'global' (relay.global-share)");
+            Refuse(Refusal.RelayConnections, RelayClient.GlobalShareUsed);
         else
             _isAdmitted = true;
     }

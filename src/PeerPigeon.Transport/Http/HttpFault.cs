@@ -27,7 +27,10 @@ internal static class HttpFault
         Exception inner => inner.Message,
     };
 
-    /// <summary>The same, with the reason that a hub gives for not letting somebody in.</summary>
+    /// <summary>The status with which a server refused a WebSocket; null if the fault has another cause.</summary>
+    public static HttpStatusCode? StatusOf(Exception fault) => (Innermost(fault) as HttpRequestException)?.StatusCode;
+
+    /// <summary>Like <see cref="Hint"/>, with the reason that a hub gives for not letting somebody in.</summary>
     public static async Task<string> HintAsync(HttpResponseMessage answer, CancellationToken stop)
     {
         if (answer.IsSuccessStatusCode || answer.Content.Headers.ContentType?.MediaType != "application/problem+json")

@@ -7,7 +7,8 @@ namespace PeerPigeon.Transport;
 /// <summary>Which help of its hub a peer accepts.</summary>
 /// <param name="UsesRelay">Whether links may go through the hub's relay.</param>
 /// <param name="UsesIceServers">Whether to use the STUN and TURN servers that the hub names.</param>
-internal sealed record NatTraversalOptions(bool UsesRelay, bool UsesIceServers);
+/// <param name="IsRelayOnly">Whether links must not use a direct path.</param>
+internal sealed record NatTraversalOptions(bool UsesRelay, bool UsesIceServers, bool IsRelayOnly = false);
 
 /// <summary>Applies what the hub of one local peer offers (STUN, TURN, its relay) to that peer's WebRTC links. Thread-safe.</summary>
 internal sealed class NatTraversal : IDisposable
@@ -115,12 +116,15 @@ internal sealed class NatTraversal : IDisposable
         lock (_gate)
         {
             RelayClient? relay = _relays.GetValueOrDefault(network);
-            UdpStatus udp = _endpoints?.IsMapped == true ? UdpStatus.Works : _provided.Servers.IsEmpty ? UdpStatus.Unknown : UdpStatus.Blocked;
+            UdpStatus udp = _options.IsRelayOnly ? UdpStatus.RelayOnly
+                : _endpoints?.IsMapped == true ? UdpStatus.Works
+                : _provided.Servers.IsEmpty ? UdpStatus.Unknown
+                : UdpStatus.Blocked;
             RelayStatus status = !_options.UsesRelay || _endpoints is null ? RelayStatus.TurnedOff
                 : !_hubHasRelay ? RelayStatus.NotOffered
                 : relay is { IsConnected: true } ? RelayStatus.Connected
                 : RelayStatus.Failed;
-            return PathDiagnosis.Explain(udp, remote, status, relay?.Fault);
+            return PathDiagnosis.Explain(udp, remote, status, relay?.Fault, _endpoints?.TurnFault);
         }
     }
 

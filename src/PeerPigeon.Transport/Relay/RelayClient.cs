@@ -1,8 +1,14 @@
 using System.Collections.Concurrent;
+using System.Net;
 using PeerPigeon.Protocol;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
+
+/// <summary>Why a hub's relay cannot be used.</summary>
+/// <param name="Reason">What the hub or the network reported.</param>
+/// <param name="IsFull">Whether the hub refused because one of its limits is reached.</param>
+internal sealed record RelayFault(string Reason, bool IsFull);
 
 /// <summary>
 /// One peer's connection to the relay of its hub, for one network. It stands by while any link has a channel, so that a link whose direct
@@ -14,6 +20,9 @@ namespace PeerPigeon.Transport;
 /// </remarks>
 internal sealed partial class RelayClient : IPacketRelay, IDisposable
 {
+    /// <summary>The close reason of a hub whose share for "global" is used up. Its close code is the same as for other refusals.</summary>
+    public const string GlobalShareUsed = "the relay takes no more connections in the network 'global' (relay.global-share)";
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PongTimeout = TimeSpan.FromSeconds(1);
@@ -33,7 +42,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     private readonly ITimer _lingerTimer;
     private readonly ITimer _formerTimer;
     private volatile Connection? _active;
-    private volatile string? _fault;
+    private volatile RelayFault? _fault;
     private CancellationTokenSource? _dialing;
     private Uri? _hub;
     private TimeSpan _pause = FirstPause;
@@ -50,7 +59,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     }
 
     /// <summary>Why the relay cannot be used; null while it works, or before it was tried.</summary>
-    public string? Fault => _fault;
+    public RelayFault? Fault => _fault;
 
     /// <summary>Whether the hub has accepted the current connection.</summary>
     public bool IsConnected => _active is { IsAccepted: true };
@@ -190,14 +199,14 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
         // The caller may be the WebRTC thread, and the application's token provider may block.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         SocketChannel? socket = null;
-        var fault = "";
+        RelayFault? fault = null;
         try
         {
             socket = await _connector.ConnectToRelayAsync(hub, _self, dialing.Token);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            fault = e.GetBaseException().Message;
+            fault = new(e.GetBaseException().Message, IsFull: HttpFault.StatusOf(e) == HttpStatusCode.TooManyRequests);
         }
 
         lock (_gate)
@@ -210,7 +219,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
             _dialing = null;
             if (socket is null)
-                Pause(fault);
+                Pause(fault!);
             else
                 Activate(new(this, socket));
         }
@@ -291,7 +300,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
         }
     }
 
-    private void Pause(string fault)
+    private void Pause(RelayFault fault)
     {
         (_fault, _isPaused) = (fault, true);
         _retryTimer.Change(_pause * (0.5 + Random.Shared.NextDouble()), Timeout.InfiniteTimeSpan);
@@ -312,7 +321,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
             if (_active != connection)
                 return;
             _active = null;
-            Pause(reason);
+            Pause(new(reason, IsFull: reason == GlobalShareUsed));
         }
     }
 }

@@ -116,7 +116,7 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
         }
         catch (Exception e) when (e is HttpRequestException or WebSocketException or IOException)
         {
-            throw Unreachable(hub, $"{HttpFault.Cause(e, hub)}{_proxy.On(hub)}");
+            throw Unreachable(hub, $"{HttpFault.Cause(e, hub)}{_proxy.On(hub)}", HttpFault.StatusOf(e));
         }
     }
 
@@ -144,7 +144,9 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     }
 
     // A peer names the hub itself, and of a fault the innermost cause alone.
-    private static SignalingException Unreachable(Uri hub, string cause) => new($"hub {HubAddress.Shown(hub)} cannot be reached: {cause}", new IOException(cause));
+    private static SignalingException Unreachable(Uri hub, string cause, HttpStatusCode? status = null) => new(
+        $"hub {HubAddress.Shown(hub)} cannot be reached: {cause}",
+        new IOException(cause, status is null ? null : new HttpRequestException(cause, inner: null, status)));
 
     private static void Check(Uri hub)
     {

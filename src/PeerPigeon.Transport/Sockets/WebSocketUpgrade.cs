@@ -53,7 +53,12 @@ internal static class WebSocketUpgrade
         try
         {
             if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
-                throw new WebSocketException($"{address.GetLeftPart(UriPartial.Path)} answered {(int)response.StatusCode} instead of opening a WebSocket{await HttpFault.HintAsync(response, stop)}");
+            {
+                string refusal = $"{address.GetLeftPart(UriPartial.Path)} answered {(int)response.StatusCode} instead of opening a WebSocket"
+                    + await HttpFault.HintAsync(response, stop);
+                throw new WebSocketException(refusal, new HttpRequestException(refusal, inner: null, response.StatusCode));
+            }
+
             if (!response.Headers.TryGetValues("Sec-WebSocket-Accept", out IEnumerable<string>? accept) || !accept.SequenceEqual([Accept(key)]))
                 throw new WebSocketException(
                     $"{address.GetLeftPart(UriPartial.Authority)} gave a wrong Sec-WebSocket-Accept; it is not a WebSocket server");

@@ -29,6 +29,16 @@ internal sealed class PeerEndpoints(Func<Action, RtcEndpoint> open)
         }
     }
 
+    /// <inheritdoc cref="RtcEndpoint.TurnFault" />
+    public TurnFault? TurnFault
+    {
+        get
+        {
+            lock (_gate)
+                return _slots.Select(slot => slot.Endpoint.TurnFault).FirstOrDefault(fault => fault is not null);
+        }
+    }
+
     public RtcStackConnection Create(IRtcObserver observer, PeerId remote, Roaming? roaming)
     {
         lock (_gate)

@@ -21,6 +21,7 @@ internal sealed class IceServers : IDisposable
     private bool _isStarted;
     private bool _isOver;
     private volatile bool _isMapped;
+    private volatile TurnFault? _turnFault;
 
     /// <exception cref="FormatException">A URL cannot be used; the message names it.</exception>
     public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IServerPort port)
@@ -42,6 +43,9 @@ internal sealed class IceServers : IDisposable
 
     /// <summary>Whether a server has reported the socket's public address. From any thread.</summary>
     public bool IsMapped => _isMapped;
+
+    /// <summary>The failure of a TURN server, unless another one works. From any thread.</summary>
+    public TurnFault? TurnFault => _turnFault;
 
     /// <summary>Begins to ask them; the first connection does it.</summary>
     public void Start()
@@ -263,6 +267,9 @@ internal sealed class IceServers : IDisposable
                 .OfType<UdpAddress>(),
         ];
         _isMapped = mapped.Length > 0;
+        _turnFault = _relays.Exists(static relay => relay.Client?.State == TurnState.Allocated)
+            ? null
+            : _relays.Find(static relay => relay.Fault is not null)?.Fault;
         ImmutableArray<IceCandidate> found = Find(_guessed is { } guessed ? [.. mapped, guessed] : mapped);
         if (found.SequenceEqual(Candidates))
             return;

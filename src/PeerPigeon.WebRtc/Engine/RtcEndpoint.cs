@@ -55,7 +55,10 @@ public sealed class RtcEndpoint : IAsyncDisposable
     internal void OnNetworkChanged() => _engine.Post(_engine.OnNetworkChanged);
 
     /// <summary>Whether a STUN or TURN server has reported the socket's public address, which shows that UDP gets through.</summary>
-    internal bool IsMapped => _engine.IsMapped;
+    internal bool IsMapped => _engine.ServerStatus.IsMapped;
+
+    /// <inheritdoc cref="IceServers.TurnFault" />
+    internal TurnFault? TurnFault => _engine.ServerStatus.TurnFault;
 
     /// <summary>A fresh connection that offers to roam.</summary>
     internal PeerConnection CreateConnection(IPeerConnectionObserver observer, Roaming? roaming)

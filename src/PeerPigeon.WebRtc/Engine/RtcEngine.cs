@@ -93,8 +93,8 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     public (int Routes, int Ufrags, int Timers, int Connections) Held =>
         (_connections.Held.Routes, _connections.Held.Ufrags, _timers.Count, _connections.All.Count);
 
-    /// <inheritdoc cref="IceServers.IsMapped" />
-    public bool IsMapped => _servers.IsMapped;
+    /// <summary>What the STUN and TURN servers have shown so far. From any thread.</summary>
+    public (bool IsMapped, TurnFault? TurnFault) ServerStatus => (_servers.IsMapped, _servers.TurnFault);
 
     bool IServerPort.IsIPv6Only => _hosts.IsIPv6Only;
 

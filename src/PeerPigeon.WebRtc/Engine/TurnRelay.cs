@@ -52,6 +52,9 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     /// <summary>Null before the server's name was resolved.</summary>
     public TurnClient? Client { get; private set; }
 
+    /// <summary>Why the server cannot be used. It is kept during retries, until an allocation succeeds.</summary>
+    public TurnFault? Fault { get; private set; }
+
     /// <summary>Who is asked next, where that is not for the server's name to say.</summary>
     public IPEndPoint? Next { get; private set; }
 
@@ -138,7 +141,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     {
         if (Client?.State == TurnState.Allocated && _allocatedAt == Deadline.None)
         {
-            _allocatedAt = now;
+            (_allocatedAt, Fault) = (now, null);
             _sentOnBy.Clear();
         }
 
@@ -153,6 +156,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         }
 
         _sentOnBy.Clear();
+        Fault = new(Address, Client.Remedy == TurnRemedy.Credentials, IsProvided);
         RetryAt = Client.Remedy switch
         {
             TurnRemedy.Credentials => Deadline.None,

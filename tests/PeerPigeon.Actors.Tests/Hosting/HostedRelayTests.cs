@@ -70,7 +70,8 @@ public sealed class HostedRelayTests
 
         UnreachablePeer peer = Assert.Single((await reported.Task.WaitAsync(HostedNetwork.HangGuard)).Status.UnreachablePeers);
         Assert.Equal(bob.PeerId, peer.PeerId);
-        Assert.Contains("the hub has no relay", peer.Cause, StringComparison.Ordinal);
+        Assert.Equal("this peer uses no direct path (peerpigeon.webrtc.relay = always); the hub has no relay", peer.Cause);
+        Assert.StartsWith("allow direct paths with peerpigeon.webrtc.relay = auto", peer.Remedy, StringComparison.Ordinal);
         Assert.Equal("direct", alice.GetPeers()[0].Link);
     }
 

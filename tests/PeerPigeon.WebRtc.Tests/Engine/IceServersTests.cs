@@ -95,6 +95,18 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
         Assert.Contains("which is not asked again with these", Assert.Single(_trouble), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Refused_credentials_are_reported_until_new_ones_are_accepted()
+    {
+        Start("stun:127.0.0.3");
+        Provide("turn:127.0.0.1", credential: "expired");
+        Assert.Equal(new(IceServerAddress.Parse("turn:127.0.0.1"), RefusesCredentials: true, IsProvided: true), _servers!.TurnFault);
+
+        Provide("turn:127.0.0.1");
+
+        Assert.Null(_servers.TurnFault);
+    }
+
     [Theory, InlineData(486), InlineData(508)]
     public void A_server_without_room_is_asked_again_every_minute(int error)
     {
