@@ -19,6 +19,20 @@ public sealed class GossipScenarioTests
         Assert.InRange(Measure(result, "lossCopiesRatio"), 0, 1.6);
     }
 
+    [Fact]
+    [Trait("Category", "Long")]
+    public void Island_of_legacy_peers_is_reported_and_every_connected_peer_receives_every_message()
+    {
+        using var trace = new SimulationTrace();
+
+        // With this seed, five legacy peers whose ids begin with "b" are linked only with each other.
+        ScenarioResult result = GossipScenario.RunMixed(new(Nodes: 200, Seed: 1), trace);
+
+        Promises.AssertKept(result, "gossip", nodes: 200, seed: 1);
+        Assert.InRange(Measure(result, "mixedCutOff"), 1, 20);
+        Assert.InRange(Measure(result, "mixedDelivery"), 0.8, 0.999);
+    }
+
     // Far beyond the pace that links take and that histories hold: links slow the sender down, and nobody is refused for what it could not serve.
     [Fact]
     public void Who_says_much_at_once_is_heard_by_everybody_once()

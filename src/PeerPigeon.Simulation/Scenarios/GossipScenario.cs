@@ -9,6 +9,9 @@ internal static class GossipScenario
     private const double Loss = 0.1;
     private const double LeastOfPairs = 0.9999;
     private const int PairsToProve = 100_000;
+
+    // Four legacy peers with three links each form the smallest closed group; this allows for one that is twice as large.
+    private const int SmallIsland = 8;
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Arrive = TimeSpan.FromSeconds(3);
@@ -106,7 +109,8 @@ internal static class GossipScenario
         return (said, survivors);
     }
 
-    private static ScenarioResult RunMixed(ScenarioArguments arguments, SimulationTrace trace)
+    /// <summary>The last part, in which half of the members are legacy peers.</summary>
+    internal static ScenarioResult RunMixed(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
         var meter = new GossipMeter(story.Ledger);
@@ -119,11 +123,31 @@ internal static class GossipScenario
         story.Calm();
 
         IReadOnlyList<Participant> members = story.World.Everybody;
-        List<Utterance> said = Speak(story, [.. Enumerable.Range(0, 10).Select(_ => story.Pick(members))], 30);
+        Participant[] origins = [.. Enumerable.Range(0, 10).Select(_ => story.Pick(members))];
+        List<(Utterance Message, HashSet<Participant> Connected)> sent = [];
+        var cutOff = 0;
+        for (var i = 0; i < 30; i++)
+        {
+            Participant origin = origins[i % origins.Length];
+            cutOff = Math.Max(cutOff, members.Count - Company.ReachedFrom(members[0], members).Count);
+            HashSet<Participant> connected = Company.ReachedFrom(origin, members);
+            sent.Add((Speak(story, [origin], 1)[0], connected));
+        }
+
         story.Pass(Arrive);
-        double delivery = Delivery(said, members);
-        story.Expect("GossipDelivery", delivery >= 1, Said($"{delivery:P4} of pairs were reached where half of the members are 1.1.3"));
-        return story.Result(("mixedDelivery", delivery), ("mixedCopiesRatio", Math.Round(said.Average(meter.Copies) / (members.Count - 1), 4)));
+
+        // Legacy peers with similar ids can fill each other's links and form an island, which they do not detect. No message can reach
+        // it, so delivery is required along existing links. The size of the islands has its own limit, so that they cannot excuse every loss.
+        int missed = sent.Sum(
+            entry => entry.Connected.Count(peer => peer != entry.Message.Sender && !entry.Message.Reached.Contains(peer.Id)));
+        int mostCutOff = Math.Max(SmallIsland, members.Count / 10);
+        story.Expect("GossipDelivery", missed == 0, $"{missed} deliveries to connected peers are missing where half of the members are 1.1.3");
+        story.Expect("LegacyIslands", cutOff <= mostCutOff, $"{cutOff} members have no path to the native peers; at most {mostCutOff} may");
+        List<Utterance> said = [.. sent.Select(entry => entry.Message)];
+        return story.Result(
+            ("mixedDelivery", Delivery(said, members)),
+            ("mixedCutOff", cutOff),
+            ("mixedCopiesRatio", Math.Round(said.Average(meter.Copies) / (members.Count - 1), 4)));
     }
 
     private static List<Utterance> Speak(Story story, Participant[] origins, int messages, int perSecond = 4)
