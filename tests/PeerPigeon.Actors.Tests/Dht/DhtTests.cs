@@ -346,6 +346,20 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
+    public void Only_eight_of_the_members_that_an_answer_names_are_asked()
+    {
+        PeerId[] invented = [.. Enumerable.Range(100, RecordMessage.MaxNearer).Select(Peer)];
+        _bench.Know(_members[0]);
+        _bench.Get("a");
+        var find = (RecordMessage.Find)_bench.Requests().Single().Message;
+
+        _bench.Hear(_members[0], new RecordMessage.Found(find.Request, default, [.. invented]));
+        _bench.Advance(60);
+
+        Assert.Equal(invented[..8].Order(), _bench.Requests().Select(sent => sent.To).Where(invented.Contains).Distinct().Order());
+    }
+
+    [Fact]
     public void An_unsigned_answer_in_the_name_of_somebody_unknown_is_no_answer()
     {
         PeerId named = Peer(77);
