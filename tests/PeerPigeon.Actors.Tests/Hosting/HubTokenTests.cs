@@ -57,7 +57,7 @@ public sealed class HubTokenTests
             Services = services => services.AddPeerPigeonHubTokens(Token),
         });
         await using HostedNetwork network = await HostedNetwork.StartAsync();
-        IPeerPigeonMesh mesh = HostedNetwork.Of(await network.HostAsync(options => options.AutoConnect = false));
+        IPeerPigeonMesh mesh = HostedNetwork.Of(await network.HostAsync(options => options.AutoConnect = false, fallback: true));
         ConcurrentQueue<MeshStatusChanged> changes = [];
         using SemaphoreSlim connected = new(0);
         mesh.StatusChanged += (_, change) =>
@@ -73,7 +73,10 @@ public sealed class HubTokenTests
         await mesh.ConnectAsync(mesh.GetStatus().SignalingUrl);
         Assert.True(await connected.WaitAsync(HostedNetwork.HangGuard));
 
-        Assert.NotEmpty(await mesh.ListNetworksAsync());
+        // Listing needs the token too. The hub lists the network only after the announcement, which follows the connection.
+        using CancellationTokenSource hung = new(HostedNetwork.HangGuard);
+        while (await mesh.ListNetworksAsync() is [])
+            await Task.Delay(10, hung.Token);
         Assert.DoesNotContain(changes, change => change.ToString().Contains(Token, StringComparison.Ordinal));
     }
 
