@@ -43,7 +43,8 @@ internal sealed class ConfigurationSettings
                 $"the configuration section '{section.Path}' is missing or empty; add it to appsettings.json or the environment, or pass the section that has the settings");
     }
 
-    public static bool IsHub(IConfigurationSection child) => child.Key.Equals(HubKey, StringComparison.OrdinalIgnoreCase) && child.GetChildren().Any();
+    public static bool IsHub(IConfigurationSection child) =>
+        child.Key.Equals(HubKey, StringComparison.OrdinalIgnoreCase) && child.GetChildren().Any();
 
     /// <summary>The items of a list. A single value is a list of one, which lets one variable replace a list from a file.</summary>
     public static IEnumerable<string> ItemsOf(IConfigurationSection list) =>
@@ -85,7 +86,8 @@ internal sealed class ConfigurationSettings
         // An object that is empty by default has keys that the operator chooses.
         return known.Items.Count > 0
             ? ObjectOf(section.GetChildren(), known, [])
-            : HoconValue.Of(new HoconObject(new(section.GetChildren().Select(entry => KeyValuePair.Create(entry.Key, HoconValue.Of(entry.Value ?? ""))))));
+            : HoconValue.Of(new HoconObject(new(
+                section.GetChildren().Select(entry => KeyValuePair.Create(entry.Key, HoconValue.Of(entry.Value ?? ""))))));
     }
 
     private void AddUnknown(IConfigurationSection section, IEnumerable<string> candidates)

@@ -112,7 +112,8 @@ public sealed class ExactNumberTests
     private static string Literal(Random random) => random.Next(5) switch
     {
         0 => random.NextInt64(long.MinValue, long.MaxValue).ToString(CultureInfo.InvariantCulture),
-        1 => new decimal(random.Next(), random.Next(), random.Next(), random.Next(2) == 0, (byte)random.Next(29)).ToString(CultureInfo.InvariantCulture),
+        1 => new decimal(random.Next(), random.Next(), random.Next(), random.Next(2) == 0, (byte)random.Next(29))
+            .ToString(CultureInfo.InvariantCulture),
         2 => Math.ScaleB(random.NextDouble(), random.Next(-1000, 1000)).ToString(CultureInfo.InvariantCulture),
         3 => string.Create(CultureInfo.InvariantCulture, $"{random.Next(100)}.{random.Next(100)}0"),
         _ => string.Create(CultureInfo.InvariantCulture, $"0.{random.NextInt64()}{random.NextInt64()}e{random.Next(-40, 40)}"),

@@ -32,7 +32,8 @@ internal sealed class MeshConfiguration
                 throw new ValidationException($"{nested.Path} has keys of its own; give it a single value");
             _section.Bind(options);
             options.SignalingUrls =
-                [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls))).Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
+                [.. ConfigurationSettings.ItemsOf(_section.GetSection(nameof(options.SignalingUrls)))
+                    .Select(url => new Uri(url, UriKind.RelativeOrAbsolute))];
         }
         catch (Exception error) when (error is InvalidOperationException or UriFormatException)
         {
@@ -42,5 +43,6 @@ internal sealed class MeshConfiguration
 
     private static bool IsOption(IConfigurationSection child) => OptionNames.Contains(child.Key, StringComparer.OrdinalIgnoreCase);
 
-    private static bool IsList(IConfigurationSection child) => child.Key.Equals(nameof(MeshOptions.SignalingUrls), StringComparison.OrdinalIgnoreCase);
+    private static bool IsList(IConfigurationSection child) =>
+        child.Key.Equals(nameof(MeshOptions.SignalingUrls), StringComparison.OrdinalIgnoreCase);
 }

@@ -67,7 +67,7 @@ public static class PeerPigeonHostingExtensions
         this AkkaConfigurationBuilder akka, IConfiguration configuration, Action<MeshOptions> configure) =>
         akka.WithPeerPigeon(MeshRegistry.DefaultName, configuration, configure ?? throw new ArgumentNullException(nameof(configure)));
 
-    /// <summary>Adds one of several meshes from configuration. Its options are its own; its settings apply to every mesh of the actor system.</summary>
+    /// <summary>Adds one of several meshes from configuration. Its options are its own; its settings apply to all of them.</summary>
     /// <param name="akka">The host's actor system.</param>
     /// <param name="name">The key of the mesh for <c>[FromKeyedServices(name)]</c>.</param>
     /// <param name="configuration">As for <see cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)"/>.</param>

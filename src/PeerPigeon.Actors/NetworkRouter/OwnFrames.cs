@@ -38,7 +38,8 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
             message ??= id;
         long timestamp = SayAt(mesh.Stamp(clock.Now));
         memory.Remember(id, mesh.Counters.Gossip, clock.Now);
-        return GossipFrame.CreateSalted(id, id == salt ? null : salt, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge);
+        return GossipFrame.CreateSalted(
+            id, id == salt ? null : salt, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge);
     }
 
     /// <summary>Signs frames, several with one signature. Without a key they stay as they are.</summary>

@@ -9,7 +9,7 @@ internal static class UnknownHubSettings
 {
     public static readonly KnownSettings Known = new(HubConfig.Reference);
 
-    /// <summary>Checks the HOCON of an actor system. A setting outside of the hub's section may be a mesh's, unless it resembles one of the hub's.</summary>
+    /// <summary>Checks the HOCON of an actor system. A setting outside the hub's section may be a mesh's, unless it resembles the hub's.</summary>
     public static void Warn(ActorSystem system) => Warn(system, Known.FindUnknown(system.Settings.Config)
         .Where(unknown => unknown.Suggestion is not null || unknown.Path.StartsWith("peerpigeon.hub.", StringComparison.Ordinal)));
 

@@ -41,7 +41,8 @@ public sealed class UnreachablePeerTests : IDisposable
     [Fact]
     public void A_neighbour_that_crashes_is_not_reported()
     {
-        TestPeer[] peers = [.. Enumerable.Range(0, 2).Select(_ => _world.AddPeer(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback) = ("team", false)))];
+        TestPeer[] peers =
+            [.. Enumerable.Range(0, 2).Select(_ => _world.AddPeer(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback) = ("team", false)))];
         _world.WaitUntil(() => peers[0].Mesh.GetStatus().ConnectedCount == 1);
         peers[0].Mesh.StatusChanged += (_, change) => _changes.Add(change);
 

@@ -72,7 +72,7 @@ internal static class SettingsPage
         void Add(string line)
         {
             string[] pair = line.Split('=', 2);
-            if (pair[0].Contains('{', StringComparison.Ordinal))
+            if (pair.Length > 1 && pair[0].Contains('{', StringComparison.Ordinal))
                 throw new FormatException($"'{line}' has an object on one line; give each of its settings a line");
             int tail = pair.Length < 2 ? -1 : pair[1].IndexOf(" #", StringComparison.Ordinal);
             names.Add($"`{pair[0].Trim()}`");

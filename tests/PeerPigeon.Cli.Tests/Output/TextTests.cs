@@ -1,6 +1,5 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
-using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Cli.Tests.Output;
