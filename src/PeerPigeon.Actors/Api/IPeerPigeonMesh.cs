@@ -57,6 +57,13 @@ public interface IPeerPigeonMesh
     /// <summary>A member left, or is held for gone.</summary>
     event EventHandler<MemberLeft>? MemberLeft;
 
+    /// <summary>Broadcasts of a member did not arrive.</summary>
+    event EventHandler<MessagesMissed>? MessagesMissed
+    {
+        add { }
+        remove { }
+    }
+
     /// <summary>Names another home network; only while disconnected.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.ConnectedAlready"/>, <see cref="MeshErrors.BadNetworkName"/>.</exception>
     void SetNetworkName(string name);
@@ -128,16 +135,22 @@ public interface IPeerPigeonMesh
     Task SendBinaryAsync(PeerId to, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Sends a stream of bytes to a neighbour, in chunks, no faster than the link takes them. Completes when the link took all of it.
+    /// Sends a stream of bytes to a member. Completes when the link took all of it, or with <see cref="StreamOptions.Confirm"/> when the
+    /// receiver has confirmed it.
     /// </summary>
-    /// <param name="to">The neighbour.</param>
+    /// <remarks>
+    /// A link is opened for it if the member is not a neighbour, and the stream resumes if its link breaks. A peer of an older version takes streams
+    /// only as a neighbour, and does not resume them.
+    /// </remarks>
+    /// <param name="to">The member.</param>
     /// <param name="content">Is read from where it stands to its end; stays open.</param>
     /// <param name="options">What the receiver is told; null: nothing but the length, if <paramref name="content"/> can seek.</param>
-    /// <param name="progress">Hears after each chunk that the link took.</param>
+    /// <param name="progress">Hears how much the link has taken.</param>
     /// <param name="cancellationToken">Aborts the stream; the receiver is told.</param>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.UnknownPeer"/>: no open link; <see cref="MeshErrors.Busy"/>: too many streams to this neighbour;
-    /// <see cref="MeshErrors.StreamAborted"/>: the receiver gave it up, or the link ended, after how many bytes.
+    /// <see cref="MeshErrors.UnknownPeer"/>: it is neither a neighbour nor a member that takes streams from others;
+    /// <see cref="MeshErrors.PeerUnreachable"/>: no link to it opened; <see cref="MeshErrors.Busy"/>: too many streams at once;
+    /// <see cref="MeshErrors.StreamAborted"/>: the receiver gave it up, or the link ended and no other opened in time.
     /// </exception>
     Task<SentStream> SendStreamAsync(
         PeerId to, Stream content, StreamOptions? options = null, IProgress<StreamProgress>? progress = null,

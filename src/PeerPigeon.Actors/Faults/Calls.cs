@@ -18,7 +18,7 @@ internal static class Calls
     {
         MeshProtocol.ICommand or StorageProtocol.ICommand => true,
         NetworkProtocol.ToRouter to => IsCall(to.Command),
-        NetworkProtocol.ToDht or NetworkProtocol.SendBinaryTo or NetworkProtocol.OpenStreamTo => true,
+        NetworkProtocol.ToDht or NetworkProtocol.SendBinaryTo or NetworkProtocol.OpenStreamTo or TransferProtocol.OpenToMember => true,
         GlobalRouterProtocol.Escalated or GlobalRouterProtocol.CarriedHome => true,
         NetworkRouterProtocol.IPublication => true,
         DhtProtocol.Put or DhtProtocol.Get or DhtProtocol.Delete or DhtProtocol.Subscribe => true,

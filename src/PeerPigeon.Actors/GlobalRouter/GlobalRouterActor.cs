@@ -48,8 +48,16 @@ public sealed class GlobalRouterActor : GuardedActor
     private void OnEscalated(Escalated escalated)
     {
         _mesh.Counters.CountEscalated();
-        _networks.Forward(new NetworkProtocol.ToRouter(NetworkName.Global, escalated.Publication));
+        _networks.Forward(new NetworkProtocol.ToRouter(NetworkName.Global, Unpaced(escalated.Publication)));
     }
+
+    // Strangers are not to slow this peer down.
+    private static NetworkRouterProtocol.ICommand Unpaced(NetworkRouterProtocol.ICommand publication) => publication switch
+    {
+        NetworkRouterProtocol.PublishBroadcast m => m with { Options = m.Options with { IsUrgent = true } },
+        NetworkRouterProtocol.PublishDirect m => m with { Options = m.Options with { IsUrgent = true } },
+        _ => publication,
+    };
 
     private void OnEnded(EscalationEnded ended)
     {

@@ -127,12 +127,26 @@ public static class MeshLog
     /// <summary>The configuration has a setting that nothing reads, a misspelt one for example; logged at the start.</summary>
     public static readonly LogLine SettingUnknown = new(new(1007, nameof(SettingUnknown)), LogLevel.WarningLevel, "Configuration: {Problem}");
 
+    /// <summary>Broadcasts of a member did not arrive.</summary>
+    public static readonly LogLine MessagesMissed = new(
+        new(1304, nameof(MessagesMissed)), LogLevel.WarningLevel,
+        "Missed {Count} broadcasts of {Peer} in '{Network}': this peer, or a link on the way, was too slow or cut off");
+
+    /// <summary>A neighbour is so far behind that broadcasts for it are dropped; logged once until it has caught up.</summary>
+    public static readonly LogLine NeighbourSkips = new(
+        new(1305, nameof(NeighbourSkips)), LogLevel.WarningLevel,
+        "{Peer} in '{Network}' is too far behind and skips broadcasts; send less, or raise link.backlog-bytes");
+
+    /// <summary>A stream failed after the call that sent it had completed.</summary>
+    public static readonly LogLine StreamLost = new(
+        new(1306, nameof(StreamLost)), LogLevel.WarningLevel,
+        "Stream {Stream} to {Peer} was not confirmed after its call had completed: {Reason}; set StreamOptions.Confirm to be told");
     /// <summary>All of them, by number.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
-        PeerRefused, KeyMissed, PeerUnreachable, BridgeNotGranted, RecordsNotDurable, ShardLost, SubscriberThrew, DocumentsUnusable,
-        DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
+        PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, BridgeNotGranted, RecordsNotDurable, ShardLost,
+        SubscriberThrew, DocumentsUnusable, DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
     ];
 }

@@ -50,8 +50,12 @@ public static class MeshProtocol
     /// <summary>Send bytes to a neighbour.</summary>
     public sealed record SendBytes(PeerId To, ReadOnlyMemory<byte> Bytes) : ICommand;
 
-    /// <summary>Begin a stream to a neighbour; answered with <see cref="RemotePeerProtocol.StreamTaken"/>.</summary>
-    public sealed record SendStream(PeerId To, RemotePeerProtocol.OpenStream Stream) : ICommand;
+    /// <summary>Begin a stream to a member; answered with <see cref="RemotePeerProtocol.StreamTaken"/>.</summary>
+    public sealed record SendStream(PeerId To, RemotePeerProtocol.OpenStream Stream) : ICommand
+    {
+        /// <summary>The network in which the stream began, if it is resumed; null: the active one.</summary>
+        internal NetworkName? Network { get; init; }
+    }
 
     /// <summary>Do this with records, in the active network.</summary>
     /// <param name="Command">What.</param>

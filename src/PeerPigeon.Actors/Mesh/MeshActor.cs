@@ -46,9 +46,10 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(view);
-        _mesh = mesh = mesh.Guarded();
+        _mesh = mesh = mesh.Guarded() with { Home = () => view.Status.OriginalNetworkName };
         (_view, _unlisted, _subscriptions) = (view, unlisted, subscriptions);
         view.Count(mesh.Counters);
+        view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);
         _report = new(view, _handlers, _log);
@@ -83,7 +84,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case TellOn m: Publish(new NetworkRouterProtocol.PublishBroadcast(m.Subtype, m.Content, SendOptions.Default, m.Trail)); break;
             case SendBytes m: _networks.Forward(new NetworkProtocol.SendBinaryTo(Status.NetworkName, m.To, m.Bytes)); break;
             case MeetNewcomers m: _networks.Forward(new NetworkProtocol.MeetNewcomers(Status.OriginalNetworkName, m.Hub)); break;
-            case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(Status.NetworkName, m.To, m.Stream)); break;
+            case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(m.Network ?? Status.NetworkName, m.To, m.Stream)); break;
             case FallbackProtocol.Assessed m when IsConnected: _report.On(m); break;
             case FallbackProtocol.Assessed: break;
             case FallbackProtocol.Switched m: OnSwitched(m); break;
@@ -104,6 +105,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.PeersCounted m: _report.On(m); break;
             case NetworkProtocol.PeersUnreachable m: _report.On(m); break;
             case MembersProtocol.MembersChanged m: TellStorage(m.Network, m); _report.On(m); break;
+            case NetworkRouterProtocol.Missed m: OnMissed(m.Messages); break;
             case NetworkProtocol.BinaryArrived m: _deliveries.Deliver(m); break;
             case NetworkProtocol.StreamArrived m: _deliveries.Deliver(m.Stream); break;
             case BeginAnew: OnBeginAnew(); break;
@@ -181,6 +183,13 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     // While it is not known whether the global network may be used, nothing is said in either.
     private bool MustWait(ICommand command) =>
         _beginsAnew || (_judged < _verdicts && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
+
+    private void OnMissed(MessagesMissed missed)
+    {
+        _mesh.Counters.Gossip.CountMissed(missed.Count);
+        MeshLog.MessagesMissed.To(_log, missed.Count, missed.Origin, missed.NetworkName);
+        _handlers.Tell(() => _view.Raise(missed));
+    }
 
     private void OnSendDirect(SendDirect command)
     {

@@ -41,6 +41,9 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>Who has the documents of the home network.</summary>
     internal StorageAddress Storage { get; } = new();
 
+    /// <summary>Tells the home network; null where no mesh actor says.</summary>
+    internal Func<NetworkName>? Home { get; init; }
+
     /// <summary>Whether an actor above has failed.</summary>
     internal FaultMark Fault { get; init; } = new();
 
@@ -53,6 +56,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords, Protocol.Capabilities.Documents,
+        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams,
         .. Ports.Key is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Signatures, Protocol.Capabilities.TakeOver],
         .. Ports is { Key: not null, Cipher: not null } ? [Protocol.Capabilities.Hpke] : ImmutableArray<string>.Empty,
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),

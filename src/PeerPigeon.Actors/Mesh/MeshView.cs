@@ -42,6 +42,9 @@ public sealed class MeshView
     /// <summary>Members that are gone.</summary>
     public event Action<MemberLeft>? MemberLeft;
 
+    /// <summary>Broadcasts that did not arrive.</summary>
+    internal event Action<MessagesMissed>? MessagesMissed;
+
     /// <summary>Status changes, for parts of the mesh: at once, whatever handlers of the application are at.</summary>
     internal event Action<MeshStatusChanged>? StatusNoted;
 
@@ -120,6 +123,9 @@ public sealed class MeshView
     /// <summary>Encrypts records for some peers alone; null until the mesh runs.</summary>
     internal RecordReaders? Readers { get; set; }
 
+    /// <summary>What outgoing streams need; set when the mesh runs.</summary>
+    internal TaskCompletionSource<StreamContext> Streams { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>The network's name as people know it, where a peer named it.</summary>
     internal NetworkName NameOf(NetworkName said)
     {
@@ -163,6 +169,8 @@ public sealed class MeshView
     internal void Raise(PeerLinked linked) => PeerConnected?.Invoke(linked);
 
     internal void Raise(MemberJoined joined) => MemberJoined?.Invoke(joined);
+
+    internal void Raise(MessagesMissed missed) => MessagesMissed?.Invoke(missed);
 
     internal void Raise(MemberLeft left) => MemberLeft?.Invoke(left);
 

@@ -44,6 +44,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         view.PeerConnected += linked => PeerConnected?.Invoke(this, linked);
         view.PeerDisconnected += unlinked => PeerDisconnected?.Invoke(this, unlinked);
         view.MemberJoined += joined => MemberJoined?.Invoke(this, joined);
+        view.MessagesMissed += missed => MessagesMissed?.Invoke(this, missed);
         view.MemberLeft += left => MemberLeft?.Invoke(this, left);
     }
 
@@ -101,6 +102,9 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     /// <inheritdoc />
     public event EventHandler<MemberLeft>? MemberLeft;
+
+    /// <inheritdoc />
+    public event EventHandler<MessagesMissed>? MessagesMissed;
 
     /// <inheritdoc />
     public PeerId PeerId => _view.Status.PeerId;

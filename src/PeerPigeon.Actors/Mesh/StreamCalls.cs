@@ -10,30 +10,50 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
     public async Task<SentStream> SendAsync(
         PeerId to, Stream content, StreamOptions options, IProgress<StreamProgress>? progress, CancellationToken cancellationToken)
     {
-        RemotePeerProtocol.OpenStream open = Describe(options);
         await calls.Actor.WaitAsync(cancellationToken);
-        cancellationToken.ThrowIfCancellationRequested();
-        Task<RemotePeerProtocol.StreamTaken> opening = calls.AskAsync<RemotePeerProtocol.StreamTaken>(
-            new MeshProtocol.SendStream(to, open), CancellationToken.None);
         try
         {
-            await opening.WaitAsync(cancellationToken);
+            StreamContext context = await view.Streams.Task.WaitAsync(view.Ending.Ended);
+            var source = new StreamSource(content, options, context);
+            // Such a call cannot complete without the reader anyway, so it may as well wait to hear what the reader already has.
+            bool isRestartable = content.CanSeek && (options.Confirm || options.TotalSize > LinkControl.Transfer.WindowBytes);
+            var transfer = new LinkControl.TransferOpen(context.NewId(), options.FileName, options.MimeType, options.TotalSize)
+            {
+                IsRestartable = isRestartable, HasChecksum = options.Confirm,
+            };
+            RemotePeerProtocol.OpenStream open = Describe(options) with { Transfer = transfer };
+            RemotePeerProtocol.StreamTaken link = await OpenAsync(new(to, open), cancellationToken);
+            if (link.Status is null)
+            {
+                using MeshEnding.Wait wait = view.Ending.Limit(forCompany: false, cancellationToken);
+                return await new StreamSender(context, to, link, options, progress).RunAsync(source, wait.Token);
+            }
+
+            var sender = new TransferSender(
+                context, to, transfer, source, progress,
+                (network, again, stop) => OpenAsync(new(to, open with { Transfer = again, IsResumed = true }) { Network = network }, stop));
+            _ = sender.RunAsync(link, view.Ending.Answers, cancellationToken);
+            return await sender.Result;
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && view.Ending.Answers.IsCancellationRequested)
+        {
+            throw MeshCalls.HasEnded();
+        }
+    }
+
+    private async Task<RemotePeerProtocol.StreamTaken> OpenAsync(MeshProtocol.SendStream command, CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        Task<RemotePeerProtocol.StreamTaken> opening = calls.AskAsync<RemotePeerProtocol.StreamTaken>(command, CancellationToken.None);
+        try
+        {
+            return await opening.WaitAsync(stop);
         }
         catch (OperationCanceledException)
         {
             // It may open all the same, and its reader would wait for ever.
             _ = StreamSender.AbandonAsync(opening);
             throw;
-        }
-
-        using MeshEnding.Wait wait = view.Ending.Limit(forCompany: false, cancellationToken);
-        try
-        {
-            return await new StreamSender(to, await opening, options, progress).RunAsync(content, wait.Token);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw MeshCalls.HasEnded();
         }
     }
 

@@ -21,6 +21,8 @@ public sealed class GossipCounters
     private readonly Tally _overflows = new();
     private readonly Tally _unconfirmed = new();
     private readonly Tally _seenForgotten = new();
+    private readonly Tally _missed = new();
+    private long _backlogBytes;
 
     /// <summary>Full frames put on links, counted once for each.</summary>
     public long Sent => _sent.Count;
@@ -72,6 +74,16 @@ public sealed class GossipCounters
 
     /// <summary>Generations of frame ids forgotten before their time (<c>router.seen-capacity</c>): frames may then come twice.</summary>
     public long SeenForgotten => _seenForgotten.Count;
+
+    /// <summary>Broadcasts of others that this peer reported as missed.</summary>
+    public long Missed => _missed.Count;
+
+    /// <summary>Bytes of broadcasts that wait for slow neighbours now.</summary>
+    public long BacklogBytes => Interlocked.Read(ref _backlogBytes);
+
+    internal void CountMissed(long broadcasts) => _missed.Add(broadcasts);
+
+    internal void AddBacklog(long bytes) => Interlocked.Add(ref _backlogBytes, bytes);
 
     internal void CountSent(int links) => _sent.Add(links);
 

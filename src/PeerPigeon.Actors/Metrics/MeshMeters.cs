@@ -39,6 +39,7 @@ public static class MeshMeters
             Mesh, "peerpigeon.mesh.links.paths", "{link}", "Open links, by path", "path", Paths, isCounter: false,
             mesh => path => mesh.Peers.Count(peer => peer.Path == Paths[path]));
         Mesh.CreateObservableGauge("peerpigeon.mesh.links.rtt", RoundTrips, "s", "Round-trip time of the slowest open link, by path");
+        Gauge("peerpigeon.mesh.backlog", "By", "Broadcasts that wait for slow neighbours", mesh => mesh.Counters.Gossip.BacklogBytes);
         Gauge("peerpigeon.mesh.peers.unreachable", "{peer}", "Known peers to which no link could be opened", mesh => mesh.Status.UnreachablePeers.Length);
         Gauge("peerpigeon.mesh.peers.discovered", "{peer}", "Peers of the active network that were heard of", mesh => mesh.Status.DiscoveredCount);
         Gauge("peerpigeon.mesh.members", "{peer}", "Members of the active network, this peer included, as far as is known", mesh => mesh.Members);
@@ -119,6 +120,7 @@ public static class MeshMeters
         Counter(
             Gossip, "peerpigeon.gossip.frames.slowed", "{frame}", "Frames of gossip that were read later: scoring.frames-per-second",
             mesh => mesh.Counters.Gossip.Slowed);
+        Counter(Gossip, "peerpigeon.gossip.missed", "{message}", "Broadcasts that this peer missed", mesh => mesh.Counters.Gossip.Missed);
         Counter(Gossip, "peerpigeon.gossip.ids.sent", "{id}", "Ids of frames told to neighbours", mesh => mesh.Counters.Gossip.IdsSent);
         Counter(
             Gossip, "peerpigeon.gossip.ids.repeated", "{id}", "Ids told again, since the neighbour did not seem to have the frame",

@@ -82,14 +82,27 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         clock.Once("missing", _looksAt - now, Look);
     }
 
+    // One slow link may be the neighbour's line. If a second neighbour could not get through either, it is ours.
+    private bool IsOwnLineFull(DateTimeOffset now)
+    {
+        (int slow, int lately) = (0, 0);
+        foreach (Neighbour link in neighbours.All)
+            (slow, lately) = (slow + (link.IsSlow(now) ? 1 : 0), lately + (link.WasSlow(now) ? 1 : 0));
+        return slow > 0 && lately > 1;
+    }
+
     private void Look()
     {
         _looksAt = DateTimeOffset.MaxValue;
         DateTimeOffset now = clock.Now;
         List<int> broken = [];
         SortedDictionary<(int Slot, bool Grafts), ImmutableArray<FrameId>.Builder> wanted = [];
+        bool isSaturated = IsOwnLineFull(now);
         foreach (Pull pull in _missing.Due(now, broken))
         {
+            // The frame waits in a backlog. Another copy would only add to it.
+            if (isSaturated || neighbours.InSlot(pull.Slot)?.IsSlow(now) == true)
+                continue;
             if (!wanted.TryGetValue((pull.Slot, pull.Grafts), out ImmutableArray<FrameId>.Builder? ids))
                 wanted.Add((pull.Slot, pull.Grafts), ids = ImmutableArray.CreateBuilder<FrameId>());
             ids.Add(pull.Id);
@@ -102,7 +115,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
                 neighbours.InSlot(slot)?.Tell(new LinkControl.Want([.. part], grafts));
         }
 
-        foreach (int slot in broken)
+        foreach (int slot in isSaturated ? [] : broken)
         {
             counts.CountBrokenPromise();
             if (neighbours.InSlot(slot) is { } promised && now - promised.BusyAt > PromiseLife)

@@ -33,6 +33,8 @@ internal sealed class GossipRelay
     private readonly KeptFrames _kept;
     private readonly IdNotices _ids;
     private readonly FramePulls _pulls;
+    private readonly Backlog _backlog;
+    private readonly MissedBroadcasts _missed;
     private readonly IActorRef _network;
     private readonly Random _random;
 
@@ -46,15 +48,17 @@ internal sealed class GossipRelay
     /// <param name="beacons">Know which links are redundant.</param>
     /// <param name="credit">Hears which neighbour has what.</param>
     /// <param name="seen">What is not asked for again.</param>
+    /// <param name="backlog">Keeps broadcasts for slow neighbours.</param>
+    /// <param name="missed">Reports those that do not come.</param>
     /// <param name="random">Draws which signatures are checked.</param>
     /// <param name="clock">The time.</param>
     /// <param name="network">The network's actor.</param>
     public GossipRelay(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, BeaconFlood beacons,
-        RelayCredit credit, SeenFrames seen, Random random, IActorClock clock, IActorRef network)
+        RelayCredit credit, SeenFrames seen, Backlog backlog, MissedBroadcasts missed, Random random, IActorClock clock, IActorRef network)
     {
         (_mesh, _neighbours, _routes, _beacons, _credit, _seen) = (mesh, neighbours, routes, beacons, credit, seen);
-        (_random, _clock, _network) = (random, clock, network);
+        (_backlog, _missed, _random, _clock, _network) = (backlog, missed, random, clock, network);
         _rules = mesh.Settings.Gossip;
         _counts = mesh.Counters.Gossip;
         _saysAll = mesh.Settings.Topology.RequiresRelaying;
@@ -71,7 +75,11 @@ internal sealed class GossipRelay
     public void Begin(Neighbour link) => _ids.Begin(link);
 
     /// <summary>We are a member again, after a rest: nothing said in between is wanted.</summary>
-    public void Wake() => _ids.Wake();
+    public void Wake()
+    {
+        _ids.Wake();
+        _missed.Reset();
+    }
 
     /// <summary>The link of this slot is gone.</summary>
     public void Forget(int slot)
@@ -86,6 +94,7 @@ internal sealed class GossipRelay
     {
         DateTimeOffset now = _clock.Now;
         var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now, now);
+        _missed.Add(frame, now);
         Keep(kept);
         Pass(kept, via: null, now);
     }
@@ -122,6 +131,7 @@ internal sealed class GossipRelay
         DateTimeOffset now = _clock.Now;
         int slot = _neighbours.Find(via)?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
         MissedFrame awaited = _pulls.Take(frame, now);
+        _missed.Add(frame, awaited.AcceptedAt);
         _counts.CountReceived(hops);
         if (awaited.WasPulled)
             _counts.CountRepair();
@@ -151,13 +161,15 @@ internal sealed class GossipRelay
         if (_neighbours.Find(via) is not { Slot: not LinkSet.None } link || _kept.Find(frame.Id) is not { } kept)
             return;
         kept.Known = kept.Known.With(link.Slot);
+        _backlog.Cancel(link, frame.Id);
         if (kept.Origin == _mesh.Self)
         {
             Tell(_trees.Refuse(kept.Origin, link.Slot), kept.Origin);
             return;
         }
 
-        int hops = frame.Hops + 1;
+        // A slow link is not the better way, however short it is.
+        int hops = link.WasSlow(_clock.Now) ? Math.Max(frame.Hops, kept.Hops) + 1 : frame.Hops + 1;
         TreeMove move = _trees.CameAgain(kept.Origin, kept.Via, kept.Hops, link.Slot, hops);
         if (move.Prune != link.Slot && link.Slot != kept.Via)
             (kept.Via, kept.Hops) = (link.Slot, hops);
@@ -194,6 +206,15 @@ internal sealed class GossipRelay
                 break;
             case LinkControl.Sync sync when link.MaySync(_clock.Now):
                 _ids.OnSync(link, sync);
+                if (!link.IsToldOfLatest)
+                    _missed.TellLatest(link);
+                link.IsToldOfLatest = true;
+                break;
+            case LinkControl.Behind:
+                link.BusyAt = link.BehindAt = _clock.Now;
+                break;
+            case LinkControl.Skipped skipped:
+                _missed.OnSkipped(skipped);
                 break;
             case LinkControl.Sync:
                 _mesh.Counters.Drop(DropReason.Flood);
@@ -207,6 +228,7 @@ internal sealed class GossipRelay
         for (var i = 0; i < have.Ids.Length; i++)
         {
             FrameId id = have.Ids[i];
+            _backlog.Cancel(link, id);
             DateTimeOffset acceptedAt = now - TimeSpan.FromMilliseconds(have.Ages.IsEmpty ? 0 : have.Ages[i]);
             if (_kept.Find(id) is { } kept)
             {
@@ -226,6 +248,7 @@ internal sealed class GossipRelay
         DateTimeOffset now = _clock.Now;
         foreach (FrameId id in dontWant.Ids)
         {
+            _backlog.Cancel(link, id);
             if (_kept.Find(id) is { } kept)
                 kept.Known = kept.Known.With(link.Slot);
             else if (!_seen.Contains(id))
@@ -261,7 +284,7 @@ internal sealed class GossipRelay
                 continue;
             }
 
-            link.Send(new(kept.Utf8));
+            Send(link, kept);
             _counts.CountServed();
             _counts.CountSent(1);
         }
@@ -296,7 +319,6 @@ internal sealed class GossipRelay
         if (kept.Utf8.Length >= _rules.LargeFrame && via is not null)
             TellLarge(kept, via, capability);
 
-        RemotePeerProtocol.SendFrame? send = null;
         var count = 0;
         foreach (Neighbour link in _neighbours.All)
         {
@@ -309,7 +331,7 @@ internal sealed class GossipRelay
             }
             else if (link.Peer != via && link.Peer != kept.Origin)
             {
-                link.Send(send ??= new(kept.Utf8));
+                Send(link, kept);
                 count++;
             }
         }
@@ -317,6 +339,15 @@ internal sealed class GossipRelay
         _counts.CountSent(count);
         if (via is not null)
             _mesh.Counters.CountForwarded(count);
+    }
+
+    // What members tell each other is not to wait behind the application's broadcasts: they would take each other for gone.
+    private void Send(Neighbour link, KeptFrame kept)
+    {
+        if (kept.Subtype is Subtypes.Chat or Subtypes.Encrypted)
+            _backlog.Send(link, kept);
+        else
+            link.Send(new(kept.Utf8));
     }
 
     /// <summary>The links that get its id alone.</summary>
@@ -332,11 +363,11 @@ internal sealed class GossipRelay
         LinkSet lazy = _trees.LazyFor(kept.Origin);
         foreach (Neighbour link in _neighbours.All)
         {
-            if (link.Takes(capability) && !lazy.Contains(link.Slot))
+            if (link.Takes(capability) && !lazy.Contains(link.Slot) && !link.Backlog.IsBlocked)
                 return lazy;
         }
 
-        // Nobody else has it: a link that ended before its id is asked for would take it along.
+        // Nobody else has it: a link that ended before its id is asked for would take it along, and a slow one would delay everybody.
         return default;
     }
 
@@ -353,6 +384,8 @@ internal sealed class GossipRelay
 
     private void TakeShorterWay(KeptFrame kept, int slot, int hops)
     {
+        if (_neighbours.InSlot(slot)?.WasSlow(_clock.Now) == true)
+            return;
         TreeMove move = _trees.Offered(kept.Origin, kept.Via, kept.Hops, slot, hops);
         if (move.Graft == LinkSet.None)
             return;

@@ -71,8 +71,23 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>Frames whose ids wait to be told.</summary>
     public int Pending => _pending.Count + _waiting.Count;
 
-    /// <summary>When the link last brought much in a short time.</summary>
-    public DateTimeOffset BusyAt { get; private set; } = DateTimeOffset.MinValue;
+    /// <summary>When the link was last full, or brought much in a short time.</summary>
+    public DateTimeOffset BusyAt { get; set; } = DateTimeOffset.MinValue;
+
+    /// <summary>When the neighbour last said that broadcasts wait there for us.</summary>
+    public DateTimeOffset BehindAt { get; set; } = DateTimeOffset.MinValue;
+
+    /// <summary>Broadcasts that wait here for the neighbour.</summary>
+    public NeighbourBacklog Backlog { get; } = new();
+
+    /// <summary>Whether it was told of the latest broadcast of each origin.</summary>
+    public bool IsToldOfLatest { get; set; }
+
+    /// <summary>Whether broadcasts wait at the neighbour for us now.</summary>
+    public bool IsSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromSeconds(3);
+
+    /// <summary>Whether they did in the last minute.</summary>
+    public bool WasSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromMinutes(1);
 
     /// <summary>The neighbour says what it understands; it gets nothing else.</summary>
     public void Mark(ImmutableArray<string> capabilities)

@@ -16,6 +16,9 @@ public sealed class NetworkMemory(RouterSettings settings, DateTimeOffset now)
     /// <summary>The time of the last frame said here, in milliseconds: a clock that is set back does not repeat times.</summary>
     public long LastSaid { get; set; }
 
+    /// <summary>The sequence number of the last broadcast sent here; null before the first.</summary>
+    internal long? Sequence { get; set; }
+
     /// <summary>Until then a member may be here that does not know signatures which frames share.</summary>
     internal DateTimeOffset SignsAloneUntil { get; set; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -82,6 +83,17 @@ public static class NetworkRouterProtocol
 
     /// <summary>A link does not keep up.</summary>
     public sealed record LinkCongested(PeerId Peer) : ICommand;
+
+    /// <summary>Broadcasts wait for a link, so further ones are to wait in the backlog. Repeated every second.</summary>
+    /// <param name="Peer">The neighbour.</param>
+    /// <param name="BytesPerSecond">What the link has taken of late; null while that is not known.</param>
+    internal sealed record LinkBlocked(PeerId Peer, long? BytesPerSecond) : IDeadLetterSuppression;
+
+    /// <summary>A blocked link has room for about so many bytes of its backlog.</summary>
+    internal sealed record FetchBacklog(PeerId Peer, long Bytes) : IDeadLetterSuppression;
+
+    /// <summary>This peer will not get some broadcasts.</summary>
+    internal sealed record Missed(MessagesMissed Messages);
 
     /// <summary>A link keeps up again.</summary>
     public sealed record LinkClear(PeerId Peer) : ICommand;

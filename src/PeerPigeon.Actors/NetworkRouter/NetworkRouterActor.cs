@@ -36,6 +36,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly TrackedBroadcasts _tracked;
     private readonly Confirmations _confirmations;
     private readonly PublisherAnswers _answers;
+    private readonly Backlog _backlog;
     private readonly OwnBroadcasts _broadcasts;
     private readonly WaitingPublications _waiting;
     private IActorRef? _globalRouter;
@@ -58,9 +59,11 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _routes = new(mesh, _neighbours, _clock);
         _checks = new(mesh, _memory, _routes);
         _beacons = new(mesh, _neighbours, _frames, Context.Parent);
-        _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, random, _clock, Context.Parent);
+        _answers = new(mesh.Settings, _neighbours);
+        _backlog = new(mesh, network, _neighbours, _answers, _clock, _log);
+        MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
+        _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, random, _clock, Context.Parent);
         _routed = new(mesh, _neighbours, _routes, _frames, _clock, Context.Parent);
-        _answers = new(mesh.Settings.Router.InFlight);
         _browsers = new(mesh, _frames, _neighbours, _clock);
         _secrecy = new(mesh, network, _neighbours, _browsers, _clock);
         _direct = new(mesh, _neighbours, _routes, _frames, _routed, _gossip, _answers, _secrecy, _clock);
@@ -108,6 +111,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case TakeNotice m: _gossip.OnNotice(m.From, m.Notice); break;
             case Wake: _gossip.Wake(); break;
             case LinkCongested m: _answers.OnCongested(m.Peer); break;
+            case LinkBlocked m: _backlog.OnBlocked(m); break;
+            case FetchBacklog m: Sender.Tell(new RemotePeerProtocol.BacklogFetched(_backlog.Serve(m))); break;
             case LinkClear m: _answers.OnClear(m.Peer); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -128,6 +133,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     protected override void PostStop()
     {
         _broadcasts.Flush();
+        _backlog.Flush();
         PublishFailed reason = WhyEnded();
         _waiting.End(reason);
         _tracked.EndAll();
@@ -178,6 +184,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnRest(Rest rest)
     {
         _broadcasts.Flush();
+        _backlog.Flush();
         if (rest.CarryTo is not null)
         {
             _isSwitching = true;
@@ -209,7 +216,10 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 
     private void ForgetSlot(Neighbour? gone)
     {
-        if (gone is null || gone.Slot == LinkSet.None)
+        if (gone is null)
+            return;
+        _backlog.Forget(gone);
+        if (gone.Slot == LinkSet.None)
             return;
         _gossip.Forget(gone.Slot);
         _beacons.Forget(gone.Slot);

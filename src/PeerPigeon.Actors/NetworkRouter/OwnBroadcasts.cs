@@ -34,7 +34,8 @@ internal sealed class OwnBroadcasts(
         FrameId id = frames.NewId();
         RawJson content = secrecy.SealForMembers(id, to: null, command.Content);
         _unsent.Add(new(frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, asker));
-        if (isTracked || _unsent.Count == SignatureTree.MostFrames || !frames.MayShareSignature)
+        bool mayBeTooLarge = content.Utf8.Length > ProtocolLimits.Default.MaxFrameBytes / 2;      // then it has to be the last one made
+        if (isTracked || mayBeTooLarge || _unsent.Count == SignatureTree.MostFrames || !frames.MayShareSignature)
             Flush();
         else if (_unsent.Count == 1)
             clock.Next(Flush);
@@ -57,6 +58,7 @@ internal sealed class OwnBroadcasts(
     {
         if (OwnFrames.RefuseSize(frame) is { } tooLarge)
         {
+            frames.Discard(frame);
             asker.Tell(tooLarge);
             return;
         }
@@ -66,7 +68,7 @@ internal sealed class OwnBroadcasts(
         if (options.Track is { } track)
             tracked.Begin(frame.Id, asker, track);
         else
-            answers.Give(asker, options, new Published(frame.Id, frames.Network));
+            answers.Give(asker, options, new Published(frame.Id, frames.Network), NeighbourBacklog.CostOf(frame.Utf8.Length));
     }
 
     private sealed record Said(GossipFrame Frame, SendOptions Options, IActorRef Asker);

@@ -38,8 +38,16 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
             message ??= id;
         long timestamp = SayAt(mesh.Stamp(clock.Now));
         memory.Remember(id, mesh.Counters.Gossip, clock.Now);
+        long? sequence = to is null && subtype is (Subtypes.Chat or Subtypes.Encrypted) ? NextSequence(salt) : null;
         return GossipFrame.CreateSalted(
-            id, id == salt ? null : salt, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge);
+            id, id == salt ? null : salt, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge, sequence);
+    }
+
+    /// <summary>The frame that was made last is not sent. Its number is used again, or receivers would report it as missed.</summary>
+    public void Discard(GossipFrame frame)
+    {
+        if (frame.Sequence == memory.Sequence)
+            memory.Sequence--;
     }
 
     /// <summary>Signs frames, several with one signature. Without a key they stay as they are.</summary>
@@ -67,6 +75,10 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
     }
 
     private static FrameSignature Sign(IPeerKey key, byte[] bytes) => new(key.PublicKey, Base64Url.EncodeToString(key.Sign(bytes)));
+
+    // A run is named by 20 random bits, so that the number stays below 2^53 and survives a legacy relay.
+    private long? NextSequence(FrameId id) =>
+        memory.Sequence = (memory.Sequence ?? (long)(id.GetHashCode() & 0xFFFFF) << SequenceGaps.CounterBits) + 1;
 
     // What was said before the clock was set back would make the rest look like a replay of it.
     private long SayAt(long wallClock) => memory.LastSaid = wallClock >= memory.LastSaid ? wallClock : memory.LastSaid + 1;

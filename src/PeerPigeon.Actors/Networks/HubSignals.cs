@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// <summary>What other peers of one network say through the hub, or the hub says of them.</summary>
 internal sealed class HubSignals(
     MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, LinkDecisions decisions, IActorRef signaling,
-    IActorRef self, ILoggingAdapter log)
+    IActorRef self, IActorRef streams, ILoggingAdapter log)
 {
     private readonly SealedSignals _sealed = new(mesh, network);
     private readonly SignalWays _ways = new(signaling, members: self);
@@ -48,6 +48,8 @@ internal sealed class HubSignals(
             case SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate when message.From is { } from:
                 if (!_sealed.TryOpen(message.Kind, from, message.Data, out RawJson data))
                     OnNotOpened();
+                else if (StreamLinkSignals.IsWrapped(data))
+                    streams.Tell(new TransferProtocol.Signal(from, message.Kind, data));
                 else if (message.Kind == SignalKind.Offer)
                     OnOffer(from, data);
                 else
@@ -92,10 +94,10 @@ internal sealed class HubSignals(
     }
 
     /// <summary>Tells another peer something on the way on which that spoke last, or was named.</summary>
-    public void Send(PeerId to, SignalKind kind, RawJson data) => Pass(to, kind, _sealed.Seal(to, kind, data));
+    public void Send(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) => Pass(to, kind, _sealed.Seal(to, kind, data), throughMesh);
 
-    private void Pass(PeerId to, SignalKind kind, RawJson data) =>
-        _ways.To(to).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);
+    private void Pass(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
+        (throughMesh ? self : _ways.To(to)).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);
 
     /// <summary>Somebody named a peer of the network.</summary>
     public void Meet(PeerId peer, ImmutableArray<string> capabilities)

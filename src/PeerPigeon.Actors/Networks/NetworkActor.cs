@@ -20,6 +20,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly IActorRef _router;
     private readonly IActorRef _members;
     private readonly IActorRef _dht;
+    private readonly IActorRef _streams;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Random _random;
     private readonly RemotePeers _peers;
@@ -51,6 +52,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _router = Context.Watch(Context.ActorOf(NetworkRouterActor.Props(mesh, network, application, memory), "router"));
         _members = Context.ActorOf(MembersActor.Props(mesh, network, _router, application), "members");
         _dht = Context.ActorOf(DhtActor.Props(mesh, network, _router, _members), "dht");
+        _streams = Context.ActorOf(StreamsActor.Props(mesh, network, application), "streams");
 
         var clock = new ActorClock(this, Context.System.Scheduler);
         TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
@@ -58,14 +60,14 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             rules.KnownPeers,
             [Capabilities.Topology, Capabilities.Probe, .. mesh.Ports.Links.Select(link => MeshContext.LinkCapability(link.Kind))],
             Context,
-            peer => RemotePeerActor.Props(mesh, network, peer, _router));
+            peer => RemotePeerActor.Props(mesh, network, peer, _router, _streams));
         _topology = new(mesh.Self, rules, _random, clock);
         _links = new(_topology, _peers, _router, _members, _dht);
         _counts = new(_topology, _peers, mesh.Settings.TopologyTimes.Tick, clock);
         _graylist = new(mesh, network, _topology, _peers, _router, _log, clock);
         _failures = new(network, _topology, clock);
         _decisions = new(mesh, network, _topology, _peers, _graylist, _counts, _failures, _router, application, _log, clock);
-        _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _log);
+        _signals = new(mesh, network, _topology, _peers, _decisions, signaling, Self, _streams, _log);
         _meshSignals = new(mesh, _topology, _signals, _router, _random);
         _newcomers = new(_topology, _decisions, clock, _random);
     }
@@ -81,11 +83,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
             case MissHub m: _meshSignals.OnHub(m); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
-            case MembersProtocol.MembersChanged m: OnMembers(m.Members); break;
+            case MembersProtocol.MembersChanged m: OnMembers(m.Members); _streams.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
             case ToDht m: _dht.Forward(m.Command); break;
             case SendBinaryTo m: ForwardTo(
                 m.To, new RemotePeerProtocol.SendBinary(m.Bytes), new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
+            case OpenStreamTo m when !_topology.IsLinked(m.To): _streams.Forward(new TransferProtocol.OpenToMember(m.To, m.Stream)); break;
+            case TransferProtocol.Signal m: _signals.Send(m.Peer, m.Kind, m.Data, m.ThroughMesh); break;
             case OpenStreamTo m: ForwardTo(m.To, m.Stream, NoLinkTo(m.To)); break;
             case JoinNetwork: OnResume(); break;
             case RestNetwork: OnSuspend(); break;
@@ -149,7 +153,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private Directive OnChildFailed(IActorRef child)
     {
-        if (child.Equals(_router))
+        if (child.Equals(_router) || child.Equals(_streams))
             return Directive.Escalate;
         if (child.Equals(_members))
         {
@@ -376,7 +380,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     }
 
     internal static MeshProtocol.Refused NoLinkTo(PeerId peer) =>
-        new(MeshErrors.UnknownPeer, $"no open link to peer {peer}; streams reach neighbours alone");
+        new(MeshErrors.UnknownPeer, $"no open link to peer {peer}");
 
     private sealed class LeaveOverdue
     {

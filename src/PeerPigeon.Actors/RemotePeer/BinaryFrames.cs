@@ -10,18 +10,19 @@ namespace PeerPigeon.Actors;
 /// <param name="mesh">How many headers may wait for their frames.</param>
 /// <param name="from">The neighbour.</param>
 /// <param name="streams">Get the chunks.</param>
+/// <param name="transfers">Get the chunks of transfers.</param>
 /// <param name="network">Gets the messages.</param>
 /// <param name="log">Hears of headers that do not fit.</param>
 /// <param name="end">Ends the link.</param>
 internal sealed class BinaryFrames(
-    MeshContext mesh, PeerId from, IncomingStreams streams, IActorRef network, ILoggingAdapter log, Action<LinkEnding> end)
+    MeshContext mesh, PeerId from, IncomingStreams streams, TransferFrames transfers, IActorRef network, ILoggingAdapter log, Action<LinkEnding> end)
 {
-    private readonly Queue<(BinaryHeader Header, StreamFrame.Chunk? Chunk)> _headers = [];
+    private readonly Queue<(BinaryHeader Header, object? Chunk)> _headers = [];
 
     /// <summary>A header arrived.</summary>
     /// <param name="header">The header.</param>
-    /// <param name="chunk">What it says of a chunk; null: the frame is a message.</param>
-    public void Announce(BinaryHeader header, StreamFrame.Chunk? chunk)
+    /// <param name="chunk">A <see cref="StreamFrame.Chunk"/> or a <see cref="LinkControl.TransferData"/>; null: the frame is a message.</param>
+    public void Announce(BinaryHeader header, object? chunk)
     {
         int most = mesh.Settings.Link.PendingHeaders;
         if (_headers.Count < most)
@@ -33,14 +34,20 @@ internal sealed class BinaryFrames(
     /// <summary>A binary frame arrived.</summary>
     public void Take(InboundFrame inbound)
     {
-        if (!_headers.TryDequeue(out (BinaryHeader Header, StreamFrame.Chunk? Chunk) next))
+        if (!_headers.TryDequeue(out (BinaryHeader Header, object? Chunk) next))
         {
             mesh.Counters.Drop(DropReason.BinaryWithoutHeader);
             inbound.Release();
             return;
         }
 
-        if (next.Chunk is { } chunk)
+        if (next.Chunk is LinkControl.TransferData data)
+        {
+            transfers.Take(data, inbound);
+            return;
+        }
+
+        if (next.Chunk is StreamFrame.Chunk chunk)
         {
             streams.Add(chunk, inbound);
             return;

@@ -21,6 +21,7 @@ internal sealed class ControlFrames(
         switch (control)
         {
             case LinkControl.Hello hello:
+                remote.Learn(hello.Capabilities);
                 remote.MarkNative();
                 network.Tell(new HelloHeard(remote.Id, hello.Agent, hello.Capabilities, hello.Links));
                 break;
@@ -50,7 +51,8 @@ internal sealed class ControlFrames(
                     network.Tell(new KeyMissed(remote.Id));
                 end(new(goodbye.Reason, OnPurpose: true, LeftNetwork: goodbye.Reason == LinkReasons.LeftNetwork));
                 break;
-            case LinkControl.Have or LinkControl.Want or LinkControl.DontWant or LinkControl.Prune or LinkControl.Graft or LinkControl.Sync:
+            case LinkControl.Have or LinkControl.Want or LinkControl.DontWant or LinkControl.Prune or LinkControl.Graft or LinkControl.Sync
+                or LinkControl.Behind or LinkControl.Skipped:
                 router.Tell(new NetworkRouterProtocol.TakeNotice(remote.Id, control));
                 break;
         }

@@ -5,9 +5,11 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>
-/// Everything that goes over the link. Frames that it does not take at once wait here, in order; the router is told, so that publishers wait too.
-/// </summary>
+/// <summary>Everything that goes over the link, by priority: control frames, then messages, then streams.</summary>
+/// <remarks>
+/// A link is first in, first out, so it gets only a <see cref="SendWindow"/> at a time and the rest waits here, where it can be overtaken.
+/// Routed frames and broadcasts take turns. Streams keep their own queues, and send when <see cref="Writable"/> is raised.
+/// </remarks>
 /// <param name="mesh">How much may wait, and for how long.</param>
 /// <param name="remote">Has the link.</param>
 /// <param name="router">Hears whether the link keeps up.</param>
@@ -15,62 +17,106 @@ namespace PeerPigeon.Actors;
 /// <param name="end">Ends the link.</param>
 internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef router, IActorClock clock, Action<LinkEnding> end)
 {
-    private readonly SendQueue _queue = new(mesh.Settings.Link.QueueBytes);
+    // Beyond the window, so that the chunk of a stream which filled it does not keep messages out: a usual chunk, and the largest.
+    private const long BroadcastHeadroom = 24 * 1024, RoutedHeadroom = 96 * 1024;
+    private const long BlockingBytes = 256 * 1024;
+
+    private readonly SendQueue _controls = new(mesh.Settings.Link.QueueBytes);
+    private readonly SendQueue _routed = new(mesh.Settings.Link.QueueBytes);
+    private readonly Queue<Message> _messages = [];      // never shed: the router holds further broadcasts back, and binary messages are refused
+    private readonly BacklogFeed _backlog = new(remote.Id, router);
+    private SendWindow _window = new();
+    private long _messageBytes;
+    private long _unsent;
+    private DateTimeOffset _progressAt;
+    private bool _isPolling;
+    private bool _isStreamWaiting;
     private bool _isFull;
     private bool _isBehind;
     private bool _isLeaving;
 
-    /// <summary>The link took a frame of so many bytes at once, and it is none between neighbours.</summary>
+    /// <summary>The link took a frame of so many bytes, and it is none between neighbours.</summary>
     public event Action<int>? Sent;
 
     /// <summary>Frames that waited were dropped to make room.</summary>
     public event Action? Shed;
 
-    /// <summary>Sends a frame, or lets it wait.</summary>
+    /// <summary>Nothing else waits: a stream that was refused may try again.</summary>
+    public event Action? Writable;
+
+    /// <summary>Bytes that the link has sent while more waited. It grows only as long as the neighbour acknowledges data.</summary>
+    public long Progress { get; private set; }
+
+    private bool HasFrames => !_controls.IsEmpty || !_routed.IsEmpty || _messages.Count > 0;
+
+    /// <summary>Sends a control frame or a routed one, or lets it wait.</summary>
     /// <returns>Whether the link has the frame, or it waits for the link.</returns>
     public bool Send(ReadOnlyMemory<byte> utf8, bool isControl)
     {
+        if (LinkFor(utf8) is not { } link)
+            return false;
+        SendQueue queue = isControl ? _controls : _routed;
+        SendOutcome outcome = _controls.IsEmpty && queue.IsEmpty && (isControl || HasRoom(link, RoutedHeadroom))
+            ? Write(link, new(null, utf8), isControl)
+            : SendOutcome.Full;
+        if (outcome != SendOutcome.Full)
+            return outcome == SendOutcome.Sent;
+        int shed = queue.Add(utf8, isControl);
+        if (shed > 0)
+            Shed?.Invoke();
+        for (; shed > 0; shed--)
+            mesh.Counters.Drop(DropReason.LinkFull);
+        Wait();
+        return true;
+    }
+
+    public void Say(LinkControl control) => Send(control.Encode(), isControl: true);
+
+    /// <summary>Sends a broadcast, or lets it wait.</summary>
+    public void SendBroadcast(ReadOnlyMemory<byte> utf8)
+    {
+        if (LinkFor(utf8) is { } link)
+            SendMessage(link, new(null, utf8));
+    }
+
+    /// <summary>Sends a header and its binary frame as a message, or lets them wait.</summary>
+    /// <returns><see cref="SendOutcome.Full"/> if they would exceed the link's send limit, together with what waits.</returns>
+    public SendOutcome SendBinary(byte[] header, ReadOnlyMemory<byte> bytes)
+    {
+        var message = new Message(header, bytes);
+        return remote.Link is not { } link ? SendOutcome.Closed
+            : _isFull || link.PendingBytes > link.SendLimit - _messageBytes - message.Cost ? SendOutcome.Full
+            : SendMessage(link, message);
+    }
+
+    /// <summary>Sends the chunk of a stream, if nothing else waits and the window has room. Otherwise <see cref="Writable"/> follows.</summary>
+    public SendOutcome SendChunk(byte[] header, ReadOnlyMemory<byte> bytes)
+    {
         if (remote.Link is not { } link)
-            return false;
-        if (utf8.Length > link.MaxFrameBytes)
+            return SendOutcome.Closed;
+        var chunk = new Message(header, bytes);
+        SendOutcome outcome = !HasFrames && HasRoom(link, headroom: 0) && link.PendingBytes <= (link.SendLimit / 2) - chunk.Cost
+            ? Write(link, chunk, isControl: false)
+            : SendOutcome.Full;
+        if (outcome == SendOutcome.Full)
         {
-            mesh.Counters.Drop(DropReason.FrameTooLarge);
-            return false;
+            _isStreamWaiting = true;
+            Wait();
         }
 
-        SendOutcome outcome = _queue.IsEmpty ? link.TrySend(new(utf8, IsBinary: false)) : SendOutcome.Full;
-        if (outcome == SendOutcome.Full)
-            Wait(utf8, isControl);
-        else if (outcome == SendOutcome.Sent && !isControl)
-            Sent?.Invoke(utf8.Length);
-        return outcome != SendOutcome.Closed;
+        return outcome;
+    }
+
+    /// <inheritdoc cref="BacklogFeed.OnFetched" />
+    public void OnBacklogFetched(bool isBlocked)
+    {
+        _backlog.OnFetched(isBlocked);
+        if (remote.Link is { } link)
+            Drain(link);
     }
 
     /// <summary>The neighbour does not keep up with what the link takes, or does again.</summary>
     public void OnBehind(bool isBehind) => SetCongestion(_isFull, isBehind);
-
-    public void Say(LinkControl control) => Send(control.Encode(), isControl: true);
-
-    /// <summary>Sends a header and its binary frame, both or neither. They never wait here.</summary>
-    /// <param name="header">Says what the next binary frame is.</param>
-    /// <param name="bytes">That frame.</param>
-    /// <param name="leavesRoom">Whether half of the link's send limit is kept for other frames.</param>
-    public SendOutcome SendBinary(byte[] header, ReadOnlyMemory<byte> bytes, bool leavesRoom)
-    {
-        if (remote.Link is not { } link)
-            return SendOutcome.Closed;
-        long limit = leavesRoom ? link.SendLimit / 2 : link.SendLimit;
-        if (!_queue.IsEmpty || link.PendingBytes > limit - LinkCost.Of(header.Length) - LinkCost.Of(bytes.Length))
-            return SendOutcome.Full;
-        SendOutcome outcome = link.TrySend(new(header, IsBinary: false));
-        if (outcome != SendOutcome.Sent)
-            return outcome;
-        outcome = link.TrySend(new(bytes, IsBinary: true));
-        // A header without its frame would pair the next frame with the wrong header.
-        if (outcome == SendOutcome.Full)
-            end(new("send queue filled between a binary header and its frame"));
-        return outcome;
-    }
 
     /// <summary>Leaves the network: ends the link after every frame that was taken for it, or when that takes too long.</summary>
     public void Leave()
@@ -79,7 +125,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             return;
         _isLeaving = true;
         clock.Once("leave", mesh.Settings.Link.LeaveTimeout, SayGoodbyeAndEnd);
-        if (_queue.IsEmpty)
+        if (!HasFrames)
             SayGoodbyeAndEnd();
     }
 
@@ -101,35 +147,156 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             clock.Cancel("leave");
         }
 
-        _queue.Clear();
-        StopDraining();
+        _controls.Clear();
+        _routed.Clear();
+        _messages.Clear();
+        _backlog.Reset();
+        (_window, _messageBytes, _unsent, _isStreamWaiting) = (new(), 0, 0, false);
+        StopPolling();
+        SetCongestion(isFull: false, _isBehind);
     }
 
-    private void Wait(ReadOnlyMemory<byte> utf8, bool isControl)
+    private ILink? LinkFor(ReadOnlyMemory<byte> utf8)
     {
-        int shed = _queue.Add(utf8, isControl);
-        if (shed > 0)
-            Shed?.Invoke();
-        for (; shed > 0; shed--)
-            mesh.Counters.Drop(DropReason.LinkFull);
-        if (_isFull)
-            return;
-        SetCongestion(isFull: true, _isBehind);
-        clock.Every("drain", mesh.Settings.Link.DrainInterval, Drain);
+        if (remote.Link is not { } link || utf8.Length <= link.MaxFrameBytes)
+            return remote.Link;
+        mesh.Counters.Drop(DropReason.FrameTooLarge);
+        return null;
     }
 
-    private void Drain()
+    private SendOutcome SendMessage(ILink link, Message message)
     {
-        while (remote.Link is { } link && _queue.TryPeek(out ReadOnlyMemory<byte> utf8))
+        if (_controls.IsEmpty && _messages.Count == 0 && HasRoom(link, BroadcastHeadroom))
         {
-            if (link.TrySend(new(utf8, IsBinary: false)) == SendOutcome.Full)
-                return;
-            _queue.Remove();
+            SendOutcome outcome = Write(link, message, isControl: false);
+            if (outcome != SendOutcome.Full || message.Header is not null)
+                return outcome;
         }
 
-        StopDraining();
+        _messages.Enqueue(message);
+        _messageBytes += message.Cost;
+        Wait();
+        if (_messageBytes > BlockingBytes)
+            _backlog.OnWaiting(Progress, clock.Now);
+        return SendOutcome.Sent;
+    }
+
+    // Whoever leaves has no time for priorities.
+    private bool HasRoom(ILink link, long headroom) => Observe(link) <= _window.Bytes + headroom || _isLeaving;
+
+    private long Observe(ILink link)
+    {
+        long unsent = link.UnsentBytes;
+        if (unsent < _unsent && _isPolling)
+            (Progress, _progressAt) = (Progress + _unsent - unsent, clock.Now);
+        return _unsent = unsent;
+    }
+
+    private SendOutcome Write(ILink link, Message message, bool isControl)
+    {
+        SendOutcome outcome = message.Header is not { } header ? link.TrySend(new(message.Bytes, IsBinary: false))
+            : link.PendingBytes > link.SendLimit - message.Cost ? SendOutcome.Full
+            : WritePair(link, header, message.Bytes);
+        if (outcome == SendOutcome.Sent)
+        {
+            _unsent += message.Bytes.Length;      // what is missing of this at the next look has been sent
+            if (!isControl && message.Header is null)
+                Sent?.Invoke(message.Bytes.Length);
+        }
+        else if (outcome == SendOutcome.Full && message.Header is null)
+        {
+            SetCongestion(isFull: true, _isBehind);
+        }
+
+        return outcome;
+    }
+
+    private SendOutcome WritePair(ILink link, byte[] header, ReadOnlyMemory<byte> bytes)
+    {
+        SendOutcome outcome = link.TrySend(new(header, IsBinary: false));
+        if (outcome != SendOutcome.Sent)
+            return outcome;
+        if (link.TrySend(new(bytes, IsBinary: true)) == SendOutcome.Sent)
+            return outcome;
+        // A header without its frame would pair the next frame with the wrong header. The link reports its end later, when no queue is in use.
+        link.Close("send queue filled between a binary header and its frame");
+        return SendOutcome.Closed;
+    }
+
+    private void Wait()
+    {
+        if (_isPolling)
+            return;
+        (_isPolling, _progressAt) = (true, clock.Now);
+        _window.Begin(Progress, _progressAt);
+        clock.Every("drain", mesh.Settings.Link.DrainInterval, Poll);
+    }
+
+    private void Poll()
+    {
+        if (remote.Link is not { } link)
+            return;
+        DateTimeOffset now = clock.Now;
+        bool ranDry = Observe(link) == 0;
+        _window.Update(Progress, ranDry, link.RoundTrip, now);
+        TimeSpan limit = mesh.Settings.Link.StallTimeout;
+        if (now - _progressAt >= limit)
+        {
+            end(new($"the peer took no data for {limit.TotalSeconds} s (link.stall-timeout)"));
+            return;
+        }
+
+        Drain(link);
+        if (remote.Link is null)
+            return;
+        if (_messages.Count > 0 || _backlog.IsBlocked)
+            _backlog.OnWaiting(Progress, now);
+        else if (!HasFrames && !_isStreamWaiting)
+            StopPolling();
+    }
+
+    private void Drain(ILink link)
+    {
+        while (TryWriteFirst(link, _controls, isControl: true))
+        {
+        }
+
+        // Not short-circuited: the two kinds take turns.
+        while (_controls.IsEmpty && ((HasRoom(link, RoutedHeadroom) && TryWriteFirst(link, _routed, isControl: false)) | TryWriteMessage(link)))
+        {
+        }
+
+        _backlog.OnDrained(_messageBytes, _window.Bytes);
+        if (HasFrames)
+            return;
+        SetCongestion(isFull: false, _isBehind);
         if (_isLeaving)
+        {
             SayGoodbyeAndEnd();
+        }
+        else if (_isStreamWaiting)
+        {
+            _isStreamWaiting = false;
+            Writable?.Invoke();
+        }
+    }
+
+    private bool TryWriteFirst(ILink link, SendQueue queue, bool isControl)
+    {
+        if (!queue.TryPeek(out ReadOnlyMemory<byte> utf8))
+            return false;
+        if (Write(link, new(null, utf8), isControl) == SendOutcome.Full)
+            return false;
+        queue.Remove();
+        return true;
+    }
+
+    private bool TryWriteMessage(ILink link)
+    {
+        if (!_messages.TryPeek(out Message message) || !HasRoom(link, BroadcastHeadroom) || Write(link, message, isControl: false) == SendOutcome.Full)
+            return false;
+        _messageBytes -= _messages.Dequeue().Cost;
+        return true;
     }
 
     private void SayGoodbyeAndEnd()
@@ -138,12 +305,11 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         end(new(LinkReasons.LeftNetwork, OnPurpose: true));
     }
 
-    private void StopDraining()
+    private void StopPolling()
     {
-        if (!_isFull)
-            return;
-        clock.Cancel("drain");
-        SetCongestion(isFull: false, _isBehind);
+        if (_isPolling)
+            clock.Cancel("drain");
+        _isPolling = false;
     }
 
     private void SetCongestion(bool isFull, bool isBehind)
@@ -153,5 +319,12 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if ((isFull || isBehind) == wasCongested)
             return;
         router.Tell(wasCongested ? new NetworkRouterProtocol.LinkClear(remote.Id) : new NetworkRouterProtocol.LinkCongested(remote.Id));
+    }
+
+    /// <param name="Header">Announces a binary frame; null: the bytes are text.</param>
+    /// <param name="Bytes">The frame.</param>
+    private readonly record struct Message(byte[]? Header, ReadOnlyMemory<byte> Bytes)
+    {
+        public long Cost => LinkCost.Of(Bytes.Length) + (Header is null ? 0 : LinkCost.Of(Header.Length));
     }
 }

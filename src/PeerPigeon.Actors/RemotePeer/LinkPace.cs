@@ -20,11 +20,15 @@ internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock,
 
     private static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(25);
 
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
+
     // An answer may be lost. Nobody is held up for longer than this by one that never comes.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
     private readonly Queue<(long Nonce, DateTimeOffset SentAt)> _asked = [];
     private TimeSpan? _fastest;      // null: it has not answered yet, and perhaps never will
+    private TimeSpan _fastestOfPeriod = TimeSpan.MaxValue;
+    private DateTimeOffset _periodStart;
     private long _nonce = FirstNonce;
     private int _bytes;
     private bool _isBehind;
@@ -48,8 +52,7 @@ internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock,
         while (_asked.TryPeek(out (long Nonce, DateTimeOffset SentAt) first) && first.Nonce <= pong.Nonce)
         {
             _asked.Dequeue();
-            TimeSpan took = clock.Now - first.SentAt;
-            _fastest = took < (_fastest ?? TimeSpan.MaxValue) ? took : _fastest;
+            Measure(clock.Now - first.SentAt);
         }
 
         Check();
@@ -62,6 +65,17 @@ internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock,
         _asked.Clear();
         (_fastest, _bytes) = (null, 0);
         Tell(isBehind: false);
+    }
+
+    // The minimum of the last one or two periods, because a path can become longer for good.
+    private void Measure(TimeSpan took)
+    {
+        if (_fastest is null)
+            (_fastestOfPeriod, _periodStart) = (took, clock.Now);
+        _fastestOfPeriod = took < _fastestOfPeriod ? took : _fastestOfPeriod;
+        _fastest = _fastest < took ? _fastest : took;
+        if (clock.Now - _periodStart >= Period)
+            (_fastest, _fastestOfPeriod, _periodStart) = (_fastestOfPeriod, TimeSpan.MaxValue, clock.Now);
     }
 
     private void Check()

@@ -11,10 +11,14 @@ namespace PeerPigeon.Actors;
 /// <param name="end">Ends the link.</param>
 internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput output, IActorClock clock, Action<LinkEnding> end)
 {
+    // More than a transport takes without hearing from the other side.
+    private const long ProofBytes = 8 * 1024;
+
     private long _nonce;
     private bool _isProbing;
     private bool _isHeard;      // since the last probe
     private int _pathChanges;
+    private long _progress;
     private bool _isPresumedDead;
 
     /// <summary>Asks the neighbour, unless it is being asked.</summary>
@@ -53,6 +57,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private void Wait()
     {
         _pathChanges = (remote.Link as IRoamingLink)?.PathChanges ?? 0;
+        _progress = output.Progress;
         clock.Once("probe", timeout, OnExpired);
     }
 
@@ -61,7 +66,8 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     private void OnExpired()
     {
-        if (!_isHeard && IsMoving())
+        // The ping may wait behind data, and a neighbour that acknowledges data is alive.
+        if (!_isHeard && (IsMoving() || output.Progress > _progress + ProofBytes))
         {
             Wait();
             return;

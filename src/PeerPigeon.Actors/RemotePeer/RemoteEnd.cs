@@ -16,6 +16,9 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     /// <summary>Whether it showed that it is a native peer. A legacy peer gets nothing that 1.1.3 does not understand.</summary>
     public bool IsNative { get; private set; }
 
+    /// <summary>Whether it takes streams that resume and are confirmed.</summary>
+    public bool TakesTransfers { get; private set; }
+
     public ILink? Link { get; private set; }
 
     /// <summary>The number of the handshake that the link came of. What belongs to another number comes too late. 0: there is no link.</summary>
@@ -24,7 +27,11 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     public void MarkNative() => IsNative = true;
 
     /// <summary>The peer declares what it understands.</summary>
-    public void Learn(ImmutableArray<string> capabilities) => IsNative |= capabilities.Contains(Capabilities.Topology);
+    public void Learn(ImmutableArray<string> capabilities)
+    {
+        IsNative |= capabilities.Contains(Capabilities.Topology);
+        TakesTransfers = capabilities.Contains(Capabilities.Streams);
+    }
 
     public void Attach(int number, ILink link) => (LinkNumber, Link) = (number, link);
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Threading.Channels;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -44,9 +46,16 @@ public static class RemotePeerProtocol
     /// <summary>Put a frame on the link.</summary>
     public sealed record SendFrame(ReadOnlyMemory<byte> Utf8) : ICommand
     {
-        /// <summary>Whether it is a word between neighbours: while the link is full, gossip makes room for it.</summary>
+        /// <summary>Whether it is a control frame, which overtakes whatever waits for the link.</summary>
         public bool IsControl { get; init; }
+
+        /// <summary>Whether it is a broadcast of an application, for which the router keeps a backlog.</summary>
+        internal bool IsBroadcast { get; init; }
     }
+
+    /// <summary>Follows the frames that answer <see cref="NetworkRouterProtocol.FetchBacklog"/>.</summary>
+    /// <param name="IsBlocked">Whether the router still keeps broadcasts back.</param>
+    internal sealed record BacklogFetched(bool IsBlocked) : IDeadLetterSuppression;
 
     /// <summary>
     /// Put a message on the link, and find out whether the neighbour, a legacy peer, gets it: <see cref="NetworkRouterProtocol.MessageReceived"/>.
@@ -60,7 +69,14 @@ public static class RemotePeerProtocol
 
     /// <summary>Begin a stream; answered with <see cref="StreamTaken"/> or <see cref="MeshProtocol.Refused"/>.</summary>
     /// <param name="Init">Its first frame, given its name and the time.</param>
-    public sealed record OpenStream(Func<string, long, StreamFrame.Init> Init) : ICommand;
+    public sealed record OpenStream(Func<string, long, StreamFrame.Init> Init) : ICommand
+    {
+        /// <summary>What is sent instead, if the neighbour takes transfers.</summary>
+        internal LinkControl.TransferOpen? Transfer { get; init; }
+
+        /// <summary>Whether it began as a transfer, and cannot go on as anything else.</summary>
+        internal bool IsResumed { get; init; }
+    }
 
     /// <summary>Send a chunk of a stream; answered with <see cref="ChunkTaken"/> once the link took it, or <see cref="StreamBroken"/>.</summary>
     public sealed record SendChunk(string StreamId, long Index, ReadOnlyMemory<byte> Bytes) : ICommand;
@@ -78,7 +94,14 @@ public static class RemotePeerProtocol
     /// <param name="StreamId">Its name.</param>
     /// <param name="Peer">Takes its chunks.</param>
     /// <param name="Broken">Completes with the reason if the stream is over before its end; the peer's actor may be gone by then.</param>
-    public sealed record StreamTaken(string StreamId, IActorRef Peer, Task<string> Broken);
+    public sealed record StreamTaken(string StreamId, IActorRef Peer, Task<string> Broken)
+    {
+        /// <summary>What becomes of a transfer on this link; null for a stream of 1.1.3.</summary>
+        internal ChannelReader<TransferStatus>? Status { get; init; }
+
+        /// <summary>The network of a transfer.</summary>
+        internal NetworkName Network { get; init; }
+    }
 
     /// <summary>The link took what was to be sent.</summary>
     public sealed record ChunkTaken;

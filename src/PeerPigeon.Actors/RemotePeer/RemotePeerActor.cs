@@ -29,12 +29,18 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly MediaRenegotiation _media;
     private readonly OutgoingStreams _outgoing;
     private readonly IncomingStreams _incoming;
+    private readonly OutgoingTransfers _transfers;
+    private readonly TransferFrames _transferFrames;
     private readonly BinaryFrames _binary;
 
     /// <summary>Starts without handshake or link.</summary>
-    public RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router)
+    public RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) : this(mesh, network, peer, router, ActorRefs.Nobody)
     {
-        IActorRef parent = Context.Parent;
+    }
+
+    private RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router, IActorRef streams)
+    {
+        IActorRef parent = Context.Parent, self = Self;
         var clock = new ActorClock(this, Context.System.Scheduler);
         _mesh = mesh;
         _remote = new(peer, network);
@@ -51,7 +57,11 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _media = new(mesh, _remote, _output, Self, clock, _log);
         _outgoing = new(mesh, _remote, _output, Self, clock);
         _incoming = new(mesh, _remote, _output, Self, parent, clock);
-        _binary = new(mesh, peer, _incoming, parent, _log, EndLink);
+        _transfers = new(mesh.Settings.Stream, _remote, _output, self, clock, () => streams.Tell(new TransferProtocol.Released(), self));
+        _transferFrames = new(_remote, _transfers, streams, self);
+        _binary = new(mesh, peer, _incoming, _transferFrames, parent, _log, EndLink);
+        _output.Writable += _outgoing.Pump;
+        _output.Writable += _transfers.Pump;
     }
 
     /// <inheritdoc />
@@ -60,6 +70,8 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         switch (message)
         {
             case LinkCallbacks.Arrived m: OnArrived(m); break;
+            case SendFrame { IsBroadcast: true } m: _output.SendBroadcast(m.Utf8); break;
+            case BacklogFetched m: _output.OnBacklogFetched(m.IsBlocked); break;
             case SendFrame m: _output.Send(m.Utf8, m.IsControl); break;
             case SendForReceipt m: _receipts.Send(m.Utf8, m.Message); break;
             case MakeOffer m: _handshakes.Offer(m); break;
@@ -73,10 +85,14 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case CloseLink m: OnCloseLink(m); break;
             case LeaveLink: _output.Leave(); break;
             case SendBinary m: OnSendBinary(m); break;
+            case TransferProtocol.SendBlock m: _transfers.Send(m); break;
+            case TransferProtocol.Finish m: _transfers.Finish(m.Frame); break;
+            case TransferProtocol.Reply m: _output.Say(m.Frame); break;
+            case OpenStream { Transfer: { } transfer } m when _remote.TakesTransfers || m.IsResumed: _transfers.Open(transfer, Sender); break;
             case OpenStream m: _outgoing.Open(m, Sender); break;
             case SendChunk m: _outgoing.Send(m, Sender); break;
             case EndStream m: _outgoing.End(m, Sender); break;
-            case AbortStream m: _outgoing.Abort(m); break;
+            case AbortStream m: _outgoing.Abort(m); _transfers.Finish(new LinkControl.TransferAbort(m.StreamId, m.Reason)); break;
             case RefuseStream m: _incoming.Refuse(m); break;
             case MediaRenegotiation.Answered m: _media.OnAnswered(m); break;
             case HandOver m: _output.Say(new LinkControl.Handover(m.Peers)); break;
@@ -95,13 +111,17 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     public static Props Props(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) =>
         ActorFactory<RemotePeerActor>.Props(() => new RemotePeerActor(mesh, network, peer, router));
 
+    /// <summary>The recipe for one whose incoming transfers go to a <see cref="StreamsActor"/>.</summary>
+    internal static Props Props(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router, IActorRef streams) =>
+        ActorFactory<RemotePeerActor>.Props(() => new RemotePeerActor(mesh, network, peer, router, streams));
+
     /// <inheritdoc />
     protected override void PostStop()
     {
         _handshakes.Stop();
         // Who hears that we left forgets us. After a fault we are still here, and want the link back.
         string reason = HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork;
-        EndTraffic(reason);
+        EndTraffic(new(reason));
         if (reason == LinkReasons.LeftNetwork)
             _output.SayGoodbye(reason);
         _remote.Link?.Close(reason);
@@ -156,15 +176,16 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _roundTrip.Stop();
         _binary.Clear();
         _output.OnLinkEnded(isReplaced);
-        EndTraffic(end.Reason);
+        EndTraffic(end);
         Context.Parent.Tell(new LinkClosed(_remote.Id, link.Kind, end.Reason, end.OnPurpose, end.LeftNetwork));
     }
 
-    private void EndTraffic(string reason)
+    private void EndTraffic(LinkEnding end)
     {
         _gossip.Flush();
-        _incoming.BreakAll(reason);
-        _outgoing.BreakAll(reason);
+        _incoming.BreakAll(end.Reason);
+        _outgoing.BreakAll(end.Reason);
+        _transferFrames.OnLinkEnded(end);
     }
 
     private void OnArrived(LinkCallbacks.Arrived arrived)
@@ -209,6 +230,12 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         switch (frame.Kind)
         {
+            case DataFrameKind.Control when frame.Control is LinkControl.TransferData data:
+                _binary.Announce(default, data);
+                break;
+            case DataFrameKind.Control when frame.Control is LinkControl.Transfer transfer:
+                _transferFrames.Take(transfer);
+                break;
             case DataFrameKind.Control:
                 _controls.Take(frame.Control!);
                 break;
@@ -255,7 +282,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             return;
         }
 
-        Sender.Tell(new BinaryTaken(_output.SendBinary(BinaryHeader.Encode(command.Bytes.Length), command.Bytes, leavesRoom: false)));
+        Sender.Tell(new BinaryTaken(_output.SendBinary(BinaryHeader.Encode(command.Bytes.Length), command.Bytes)));
     }
 
     // Only native peers are told: a legacy peer gets nothing that it did not say it understands.

@@ -110,7 +110,13 @@ public sealed record MeshSettings(
         var link = new LinkSettings(
             read.Time("link.probe-timeout"), read.Count("link.pending-headers", 1, 65_536),
             read.Size("link.queue-bytes", 1024, 1L << 30), read.Time("link.drain-interval"),
-            read.Time("link.leave-timeout"));
+            read.Time("link.leave-timeout"))
+        {
+            BacklogBytes = read.Size("link.backlog-bytes", 0, 1L << 40),
+            PacesPublishers = read.Switch("link.pace-publishers"),
+            MinRate = read.Size("link.min-rate", 1, 1L << 40),
+            StallTimeout = read.Time("link.stall-timeout"),
+        };
         var reconnect = new ReconnectPolicy(read.Time("signaling.reconnect-base"), read.Time("signaling.reconnect-cap"));
         SettingsReader.AtLeast("signaling.reconnect-cap", reconnect.Cap, "signaling.reconnect-base", reconnect.Base);
         return new(

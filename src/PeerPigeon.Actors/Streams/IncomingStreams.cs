@@ -88,7 +88,10 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         }
 
         MeshStream? stream = null;
-        stream = new(remote.Id, remote.Network, init, reason => self.Tell(new RefuseStream(stream!, reason), ActorRefs.NoSender));
+        stream = new(remote.Id, remote.Network, init, reason => self.Tell(new RefuseStream(stream!, reason), ActorRefs.NoSender))
+        {
+            IsProven = remote.Link is { IsProven: true },
+        };
         _open[init.StreamId] = new(stream);
         // A new stream must not put off the look at the others.
         if (!clock.IsRunning("streams"))

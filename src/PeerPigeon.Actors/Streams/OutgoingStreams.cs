@@ -6,21 +6,21 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The streams that go to one neighbour (docs/wire-protocol.md, "Streams").</summary>
-/// <remarks>
-/// A chunk is put on the link while half of its send limit is free, so that other frames do not wait behind a stream.
-/// Until then it waits here, and with it whoever sends the stream.
-/// </remarks>
+/// <summary>The streams that go to one neighbour which takes no transfers (docs/wire-protocol.md, "Streams").</summary>
+/// <remarks>A chunk waits here until the link has room for it, and so does its sender.</remarks>
 /// <param name="mesh">How many streams may go out at once.</param>
 /// <param name="remote">The neighbour.</param>
 /// <param name="output">Takes the frames.</param>
 /// <param name="self">Takes the chunks of a stream.</param>
-/// <param name="clock">When to try again.</param>
+/// <param name="clock">The time.</param>
 internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef self, IActorClock clock)
 {
     private readonly SortedDictionary<string, TaskCompletionSource<string>> _open = new(StringComparer.Ordinal);
     private readonly Queue<(SendChunk Chunk, IActorRef Asker)> _parked = [];
     private long _made;
+
+    public static MeshProtocol.Refused Busy(StreamSettings settings, PeerId to) =>
+        new(MeshErrors.Busy, $"{settings.Outgoing} streams (stream.outgoing) go to peer {to} already; await one of them first");
 
     public void Open(OpenStream open, IActorRef asker)
     {
@@ -30,12 +30,9 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
             return;
         }
 
-        int most = mesh.Settings.Stream.Outgoing;
-        if (_open.Count >= most)
+        if (_open.Count >= mesh.Settings.Stream.Outgoing)
         {
-            asker.Tell(
-                new MeshProtocol.Refused(
-                    MeshErrors.Busy, $"{most} streams (stream.outgoing) go to peer {remote.Id} already; await one of them first"));
+            asker.Tell(Busy(mesh.Settings.Stream, remote.Id));
             return;
         }
 
@@ -51,7 +48,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         if (!_open.ContainsKey(chunk.StreamId))
             asker.Tell(new StreamBroken());
         else if (_parked.Count > 0 || !TryPut(chunk, asker))
-            Park(chunk, asker);
+            _parked.Enqueue((chunk, asker));
     }
 
     /// <summary>The stream is complete: its chunks were taken before, each of them answered.</summary>
@@ -93,14 +90,8 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         Pump();
     }
 
-    private void Park(SendChunk chunk, IActorRef asker)
-    {
-        _parked.Enqueue((chunk, asker));
-        if (_parked.Count == 1)
-            clock.Every("pump", mesh.Settings.Link.DrainInterval, Pump);
-    }
-
-    private void Pump()
+    /// <summary>Sends the chunks that wait, as far as the link has room.</summary>
+    public void Pump()
     {
         while (_parked.TryPeek(out (SendChunk Chunk, IActorRef Asker) next))
         {
@@ -110,14 +101,12 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
                 return;
             _parked.Dequeue();
         }
-
-        clock.Cancel("pump");
     }
 
     private bool TryPut(SendChunk chunk, IActorRef asker)
     {
         byte[] header = new StreamFrame.Chunk(chunk.StreamId, chunk.Index, chunk.Bytes.Length).Encode();
-        SendOutcome outcome = output.SendBinary(header, chunk.Bytes, leavesRoom: true);
+        SendOutcome outcome = output.SendChunk(header, chunk.Bytes);
         if (outcome == SendOutcome.Full)
             return false;
         asker.Tell(outcome == SendOutcome.Sent ? new ChunkTaken() : new StreamBroken());

@@ -4,40 +4,44 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Reads a source and feeds it to the actor of a neighbour, a few chunks ahead of what its link took.</summary>
-internal sealed class StreamSender(PeerId to, StreamTaken taken, StreamOptions options, IProgress<StreamProgress>? progress)
+/// <summary>Sends a stream of 1.1.3 to a neighbour that takes no transfers, a few chunks ahead of what its link took.</summary>
+internal sealed class StreamSender(StreamContext context, PeerId to, StreamTaken taken, StreamOptions options, IProgress<StreamProgress>? progress)
 {
+    public const string Cancelled = "cancelled by the sender";
+
     private const int ChunksAhead = 8;
-    private const string Cancelled = "cancelled by the sender";
+
+    // Such a receiver confirms nothing, but one that refuses says so at once. After the end nobody would hear it.
+    private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(1);
 
     private readonly Queue<(Task<object> Answer, int Bytes)> _ahead = [];
-    private readonly int _chunkBytes = Math.Clamp(options.ChunkSize, StreamFrame.MinChunkBytes, StreamFrame.MaxChunkBytes);
     private long _sent;
 
     /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: the receiver gave it up, or the link ended.</exception>
-    public async Task<SentStream> RunAsync(Stream source, CancellationToken cancellationToken)
+    public async Task<SentStream> RunAsync(StreamSource source, CancellationToken cancellationToken)
     {
         var isDone = false;
         try
         {
+            DateTimeOffset start = context.Now;
             long index = 0;
             while (true)
             {
-                var chunk = new byte[_chunkBytes];
-                int read = await source.ReadAtLeastAsync(chunk, _chunkBytes, throwOnEndOfStream: false, cancellationToken);
-                if (read == 0)
+                ReadOnlyMemory<byte> chunk = await source.ReadAsync(source.ChunkBytes, cancellationToken);
+                if (chunk.IsEmpty)
                     break;
                 if (_ahead.Count >= ChunksAhead)
                     await SettleAsync();
                 _ahead.Enqueue(
-                    (taken.Peer.Ask<object>(
-                        new SendChunk(taken.StreamId, index++, chunk.AsMemory(0, read)), Timeout.InfiniteTimeSpan, cancellationToken), read));
-                if (read < _chunkBytes)
+                    (taken.Peer.Ask<object>(new SendChunk(taken.StreamId, index++, chunk), Timeout.InfiniteTimeSpan, cancellationToken), chunk.Length));
+                if (chunk.Length < source.ChunkBytes)
                     break;
             }
 
             while (_ahead.Count > 0)
                 await SettleAsync();
+            if (options.Confirm)
+                await context.DelayAsync(start + RefusalTime - context.Now, cancellationToken);
             await ExpectAsync(taken.Peer.Ask<object>(new EndStream(taken.StreamId, index), Timeout.InfiniteTimeSpan, cancellationToken));
             isDone = true;
             return new(taken.StreamId, _sent);

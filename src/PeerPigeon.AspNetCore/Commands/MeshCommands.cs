@@ -62,24 +62,31 @@ internal sealed class MeshCommands : IDisposable
         return new() { ["size"] = bytes.Length };
     }
 
-    /// <summary>Sends a file of this machine to a neighbour.</summary>
-    public async Task<JObject> SendFileAsync(PeerId to, string path, CancellationToken stop)
+    /// <summary>Opens a file to be sent. On the thread pool, because a named pipe blocks until it has a writer.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>: it cannot be read.</exception>
+    public static async Task<FileStream> OpenFileAsync(string path, CancellationToken stop)
     {
-        FileStream file;
+        if (Directory.Exists(path))
+            throw new MeshException(MeshErrors.BadCommand, $"'{path}' is a directory; pack it into one file first");
         try
         {
-            file = File.OpenRead(path);
+            return await Task.Run(() => File.OpenRead(path), stop).WaitAsync(stop);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
             throw new MeshException(MeshErrors.BadCommand, $"the file cannot be read: {error.Message}");
         }
+    }
 
-        await using (file)
-        {
-            SentStream sent = await _mesh.SendStreamAsync(to, file, new StreamOptions { FileName = Path.GetFileName(path) }, progress: null, stop);
-            return new() { ["streamId"] = sent.StreamId, ["size"] = sent.Bytes };
-        }
+    /// <summary>Sends a file of this machine to a member.</summary>
+    public async Task<JObject> SendFileAsync(PeerId to, string path, bool confirm, CancellationToken stop)
+    {
+        await using FileStream file = await OpenFileAsync(path, stop);
+        SentStream sent = await _mesh.SendStreamAsync(to, file, new() { FileName = Path.GetFileName(path), Confirm = confirm }, progress: null, stop);
+        JObject result = new() { ["streamId"] = sent.StreamId, ["size"] = sent.Bytes };
+        if (confirm)
+            (result["confirmed"], result["sha256"]) = (sent.IsConfirmed, sent.Sha256);
+        return result;
     }
 
     /// <summary>Writes a value into the DHT of the active network.</summary>

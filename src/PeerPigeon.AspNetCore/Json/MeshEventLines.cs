@@ -31,6 +31,7 @@ internal sealed class MeshEventLines : IDisposable
         mesh.PeerDisconnected += OnDisconnected;
         mesh.MemberJoined += OnMemberJoined;
         mesh.MemberLeft += OnMemberLeft;
+        mesh.MessagesMissed += OnMissed;
     }
 
     /// <summary>Hands every line from now on, without its end, to <paramref name="take"/>. It may wait: the mesh then reads more slowly.</summary>
@@ -62,6 +63,7 @@ internal sealed class MeshEventLines : IDisposable
         _mesh.PeerDisconnected -= OnDisconnected;
         _mesh.MemberJoined -= OnMemberJoined;
         _mesh.MemberLeft -= OnMemberLeft;
+        _mesh.MessagesMissed -= OnMissed;
         _status.Flush();
         _status.Dispose();
     }
@@ -137,6 +139,9 @@ internal sealed class MeshEventLines : IDisposable
 
     private void OnMemberLeft(object? sender, MemberLeft left) =>
         Emit("member-left", ("peerId", left.PeerId.ToString()), ("networkName", left.NetworkName.Value));
+
+    private void OnMissed(object? sender, MessagesMissed missed) =>
+        Emit("messages-missed", ("origin", missed.Origin.ToString()), ("networkName", missed.NetworkName.Value), ("count", missed.Count));
 
     private void OnConnected(object? sender, PeerLinked peer)
     {

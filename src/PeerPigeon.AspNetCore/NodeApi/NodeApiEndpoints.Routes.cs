@@ -148,7 +148,8 @@ internal sealed partial class NodeApiEndpoints
         {
             IsEndless = static _ => true,
             Description = "Each event is one JSON object, as in `join --json`: status, network, peer-connected, peer-disconnected, message, binary, stream, "
-                + "member-joined, member-left, error. A stream begins with the status. With Last-Event-ID it goes on behind that event; where that is not "
+                + "member-joined, member-left, messages-missed, error. A stream begins with the status. "
+                + "With Last-Event-ID it goes on behind that event; where that is not "
                 + $"possible, it begins with the event `gap` (`missed`: how many are lost, or null), what is left, and the status. The last {EventHistory.MaxEvents} "
                 + $"events are kept while anybody reads and for {EventHistory.Linger.TotalMinutes:0} minutes after. At most {ServerSentEvents.MaxStreams} streams; one more gets 503, or, if it asks for "
                 + "text/event-stream, as browsers do, a stream that ends after the error `busy`, so that it comes back; "

@@ -138,7 +138,7 @@ internal sealed class JsonCommandLoop : IDisposable
             fields.OptionalFlag("allowLegacyEncryption"))),
         "groupKey" => _mesh.AddGroupKey(fields.Value("key")),
         "binary" => await _mesh.SendBinaryAsync(fields.Peer("to"), fields.Bytes("base64"), stop),
-        "stream" => await _mesh.SendFileAsync(fields.Peer("to"), fields.Text("path"), stop),
+        "stream" => await _mesh.SendFileAsync(fields.Peer("to"), fields.Text("path"), fields.OptionalFlag("confirm"), stop),
         "status" => _mesh.Status(),
         "peers" => _mesh.Peers(),
         "members" => _mesh.Members(),

@@ -26,11 +26,14 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
 
     /// <summary>Room for one more file.</summary>
     /// <param name="announced">Bytes that its sender says will come; null: it did not say. Nothing is set aside for them.</param>
+    /// <param name="continued">The incomplete file that it continues, which no longer counts by itself.</param>
     /// <exception cref="IOException">There is none; the message says why, and what to do.</exception>
-    public Part Begin(long? announced)
+    public Part Begin(long? announced, string? continued = null)
     {
         lock (_gate)
         {
+            if (continued is not null && _kept.Remove(continued, out long counted))
+                _bytes -= counted;
             if (_kept.Count + _underWay >= MaxFiles)
                 ForgetGone();
             if (_kept.Count + _underWay >= MaxFiles)
@@ -41,11 +44,12 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
         }
     }
 
-    private void Add(Part part, int bytes)
+    private void Add(Part part, long bytes, bool isWritten)
     {
         lock (_gate)
         {
-            Check(bytes);
+            if (!isWritten)
+                Check(bytes);
             _bytes += bytes;
             part.Bytes += bytes;
         }
@@ -57,9 +61,14 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
         {
             _underWay--;
             if (part.KeptAs is { } path)
+            {
+                _bytes -= _kept.GetValueOrDefault(path);
                 _kept[path] = part.Bytes;
+            }
             else
+            {
                 _bytes -= part.Bytes;
+            }
         }
     }
 
@@ -109,7 +118,10 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
 
         /// <summary>Takes room for what is about to be written.</summary>
         /// <exception cref="IOException">There is none.</exception>
-        public void Add(int bytes) => share.Add(this, bytes);
+        public void Add(int bytes) => share.Add(this, bytes, isWritten: false);
+
+        /// <summary>Counts what is on the disk already.</summary>
+        public void AddWritten(long bytes) => share.Add(this, bytes, isWritten: true);
 
         public void Dispose() => share.End(this);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Terminal;
@@ -5,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Writes what neighbours send as streams into one directory. No name of theirs leads out of it, and nothing is overwritten.</summary>
+/// <summary>Writes what members send as streams into one directory. No name of theirs leads out of it, and nothing is overwritten.</summary>
 internal sealed class FileReceiver : IDisposable
 {
     /// <summary>Bytes of one file, 4 GiB; a longer one is given up. More: one neighbour can fill more of the disk.</summary>
@@ -14,12 +15,17 @@ internal sealed class FileReceiver : IDisposable
     // Bytes of a name, 200; file systems take 255, and a file that is under way has a longer one.
     private const int MaxNameBytes = 200;
 
+    private static readonly TimeSpan StandstillTime = TimeSpan.FromSeconds(2);
+
+    private readonly ConcurrentDictionary<string, Claim> _claims = new(StringComparer.Ordinal);
+    private readonly PartialFiles _parts;
     private readonly IPeerPigeonMesh _mesh;
     private readonly string _directory;
     private readonly DiskShare _share;
     private readonly Transfers _transfers;
     private readonly Action<string> _show;
     private readonly Paint _paint;
+    private long _sweptAt;
 
     /// <param name="mesh">Whose neighbours send.</param>
     /// <param name="directory">Where the files go; made if it is not there.</param>
@@ -33,6 +39,8 @@ internal sealed class FileReceiver : IDisposable
     {
         (_mesh, _directory, _transfers, _show, _paint) = (mesh, Directory.CreateDirectory(directory).FullName, transfers, show, paint);
         _share = new(_directory, quotaBytes, free);
+        _parts = new(_directory, transfers.Time);
+        Sweep(namesAll: true);
         mesh.StreamReceived += OnStream;
     }
 
@@ -46,9 +54,11 @@ internal sealed class FileReceiver : IDisposable
             Printable.Of(last).Where(
                 c => !char.IsControl(c)
                     && !Path.GetInvalidFileNameChars().Contains(c) && c is not ('\\' or ':' or '*' or '?' or '"' or '<' or '>' or '|')))
-            .Trim().TrimStart('.');
-        if (safe.Length == 0)
-            safe = $"stream-{string.Concat(id.Where(char.IsAsciiLetterOrDigit).Take(8))}";
+            .Trim();
+        if (safe.Trim('.').Length == 0)
+            safe = $"stream-{string.Concat(id.Where(char.IsAsciiLetterOrDigit).TakeLast(8))}";
+        else if (safe[0] == '.')
+            safe = $"_{safe}";      // shells and tools run hidden files such as .bashrc and .env unasked
         string ending = Path.GetExtension(safe) is { Length: < 12 } extension ? extension : "";
         if (Encoding.UTF8.GetByteCount(safe) <= MaxNameBytes)
             return safe;
@@ -56,68 +66,137 @@ internal sealed class FileReceiver : IDisposable
         return string.Concat(safe.EnumerateRunes().TakeWhile(rune => (left -= rune.Utf8SequenceLength) >= 0)) + ending;
     }
 
-    private void OnStream(object? sender, MeshStream stream) => _ = TakeAsync(stream);
-
-    private async Task TakeAsync(MeshStream stream)
+    /// <summary>Keeps one file. What goes wrong with it is shown, and ends nothing else.</summary>
+    /// <param name="file">What comes.</param>
+    /// <param name="resumable">The part that it continues, and that stays if the stream breaks; null: it has none.</param>
+    /// <returns>Whether it is on the disk.</returns>
+    internal async Task<bool> TakeAsync(IncomingFile file, string? resumable = null)
     {
-        await TakeAsync(stream.From, stream.FileName, stream.Id, stream.TotalSize, stream.ReadAllAsync());
-        stream.Abort("the receiver does not keep it");       // of a whole one nothing is left to give up
-    }
-
-    /// <summary>Keeps one file. A stream is its neighbour's affair: what goes wrong with it is said, and harms nobody.</summary>
-    internal async Task TakeAsync(PeerId sender, string? fileName, string id, long? size, IAsyncEnumerable<ReadOnlyMemory<byte>> chunks)
-    {
-        string name = SafeName(fileName, id), from = _paint.Name(sender);
-        string? part = null;
+        string part = resumable ?? _parts.NewPath(file.Name);
         try
         {
-            using Transfers.Transfer transfer = _transfers.Start($"from {sender.ToShortString()}  {name}", size);
-            if (size > MaxFileBytes)
-                throw TooLong();
-            using DiskShare.Part room = _share.Begin(size);
-            (FileStream file, part) = Create(name);
-            long read = 0;
-            await using (file)
-            {
-                await foreach (ReadOnlyMemory<byte> chunk in chunks)
-                {
-                    if ((read += chunk.Length) > MaxFileBytes)
-                        throw TooLong();
-                    room.Add(chunk.Length);
-                    await file.WriteAsync(chunk);
-                    transfer.Add(chunk.Length);
-                }
-            }
-
-            string kept = room.KeptAs = Keep(part, name);
-            part = null;
-            _show($"{from} → you  {Path.GetFileName(kept)}, {ProgressText.Bytes(read)}, in {_directory}");
+            (string kept, long bytes) = await ReceiveAsync(file, part);
+            _show($"{_paint.Name(file.Sender)} → you  {Path.GetFileName(kept)}, {ProgressText.Bytes(bytes)}, in {_directory}");
+            return true;
         }
         catch (Exception fault) when (fault is MeshException or IOException or UnauthorizedAccessException)
         {
-            _show(_paint.Fault($"! {name} from {sender.ToShortString()} is not kept: {Printable.Of(fault.Message)}"));
-        }
-        finally
-        {
-            if (part is not null)
-                File.Delete(part);
+            bool stays = fault is MeshException && resumable is not null && new FileInfo(part) is { Exists: true, Length: > 0 };
+            if (!stays)
+                PartialFiles.TryDelete(part);
+            string rest = stays ? "; it goes on from there if it is sent again within a day" : "";
+            _show(_paint.Fault($"! {file.Name} from {file.Sender.ToShortString()} is not kept: {Printable.Of(fault.Message)}{rest}"));
+            return false;
         }
     }
 
     private static IOException TooLong() => new($"it exceeds {ProgressText.Bytes(MaxFileBytes)}, the most that one file may have; split it");
 
-    private (FileStream File, string Path) Create(string name)
+    private void OnStream(object? sender, MeshStream stream) => _ = TakeAsync(stream);
+
+    private async Task TakeAsync(MeshStream stream)
     {
-        string path = Path.Combine(_directory, $".{Guid.NewGuid():n}.{name}.part");
-        return (new FileStream(path, FileMode.CreateNew, FileAccess.Write), path);
+        stream.ConfirmsManually = true;
+        var file = new IncomingFile(stream.From, SafeName(stream.FileName, stream.Id), stream.TotalSize, stream.ReadAllAsync())
+        {
+            ResumeAsync = part => stream.ResumeAsync(part),
+        };
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        // Only a proven sender learns anything about a part.
+        string? part = stream is { IsProven: true, TotalSize: { } size } ? _parts.PathOf(stream.From, file.Name, size) : null;
+        if (part is not null && !await TryClaimAsync(part, new(stream, done.Task)))
+            part = null;
+        SweepHourly();
+        bool isKept = await TakeAsync(file, part);
+        if (part is not null)
+            _claims.TryRemove(part, out _);
+        done.SetResult();
+        if (isKept)
+            stream.Confirm();
+        else
+            stream.Abort($"it cannot keep the file: it has no room, or the file exceeds {MaxFileBytes >> 30} GiB");
+    }
+
+    // A stream that still waits for a sender which has restarted makes way. One that moves is another file of that name and size.
+    private async Task<bool> TryClaimAsync(string part, Claim claim)
+    {
+        if (_claims.TryGetValue(part, out Claim? earlier))
+        {
+            long before = earlier.Stream.BytesReceived;
+            await Task.WhenAny(earlier.Done, Task.Delay(StandstillTime, _transfers.Time));
+            if (earlier.Stream.BytesReceived == before && before < earlier.Stream.TotalSize)
+            {
+                earlier.Stream.Abort("the sender has begun it again");
+                await earlier.Done;
+            }
+        }
+
+        return _claims.TryAdd(part, claim);
+    }
+
+    private async Task<(string Path, long Bytes)> ReceiveAsync(IncomingFile incoming, string part)
+    {
+        using Transfers.Transfer transfer = _transfers.Start($"from {incoming.Sender.ToShortString()}  {incoming.Name}", incoming.Size);
+        if (incoming.Size > MaxFileBytes)
+            throw TooLong();
+        using DiskShare.Part room = _share.Begin(incoming.Size - (File.Exists(part) ? new FileInfo(part).Length : 0), continued: part);
+        room.KeptAs = part;
+        long length;
+        await using (var file = new FileStream(part, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None))
+        {
+            length = await incoming.ResumeAsync(file);
+            if (length > 0)
+                _show($"{_paint.Name(incoming.Sender)}  {incoming.Name} resumes at {ProgressText.Bytes(length)}");
+            room.AddWritten(length);
+            transfer.Add(length);
+            await foreach (ReadOnlyMemory<byte> chunk in incoming.Chunks)
+            {
+                if ((length += chunk.Length) > MaxFileBytes)
+                    throw TooLong();
+                room.Add(chunk.Length);
+                await file.WriteAsync(chunk);
+                transfer.Add(chunk.Length);
+            }
+
+            // The sender may delete its original as soon as it has the confirmation.
+            await Task.Run(() => file.Flush(flushToDisk: true));
+        }
+
+        return (room.KeptAs = Keep(part, incoming.Name), length);
+    }
+
+    private void SweepHourly()
+    {
+        if (_transfers.Time.GetElapsedTime(_sweptAt) >= TimeSpan.FromHours(1))
+            Sweep(namesAll: false);
+    }
+
+    private void Sweep(bool namesAll)
+    {
+        _sweptAt = _transfers.Time.GetTimestamp();
+        try
+        {
+            foreach ((string name, long bytes, bool isRemoved) in _parts.Sweep().Where(part => namesAll || part.IsRemoved))
+            {
+                string fate = isRemoved ? "removed, as the rest did not come within a day" : "it goes on from there if it is sent again";
+                _show($"{Printable.Of(name)} is incomplete at {ProgressText.Bytes(bytes)}: {fate}");
+            }
+        }
+        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        {
+            _show(_paint.Fault($"! incomplete files in {_directory} cannot be listed: {Printable.Of(fault.Message)}"));
+        }
     }
 
     // Under the first name that is free; several files may come under one name at once.
     private string Keep(string part, string name)
     {
+        string stem = Path.GetFileNameWithoutExtension(name);
+        if (stem.EndsWith(".tar", StringComparison.OrdinalIgnoreCase))
+            stem = Path.GetFileNameWithoutExtension(stem);
         for (var i = 1; ; i++)
         {
-            string path = Path.Combine(_directory, i == 1 ? name : $"{Path.GetFileNameWithoutExtension(name)} ({i}){Path.GetExtension(name)}");
+            string path = Path.Combine(_directory, i == 1 ? name : $"{stem} ({i}){name[stem.Length..]}");
             try
             {
                 File.Move(part, path);
@@ -128,4 +207,17 @@ internal sealed class FileReceiver : IDisposable
             }
         }
     }
+
+    private sealed record Claim(MeshStream Stream, Task Done);
+}
+
+/// <summary>A file that a member sends.</summary>
+/// <param name="Sender">Who.</param>
+/// <param name="Name">A safe name for it.</param>
+/// <param name="Size">What the sender says; null if it does not.</param>
+/// <param name="Chunks">Its content, from where <see cref="ResumeAsync"/> says.</param>
+internal sealed record IncomingFile(PeerId Sender, string Name, long? Size, IAsyncEnumerable<ReadOnlyMemory<byte>> Chunks)
+{
+    /// <summary>As <see cref="MeshStream.ResumeAsync"/>.</summary>
+    public Func<Stream, Task<long>> ResumeAsync { get; init; } = static _ => Task.FromResult(0L);
 }

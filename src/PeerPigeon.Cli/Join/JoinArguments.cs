@@ -53,6 +53,9 @@ internal sealed record JoinArguments
     /// <summary>Bytes that neighbours may put there in all.</summary>
     public long SaveQuotaBytes { get; init; } = (long)DiskShare.DefaultQuotaGiB << 30;
 
+    /// <summary>Bytes a second of all outgoing streams; null: as the settings say.</summary>
+    public long? UploadLimit { get; init; }
+
     public string? NetworkSecret { get; init; }
 
     /// <summary>The key of a private network; null: the network is open.</summary>

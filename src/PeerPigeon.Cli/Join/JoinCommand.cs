@@ -82,10 +82,13 @@ internal static class JoinCommand
         "--state", "Directory in which the peer's key, and so its id, and its preferences live across starts");
 
     private static readonly Option<string?> Save = Values.Directory(
-        "--save", $"Directory for files that linked peers send, {FileReceiver.MaxFileBytes >> 30} GiB each at most; not with --json [default: they are refused; with --json they are read for their sums]");
+        "--save", $"Directory for files that members send, {FileReceiver.MaxFileBytes >> 30} GiB each at most; not with --json [default: they are refused; with --json they are read for their sums]");
 
     private static readonly Option<int?> SaveQuota = Values.Number(
-        "--save-quota", 1, 1_000_000, "GiB", $"GiB that linked peers may put into the directory of --save in all; {DiskShare.MinFreeBytes >> 30} GiB of the disk stays free in any case [default: {DiskShare.DefaultQuotaGiB}]");
+        "--save-quota", 1, 1_000_000, "GiB", $"GiB that members may put into the directory of --save in all; {DiskShare.MinFreeBytes >> 30} GiB of the disk stays free in any case [default: {DiskShare.DefaultQuotaGiB}]");
+
+    private static readonly Option<int?> UploadLimit = Values.Number(
+        "--upload-limit", 1, 10_000_000, "kB/s", "kB a second that all outgoing files together may send [default: no limit]");
 
     private static readonly Option<FileInfo?> Secret = Values.File(
         "--network-secret-file", "File with a secret that all members of the network share: strangers then cannot recognise its peers while they are away (see docs/security.md)");
@@ -106,7 +109,8 @@ internal static class JoinCommand
         Verb verb = new("join", "One peer in a named network.")
         {
             Hub, OtherHubs, HubToken, Network, NoFallback, Unlisted, MaxPeers, MinPeers, PeerIdText, Link, DirectListen, DirectAdvertise, Udp,
-            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, Key, Secret, Config, Json, Verbose,
+            IceServer, IceServerFile, Http, HttpToken, Newcomers, NewcomerToken, Npm, State, Save, SaveQuota, UploadLimit, Key, Secret,
+            Config, Json, Verbose,
         };
         verb.Sections = Sections();
         verb.SetAction(parsed => JoinVerb.RunAsync(Read(parsed), around));
@@ -165,6 +169,7 @@ internal static class JoinCommand
             StatePath = parsed.GetValue(State),
             SavePath = parsed.GetValue(Save),
             SaveQuotaBytes = (long)(parsed.GetValue(SaveQuota) ?? DiskShare.DefaultQuotaGiB) << 30,
+            UploadLimit = parsed.GetValue(UploadLimit) * 1000L,
             NetworkSecret = parsed.GetValue(Secret) is { } file ? ReadSecret(file) : null,
             NetworkKey = KeyOf(parsed),
             Config = parsed.GetValue(Config),
@@ -222,6 +227,7 @@ internal static class JoinCommand
             "member-joined      peerId, networkName, verified; member-left without the latter",
             "message            from, content, networkName, messageId, hops, direct, encrypted (so that this peer or a group alone can read it), verified,",
             "                   and bridged where a bridge brought it",
+            "messages-missed    origin, networkName, count",
             "binary, stream     from, size, sha256; of a stream more",
             "dht-changed        key, found: after dhtSubscribe",
             "document-changed   name, document (null: deleted, or for others), isDeleted: after storeWatch",

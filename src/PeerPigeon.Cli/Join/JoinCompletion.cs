@@ -22,7 +22,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
         return (words[0], words.Length) switch
         {
             ("/dm", 2) => Matching(start, Everybody(), words[1]),
-            ("/file", 2) => Matching(start, Linked(), words[1]),
+            ("/file", 2) => Matching(start, Everybody(), words[1]),
             ("/file", _) => Files(before),
             ("/network", 2) => Matching(start, networks.Names(), words[1]),
             ("/fallback", 2) => Matching(start, ["off", "on"], words[1]),
@@ -40,8 +40,6 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
             [.. candidates.Where(candidate => candidate.StartsWith(typed, StringComparison.OrdinalIgnoreCase) && Printable.Is(candidate))
                 .Distinct(StringComparer.Ordinal)
                 .Order(StringComparer.Ordinal)]);
-
-    private IEnumerable<string> Linked() => Short([.. mesh.GetPeers().Select(peer => peer.PeerId)]);
 
     private IEnumerable<string> Everybody() =>
         Short(

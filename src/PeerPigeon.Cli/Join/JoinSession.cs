@@ -21,6 +21,9 @@ internal sealed class JoinSession
     // Where nobody reads the goodbye, nobody misses it.
     private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(2);
 
+    // A send may complete on a thread that reads links, and the next read may block.
+    private const ConfigureAwaitOptions AfterYield = ConfigureAwaitOptions.ForceYielding;
+
     private readonly IPeerPigeonMesh _mesh;
     private readonly JoinArguments _arguments;
     private readonly Surroundings _around;
@@ -139,25 +142,52 @@ internal sealed class JoinSession
         Func<CancellationToken, Task<InputLine>> readAsync, TextCommands commands, LineWriter output, CancellationToken stopping)
     {
         HashSet<Task> running = [];
+        List<Task> files = [];
         while (true)
         {
             InputLine line = await readAsync(stopping);
             running.RemoveWhere(task => task.IsCompleted);
+            files.RemoveAll(task => task.IsCompleted);
             string text = Encoding.UTF8.GetString(line.Utf8);
             if (line.Kind == LineKind.End)
                 return false;
-            if (line.Kind == LineKind.TooLong)
-                output.Write($"! the line exceeds {LineReader.MaxLineBytes} bytes; split it");
-            else if (TextCommands.IsQuit(text))
+            if (TextCommands.IsQuit(text))
                 break;
+            // A pipe can wait. A person must still be able to type /quit.
+            if (running.Count >= JsonCommandLoop.MaxRunning && !_around.InIsTerminal)
+                running.Remove(await Task.WhenAny(running).WaitAsync(stopping).ConfigureAwait(AfterYield));
+            if (line.Kind == LineKind.TooLong)
+            {
+                output.Write($"! the line exceeds {LineReader.MaxLineBytes} bytes; split it");
+            }
             else if (running.Count >= JsonCommandLoop.MaxRunning)
+            {
                 output.Write($"! {running.Count} lines still wait to be sent; this one is given up");
+            }
             else
-                running.Add(commands.RunAsync(text, stopping));
+            {
+                Task command = commands.RunAsync(text, stopping);
+                running.Add(command);
+                if (TextCommands.IsFile(text))
+                    files.Add(command);
+            }
         }
 
-        await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.LastCommands, _around.Time, stopping));
+        await FinishAsync(running, files, output, stopping);
         return true;
+    }
+
+    private async Task FinishAsync(HashSet<Task> running, List<Task> files, LineWriter output, CancellationToken stopping)
+    {
+        if (files.Count > 0)
+            output.Write($"waiting for {files.Count} {(files.Count == 1 ? "file" : "files")} to arrive; Ctrl+C ends at once");
+        await Task.WhenAll(files).WaitAsync(stopping);
+        // For as long as lines keep going out.
+        do
+            await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.LastCommands, _around.Time, stopping));
+        while (running.RemoveWhere(task => task.IsCompleted) > 0 && running.Count > 0);
+        if (running.Count > 0)
+            output.Write($"! {running.Count} {(running.Count == 1 ? "line" : "lines")} may not have been sent");
     }
 
     // The end of the input is not the end of the peer; a fault in reading it is.

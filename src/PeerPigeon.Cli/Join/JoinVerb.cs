@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Cli.Join;
 
@@ -18,6 +19,8 @@ internal static class JoinVerb
         using StderrLog log = new(around.Error, arguments.Verbose);
         using var telemetry = Telemetry.Start(Environment.GetEnvironmentVariable);
         Config overlay = arguments.Link.Over(Overlay.Read("join", arguments.Config, arguments.Verbose, around.Error));
+        if (arguments.UploadLimit is { } limit)
+            overlay = HoconConfig.Parse($"peerpigeon.stream.max-rate = {limit}").WithFallback(overlay);
         await using PeerHost host = await PeerHost.StartAsync("join", arguments.Config, overlay, log, mesh =>
         {
             mesh.NetworkName = arguments.Network.Value;

@@ -21,20 +21,20 @@ internal sealed class TextCommands
         ("/fallback on|off", "whether it may go to the global network"),
         ("/connect [URL]", "to the hub, or to another"),
         ("/disconnect", "say goodbye and stay here"),
-        ("/file ID PATH", "send a file to a linked peer"),
+        ("/file ID PATH", "send a file to a member"),
         ("/networks", "which networks the hub lists, with their peers"),
         ("/dht put K V", "keep a value in the network: JSON, or a text"),
         ("/dht get K", "read it, from any member"),
         ("/dht delete K", "delete it"),
         .. TextDocuments.Usages,
         ("/help", "this list"),
-        ("/quit", "say goodbye and end"),
+        ("/quit", "wait for files under way, say goodbye and end"),
     ];
 
     private readonly IPeerPigeonMesh _mesh;
     private readonly MeshCommands _commands;
     private readonly Action<string> _show;
-    private readonly Transfers _transfers;
+    private readonly FileSender _files;
     private readonly Paint _paint;
 
     public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, Paint paint)
@@ -42,7 +42,7 @@ internal sealed class TextCommands
         _mesh = mesh;
         _commands = commands;
         _show = show;
-        _transfers = transfers;
+        _files = new(mesh, transfers, show, paint);
         _paint = paint;
     }
 
@@ -54,6 +54,9 @@ internal sealed class TextCommands
 
     /// <summary>Whether the line asks for the end of the peer.</summary>
     public static bool IsQuit(string line) => line.Trim() == "/quit";
+
+    /// <summary>Whether the line sends a file.</summary>
+    public static bool IsFile(string line) => line.StartsWith("/file ", StringComparison.Ordinal);
 
     /// <summary>Does what one line asks for, and says so if it cannot be done. Lines may wait side by side.</summary>
     public async Task RunAsync(string line, CancellationToken stop)
@@ -149,7 +152,7 @@ internal sealed class TextCommands
             return;
         }
 
-        PeerId to = Find(who, FindWhere.Members);
+        PeerId to = Find(who);
         SentDirectMessage sent = await _commands.SendDirectAsync(to, new JValue(text), requireEncryption: false, stop);
         _show($"→ {_paint.Name(to)}  {(sent.Acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
     }
@@ -190,32 +193,7 @@ internal sealed class TextCommands
             return;
         }
 
-        PeerId to = Find(who, FindWhere.Links);
-        FileStream given = Open(JoinCompletion.Home(path));
-        string name = Path.GetFileName(given.Name);
-        await using OfferedFile file = new(given, _transfers.Time);
-        using Transfers.Transfer transfer = _transfers.Start($"to {to.ToShortString()}  {Printable.Of(name)}", file.Length);
-        try
-        {
-            SentStream sent = await _mesh.SendStreamAsync(to, file, new StreamOptions { FileName = name }, transfer, stop);
-            _show($"→ {_paint.Name(to)}  {Printable.Of(name)}, {ProgressText.Bytes(sent.Bytes)}, sent");
-        }
-        catch (MeshException refused) when (refused.Message.Contains(FileRefuser.Reason, StringComparison.Ordinal))
-        {
-            throw new MeshException(refused.Code, $"{to.ToShortString()} does not take {name}: {FileRefuser.Reason}");
-        }
-    }
-
-    private static FileStream Open(string path)
-    {
-        try
-        {
-            return File.OpenRead(path);
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
-        {
-            throw new MeshException(MeshErrors.BadCommand, $"the file cannot be read: {fault.Message}");
-        }
+        await _files.SendAsync(Find(who), path, stop);
     }
 
     private async Task ShowNetworksAsync(CancellationToken stop)
@@ -227,28 +205,21 @@ internal sealed class TextCommands
             _show($"{Printable.Of((string)network["name"]!),-12}  {network["peers"]} at home there, {network["active"]} in it now, {network["fallback"]} away in global");
     }
 
-    private enum FindWhere
-    {
-        Links,
-        Members,
-    }
-
     // A whole id may be anybody's; a part of one can only mean somebody whom we know.
-    private PeerId Find(string text, FindWhere where)
+    private PeerId Find(string text)
     {
         if (PeerId.TryParse(text, out PeerId whole))
             return whole;
-        IEnumerable<PeerId> ids = _mesh.GetPeers().Select(peer => peer.PeerId);
-        if (where == FindWhere.Members)
-            ids = ids.Concat(_mesh.GetMembers().Members.Select(member => member.PeerId));
+        IEnumerable<PeerId> ids = _mesh.GetPeers().Select(peer => peer.PeerId).Concat(_mesh.GetMembers().Members.Select(member => member.PeerId));
         PeerId[] known = [.. ids.Where(id => id != _mesh.PeerId && id.ToString().StartsWith(text, StringComparison.OrdinalIgnoreCase)).Distinct()];
-        string whom = where == FindWhere.Members ? "known" : "linked";
         return known switch
         {
             [PeerId one] => one,
-            [] => throw new MeshException(MeshErrors.UnknownPeer, $"no {whom} peer's id begins with '{Values.Shown(text)}'; give all {PeerId.TextLength} characters, or see /peers{(where == FindWhere.Members ? " and /members" : "")}"),
+            [] => throw new MeshException(
+                MeshErrors.UnknownPeer,
+                $"no known peer's id begins with '{Values.Shown(text)}'; give all {PeerId.TextLength} characters, or see /peers and /members"),
             _ => throw new MeshException(
-                MeshErrors.UnknownPeer, $"{known.Length} {whom} peers' ids begin with '{Values.Shown(text)}'; give more characters"),
+                MeshErrors.UnknownPeer, $"{known.Length} known peers' ids begin with '{Values.Shown(text)}'; give more characters"),
         };
     }
 

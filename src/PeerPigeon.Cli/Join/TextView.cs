@@ -22,6 +22,7 @@ internal sealed class TextView : IDisposable
         mesh.StatusChanged += OnStatus;
         mesh.MessageReceived += OnMessage;
         mesh.BinaryReceived += OnBinary;
+        mesh.MessagesMissed += OnMissed;
         mesh.PeerConnected += OnConnected;
         mesh.PeerDisconnected += OnDisconnected;
     }
@@ -32,6 +33,7 @@ internal sealed class TextView : IDisposable
         _mesh.StatusChanged -= OnStatus;
         _mesh.MessageReceived -= OnMessage;
         _mesh.BinaryReceived -= OnBinary;
+        _mesh.MessagesMissed -= OnMissed;
         _mesh.PeerConnected -= OnConnected;
         _mesh.PeerDisconnected -= OnDisconnected;
     }
@@ -58,6 +60,9 @@ internal sealed class TextView : IDisposable
         : _paint.Name(message.From);
 
     private void OnBinary(object? sender, MeshBinary binary) => _show($"{_paint.Name(binary.From)} → you  {Counted.Of(binary.Data.Length, "byte")}");
+
+    private void OnMissed(object? sender, MessagesMissed missed) =>
+        _show(_paint.Fault($"! missed {missed.Count} {(missed.Count == 1 ? "message" : "messages")} of {missed.Origin.ToShortString()}"));
 
     private void OnConnected(object? sender, PeerLinked peer) => _show($"{_paint.Good("+")} {_paint.Name(peer.PeerId)}");
 

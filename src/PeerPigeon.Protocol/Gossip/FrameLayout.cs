@@ -10,4 +10,5 @@ internal struct FrameLayout
     public JsonSlice Message;
     public JsonSlice Bridge;
     public JsonSlice Salt;
+    public JsonSlice Sequence;
 }

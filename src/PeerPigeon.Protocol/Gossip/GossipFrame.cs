@@ -91,6 +91,12 @@ public sealed class GossipFrame
     /// <summary>The encoded frame.</summary>
     public ReadOnlyMemory<byte> Utf8 { get; }
 
+    /// <summary>The number of a broadcast among those of its origin; null if it has none. The signature does not cover it.</summary>
+    internal long? Sequence =>
+        _layout.Sequence.Kind == RawJsonKind.Number && JsonNumber.TryInteger(_layout.Sequence.Of(Utf8.Span), 0, JsonNumber.MaxSafeInteger, out long number)
+            ? number
+            : null;
+
     /// <summary>False if the id commits to other numbers than the content has: see <see cref="NumberCommitment"/>.</summary>
     internal bool HasCommittedNumbers =>
         !NumberCommitment.IsIn(Id) || (IdAt(_layout.Salt) is { } salt && salt != Id && NumberCommitment.IdOf(Content, salt) == Id);
@@ -123,10 +129,10 @@ public sealed class GossipFrame
         BridgeTrail? bridge = null) =>
         CreateSalted(id, salt: null, subtype, content, from, to, network, timestamp, signature, message, bridge);
 
-    /// <summary>The same, for an id that <see cref="NumberCommitment"/> may have derived from a salt.</summary>
+    /// <summary>The same with a <see cref="Sequence"/>, or for an id that <see cref="NumberCommitment"/> derived from a salt.</summary>
     internal static GossipFrame CreateSalted(
         FrameId id, FrameId? salt, string subtype, RawJson content, PeerId from, PeerId? to, NetworkName network, long timestamp,
-        FrameSignature? signature, FrameId? message, BridgeTrail? bridge)
+        FrameSignature? signature, FrameId? message, BridgeTrail? bridge, long? sequence = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(subtype);
         if (content.IsAbsent)
@@ -157,6 +163,14 @@ public sealed class GossipFrame
         output.Close(']');
         layout.Message = WriteId(ref output, "message"u8, message);
         layout.Salt = WriteId(ref output, "salt"u8, salt);
+        if (sequence is { } number)
+        {
+            output.Name("seq"u8);
+            int start = output.Written.Length;
+            output.Integer(number);
+            layout.Sequence = new(start, output.Written.Length - start, RawJsonKind.Number, Escaped: false);
+        }
+
         if (bridge is not null)
             layout.Bridge = bridge.Write(ref output);
         // Native peers do not need the list, so it must not make the frame too large for them.

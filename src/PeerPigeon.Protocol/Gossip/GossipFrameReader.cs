@@ -10,10 +10,11 @@ internal static class GossipFrameReader
     public const int TypeSlot = 1;
 
     public static readonly MemberNames Names = new(
-        "id", "type", "subtype", "content", "from", "to", "networkName", "timestamp", "ttl", "path", "sig", "message", "bridge", "numbers", "salt");
+        "id", "type", "subtype", "content", "from", "to", "networkName", "timestamp", "ttl", "path", "sig", "message", "bridge", "numbers", "salt",
+        "seq");
 
     private const int IdSlot = 0, SubtypeSlot = 2, ContentSlot = 3, FromSlot = 4, ToSlot = 5, NetworkSlot = 6, TimestampSlot = 7, TtlSlot = 8,
-        PathSlot = 9, SignatureSlot = 10, MessageSlot = 11, BridgeSlot = 12, NumbersSlot = 13, SaltSlot = 14;
+        PathSlot = 9, SignatureSlot = 10, MessageSlot = 11, BridgeSlot = 12, NumbersSlot = 13, SaltSlot = 14, SequenceSlot = 15;
 
     /// <summary>Reads a frame whose members are found and whose type is known to be gossip.</summary>
     public static bool TryRead(
@@ -43,7 +44,7 @@ internal static class GossipFrameReader
         frame = new(source, new FrameLayout
         {
             Id = slots[IdSlot], Ttl = slots[TtlSlot], Path = slots[PathSlot], Signature = slots[SignatureSlot], Message = slots[MessageSlot],
-            Bridge = slots[BridgeSlot], Salt = slots[SaltSlot],
+            Bridge = slots[BridgeSlot], Salt = slots[SaltSlot], Sequence = slots[SequenceSlot],
         })
         {
             Id = id,

@@ -7,7 +7,8 @@ public abstract partial record LinkControl
 {
     private static readonly MemberNames Names =
         new("type", "kind", "agent", "capabilities", "links", "maxPeers", "nonce", "reason", "peers", "ids", "hops", "ages", "graft", "origin", "here", "frame",
-            "known", "gone", "announcements", "content");
+            "known", "gone", "announcements", "content", "ranges", "stream", "offset", "size", "sha256", "name", "mimeType", "restartable", "continues",
+            "checksum");
 
     private LinkControl()
     {
@@ -186,7 +187,9 @@ public abstract partial record LinkControl
             "members" => new KnownMembers(members.KnownMembers("known"), members.KnownMembers("gone")),
             "announcements" => new Announcements(members.HandedAnnouncements("announcements")),
             "records" => new Records(members.Raw("content")),
-            _ => null,
+            "behind" => new Behind(),
+            "skipped" => ReadSkipped(ref members),
+            var other => ReadTransfer(other, ref members),
         };
         if (members.Done(out rejection))
             return true;

@@ -61,6 +61,12 @@ public static class Capabilities
     /// <summary>Has all documents of its home network: <see cref="Subtypes.Document"/>, <see cref="RecordMessage.Documents"/>.</summary>
     public const string Documents = "storage/1";
 
+    /// <summary>Is told when broadcasts wait for it, and which ones it will not get.</summary>
+    public const string Backlog = "backlog/1";
+
+    /// <summary>Takes streams that resume and are confirmed, also over a link that is opened for them.</summary>
+    public const string Streams = "streams/1";
+
     /// <summary>A hub: replies to <see cref="SignalKind.IceServers"/>.</summary>
     public const string IceServers = "ice-servers/1";
 
@@ -69,5 +75,5 @@ public static class Capabilities
 
     internal static readonly MemberNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
-        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay);
+        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams);
 }

@@ -9,6 +9,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
 
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
     {
+        ConnectCallback = LinkSockets.ConnectAsync,
         UseProxy = false,
         AllowAutoRedirect = false,
         UseCookies = false,

@@ -42,6 +42,8 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
 
     public long PendingBytes => _channel.PendingBytes;
 
+    public long UnsentBytes => PendingBytes;      // the socket holds little more than is in flight: see LinkSockets
+
     public long SendLimit { get; }
 
     public int MaxFrameBytes { get; }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -124,6 +125,7 @@ internal sealed class DirectListener : IAsyncDisposable
 
         try
         {
+            LinkSockets.LimitUnsent(context.Features.Get<IConnectionSocketFeature>()?.Socket);
             OpenSocket socket = await WebSocketUpgrade.AcceptAsync(context, _options.KeepAliveInterval, _options.KeepAliveTimeout);
             return await _greeter.ReceiveAsync(socket, ticket);
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
@@ -13,6 +14,7 @@ namespace PeerPigeon.Transport;
 public sealed class InMemoryNetwork
 {
     private readonly List<MemoryConnection> _connections = [];
+    private readonly ConcurrentDictionary<PeerId, (MemoryLine? Up, MemoryLine? Down)> _lines = new();
     private readonly Lock _rulesGate = new();
     private volatile MemoryPartition[] _partitions = [];
     private volatile HashSet<(PeerId, PeerId)> _unlinkable = [];
@@ -56,6 +58,31 @@ public sealed class InMemoryNetwork
     /// <param name="self">The peer.</param>
     /// <param name="namesAttempts">Whether its offers name their attempt; those of a 1.1.3 peer do not, and by that it is told apart.</param>
     public ILinkTransport CreateTransport(PeerId self, bool namesAttempts = true) => new MemoryTransport(this, self, namesAttempts);
+
+    /// <summary>Puts a peer behind a line of limited rate, which all of its links share. Frames sent from now on pass it.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="upBytesPerSecond">The rate at which it sends; null: unlimited.</param>
+    /// <param name="downBytesPerSecond">The rate at which it receives; null: unlimited.</param>
+    /// <param name="bufferBytes">What the line's router queues in each direction. More waits at the sender.</param>
+    public void LimitBandwidth(PeerId peer, long? upBytesPerSecond, long? downBytesPerSecond, long bufferBytes = 16_384)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(upBytesPerSecond ?? 1, 1, nameof(upBytesPerSecond));
+        ArgumentOutOfRangeException.ThrowIfLessThan(downBytesPerSecond ?? 1, 1, nameof(downBytesPerSecond));
+        ArgumentOutOfRangeException.ThrowIfNegative(bufferBytes);
+        _lines[peer] = (Line(upBytesPerSecond), Line(downBytesPerSecond));
+
+        MemoryLine? Line(long? rate) => rate is null ? null : new(rate.Value, bufferBytes);
+    }
+
+    /// <summary>Passes a frame through the sender's line and the receiver's.</summary>
+    /// <inheritdoc cref="MemoryLine.Pass" path="/returns" />
+    internal (long SentAt, long PassedAt) Transmit(PeerId from, PeerId to, long bytes)
+    {
+        long now = Clock.Now;
+        (long SentAt, long PassedAt) up = _lines.GetValueOrDefault(from).Up?.Pass(now, bytes) ?? (now, now);
+        (long SentAt, long PassedAt) down = _lines.GetValueOrDefault(to).Down?.Pass(now, bytes) ?? (now, now);
+        return (Math.Max(up.SentAt, down.SentAt), Math.Max(up.PassedAt, down.PassedAt));
+    }
 
     /// <summary>Cuts <paramref name="island"/> off from every other peer, both ways, until the result is disposed.</summary>
     public IDisposable Partition(IEnumerable<PeerId> island) => Add(new(this, island, null, bothWays: true));

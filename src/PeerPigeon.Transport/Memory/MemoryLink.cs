@@ -12,6 +12,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
     private readonly DeliveryQueue<MemoryItem> _inbox;
     private readonly SeededRandom _random;
     private readonly Lock _sending = new();
+    private readonly Queue<(long SentAt, long Cost)> _unsent = [];
     private MemoryLink _remote = null!;
     private volatile ILinkReceiver? _receiver;
     private volatile bool _closing;
@@ -24,6 +25,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
     private string? _reason;
     private long _unreleased;
     private long _pending;
+    private long _unsentBytes;
     private long _bytesIn;
     private long _bytesOut;
     private long _lastInOrder;
@@ -53,6 +55,20 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
     public bool IsSealed => IsProven;
 
     public long PendingBytes => Interlocked.Read(ref _pending);
+
+    public long UnsentBytes
+    {
+        get
+        {
+            if (Interlocked.Read(ref _remote._unreleased) > _network.Options.ReceiveWindow)
+                return PendingBytes;
+            lock (_sending)
+            {
+                ForgetSent();
+                return _unsentBytes;
+            }
+        }
+    }
 
     public long SendLimit => _network.Options.SendLimit;
 
@@ -209,7 +225,12 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
 
     private void Dispatch(LinkFrame frame, InMemoryNetworkOptions options, InMemoryNetworkCounters counters)
     {
-        long due = _network.Clock.Now + options.Latency(_random);
+        long cost = LinkCost.Of(frame.Payload.Length);
+        (long sentAt, long passedAt) = _network.Transmit(Local, Remote, cost);
+        _unsent.Enqueue((sentAt, cost));
+        _unsentBytes += cost;
+        ForgetSent();
+        long due = passedAt + options.Latency(_random);
         if (_random.Chance(options.Reordering))
         {
             Interlocked.Increment(ref counters.Reordered);
@@ -221,8 +242,14 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
         }
 
         _lastOfAll = Math.Max(due, _lastOfAll);
-        Interlocked.Add(ref _pending, LinkCost.Of(frame.Payload.Length));
+        Interlocked.Add(ref _pending, cost);
         _remote._inbox.Enqueue(new(frame.Payload, frame.IsBinary, null), due);
+    }
+
+    private void ForgetSent()
+    {
+        while (_unsent.TryPeek(out (long SentAt, long Cost) first) && first.SentAt <= _network.Clock.Now)
+            _unsentBytes -= _unsent.Dequeue().Cost;
     }
 
     // The other end learns it as over a real network: it hears nothing, whether or not a partition is healed meanwhile.

@@ -54,6 +54,9 @@ public interface ILink
     /// <summary>Bytes accepted and not yet handed to the network, a fixed cost per frame included, so that empty frames are bounded too.</summary>
     long PendingBytes { get; }
 
+    /// <summary>Bytes that a frame sent now would wait behind: those of <see cref="PendingBytes"/> that are not in flight. 0 if unknown.</summary>
+    long UnsentBytes => 0;
+
     /// <summary>The largest <see cref="PendingBytes"/> at which a frame is still taken. Links without a bound of their own have none.</summary>
     long SendLimit => long.MaxValue;
 

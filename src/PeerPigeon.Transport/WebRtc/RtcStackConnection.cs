@@ -20,6 +20,9 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
 
     public long BufferedBytes => _connection.BufferedBytes;
 
+    /// <inheritdoc cref="PeerConnection.SentBytes" />
+    public long SentBytes => _connection.SentBytes;
+
     public ReadOnlyMemory<byte> LocalFingerprint => _connection.LocalFingerprint;
 
     public ReadOnlyMemory<byte> RemoteFingerprint => _channel is null ? default : _connection.RemoteFingerprint;

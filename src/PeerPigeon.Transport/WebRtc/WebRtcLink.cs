@@ -68,6 +68,8 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
 
     public long PendingBytes => _connection.BufferedBytes;
 
+    public long UnsentBytes => _connection is RtcStackConnection own ? Math.Max(0, BytesOut - own.SentBytes) : 0;
+
     public long BytesIn => Interlocked.Read(ref _bytesIn);
 
     public long BytesOut => Interlocked.Read(ref _bytesOut);

@@ -178,6 +178,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     /// <summary>Makes known how much is acknowledged, once per turn of the engine.</summary>
     public void Publish()
     {
+        _budget.SentBytes = _session?.SentBytes ?? 0;
         long waiting = _session is { } session ? session.BufferedBytes + (session.BufferedMessages * SendBudget.MessageCost) : 0;
         if (_budget.Settle(_given - waiting) && !_isOver)
             Observer.Tell(observer => observer.OnBufferedLow(_connection));

@@ -35,6 +35,9 @@ public sealed class PeerConnection : IDisposable
     /// <summary>Bytes accepted and not yet acknowledged by the other side, <c>64</c> a message included.</summary>
     public long BufferedBytes => _budget.Waiting;
 
+    /// <inheritdoc cref="SendBudget.SentBytes" />
+    internal long SentBytes => _budget.SentBytes;
+
     /// <summary>Sends refused because <see cref="RtcOptions.SendLimit"/> was reached.</summary>
     public long FullSends => Interlocked.Read(ref _fullSends);
 

@@ -52,7 +52,10 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>Bytes of payload queued or not yet acknowledged.</summary>
     public long BufferedBytes => _channels?.Association.BufferedBytes ?? 0;
 
-    /// <summary>The same in messages.</summary>
+    /// <summary>Bytes of payload that were put into packets, retransmissions not counted.</summary>
+    public long SentBytes => _channels?.Association.Statistics.BytesSent ?? 0;
+
+    /// <summary>Messages queued or not yet acknowledged.</summary>
     public int BufferedMessages => _channels?.Association.BufferedMessages ?? 0;
 
     /// <summary>Whether channels can be opened.</summary>

@@ -12,6 +12,7 @@ internal sealed class SendBudget(long limit, long low)
 
     private long _charged;
     private long _settled;
+    private long _sent;
     private TaskCompletionSource? _room;
     private volatile bool _wasFull;
     private volatile bool _isOver;
@@ -25,6 +26,13 @@ internal sealed class SendBudget(long limit, long low)
             long settled = Volatile.Read(ref _settled);
             return Volatile.Read(ref _charged) - settled;
         }
+    }
+
+    /// <summary>Bytes of payload that have gone out so far.</summary>
+    public long SentBytes
+    {
+        get => Volatile.Read(ref _sent);
+        set => Volatile.Write(ref _sent, value);
     }
 
     /// <summary>Done when there is room again. Ask before trying to charge.</summary>

@@ -62,7 +62,7 @@ public sealed class FileReceiverTests : IDisposable
             yield return new byte[Chunk];
         }
 
-        await files.TakeAsync(Sender, "a.txt", "id", size, Chunks());
+        await files.TakeAsync(new(Sender, "a.txt", size, Chunks()));
 
         Assert.False(read);
         Assert.Contains(said, Assert.Single(_shown), StringComparison.Ordinal);
@@ -111,7 +111,7 @@ public sealed class FileReceiverTests : IDisposable
 
     private string[] Kept() => [.. Directory.EnumerateFiles(_directory).Select(file => Path.GetFileName(file)!).Order(StringComparer.Ordinal)];
 
-    private static Task TakeAsync(FileReceiver files, string name, int chunks) => files.TakeAsync(Sender, name, "id", size: null, Chunks(chunks));
+    private static Task<bool> TakeAsync(FileReceiver files, string name, int chunks) => files.TakeAsync(new(Sender, name, Size: null, Chunks(chunks)));
 
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> Chunks(int count)
     {

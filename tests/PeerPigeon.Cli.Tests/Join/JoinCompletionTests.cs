@@ -61,7 +61,7 @@ public class JoinCompletionTests
     [Theory]
     [InlineData("../../etc/passwd", "passwd")]
     [InlineData("C:\\boot.ini", "boot.ini")]
-    [InlineData(".bashrc", "bashrc")]
+    [InlineData(".bashrc", "_.bashrc")]
     [InlineData("..", "stream-ab12")]
     [InlineData(null, "stream-ab12")]
     [InlineData("a\u001b[31mb.txt", "au001b[31mb.txt")]

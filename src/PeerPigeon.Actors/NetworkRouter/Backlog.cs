@@ -1,0 +1,178 @@
+using System.Collections.Immutable;
+using Akka.Event;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// Broadcasts that wait for slow neighbours (docs/algorithms.md, "Slow members"). A frame counts once, however many it waits for.
+/// When they are too many or too old, the oldest is dropped and its neighbours are told.
+/// </summary>
+/// <param name="mesh">The limits, and the count of bytes that all networks of the mesh share.</param>
+/// <param name="network">The network.</param>
+/// <param name="neighbours">Each has its own queue.</param>
+/// <param name="answers">Paces publishers.</param>
+/// <param name="clock">The time.</param>
+/// <param name="log">Hears that a neighbour skips ahead.</param>
+internal sealed class Backlog(
+    MeshContext mesh, NetworkName network, Neighbours neighbours, PublisherAnswers answers, IActorClock clock, ILoggingAdapter log)
+{
+    private readonly GossipCounters _counts = mesh.Counters.Gossip;
+
+    /// <summary>Sends a broadcast to a neighbour, or lets it wait.</summary>
+    public void Send(Neighbour neighbour, KeptFrame frame)
+    {
+        if (!neighbour.Backlog.IsBlocked)
+        {
+            Push(neighbour, frame);
+            return;
+        }
+
+        if (neighbour.Backlog.Contains(frame.Id))
+            return;
+        if (!IsWaiting(frame.Id))
+            _counts.AddBacklog(NeighbourBacklog.CostOf(frame.Utf8.Length));
+        neighbour.Backlog.Add(frame);
+        Trim();
+    }
+
+    /// <summary>The neighbour got the broadcast another way.</summary>
+    public void Cancel(Neighbour neighbour, FrameId id)
+    {
+        if (!neighbour.Backlog.Contains(id))
+            return;
+        Remove(neighbour, id);
+        answers.Release();
+    }
+
+    public void OnBlocked(NetworkRouterProtocol.LinkBlocked blocked)
+    {
+        if (neighbours.Find(blocked.Peer) is not { } neighbour)
+            return;
+        bool wasBlocked = neighbour.Backlog.IsBlocked;
+        (neighbour.Backlog.IsBlocked, neighbour.Backlog.BytesPerSecond) = (true, blocked.BytesPerSecond);
+        answers.Release();
+        Trim();
+        if (!wasBlocked)
+            return;
+        neighbour.BusyAt = clock.Now;      // our requests to it are late too
+        TellSkipped(neighbour);
+        if (neighbour.Takes(Capabilities.Backlog))
+            neighbour.Tell(new LinkControl.Behind());
+    }
+
+    /// <summary>Gives a link its next batch.</summary>
+    /// <returns>Whether broadcasts still wait here for it.</returns>
+    public bool Serve(NetworkRouterProtocol.FetchBacklog fetch)
+    {
+        if (neighbours.Find(fetch.Peer) is not { } neighbour)
+            return false;
+        Trim();
+        // It stays blocked until a fetch finds nothing, so that a link which only just keeps up is measured throughout.
+        bool isBlocked = neighbour.Backlog.IsBlocked = neighbour.Backlog.Oldest is not null;
+        Push(neighbour, fetch.Bytes);
+        if (!isBlocked)
+        {
+            TellSkipped(neighbour);
+            neighbour.Backlog.IsSkipping = false;
+        }
+
+        answers.Release();
+        return isBlocked;
+    }
+
+    /// <summary>The network is left: each link gets all that waits, and sends what it can before it closes.</summary>
+    public void Flush()
+    {
+        foreach (Neighbour neighbour in neighbours.All)
+        {
+            TellSkipped(neighbour);
+            Push(neighbour, long.MaxValue);
+            neighbour.Backlog.IsBlocked = false;
+        }
+
+        answers.Release();
+    }
+
+    /// <summary>A link ended. Its peer finds out what it lacks from the sequence numbers.</summary>
+    public void Forget(Neighbour gone)
+    {
+        while (gone.Backlog.Oldest is { } frame)
+        {
+            Remove(gone, frame.Id);
+            mesh.Counters.Drop(DropReason.LinkFull);
+        }
+    }
+
+    private static void Push(Neighbour neighbour, KeptFrame frame) => neighbour.Send(new(frame.Utf8) { IsBroadcast = true });
+
+    private static void TellSkipped(Neighbour neighbour)
+    {
+        ImmutableArray<BroadcastRange> ranges = neighbour.Backlog.TakeSkipped();
+        if (!ranges.IsEmpty && neighbour.Takes(Capabilities.Backlog))
+            neighbour.Tell(new LinkControl.Skipped(ranges));
+    }
+
+    private void Push(Neighbour neighbour, long bytes)
+    {
+        while (bytes > 0 && neighbour.Backlog.Oldest is { } frame)
+        {
+            Remove(neighbour, frame.Id);
+            Push(neighbour, frame);
+            bytes -= frame.Utf8.Length;
+        }
+    }
+
+    private void Remove(Neighbour neighbour, FrameId id)
+    {
+        if (neighbour.Backlog.Remove(id) is { } frame && !IsWaiting(id))
+            _counts.AddBacklog(-NeighbourBacklog.CostOf(frame.Utf8.Length));
+    }
+
+    private bool IsWaiting(FrameId id)
+    {
+        foreach (Neighbour neighbour in neighbours.All)
+        {
+            if (neighbour.Backlog.Contains(id))
+                return true;
+        }
+
+        return false;
+    }
+
+    private void Trim()
+    {
+        // Publications that still await their answer are the caller's, and so may the one be that is just being added.
+        long limit = mesh.Settings.Link.BacklogBytes + answers.HeldBytes + NeighbourBacklog.CostOf(ProtocolLimits.Default.MaxFrameBytes);
+        // An older frame could be delivered twice.
+        DateTimeOffset expired = clock.Now - mesh.Settings.Router.SeenWindow;
+        while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired))
+            Skip(slowest, oldest);
+    }
+
+    private Neighbour? Slowest()
+    {
+        Neighbour? slowest = null;
+        foreach (Neighbour neighbour in neighbours.All)
+        {
+            if (neighbour.Backlog.Oldest?.AcceptedAt < (slowest?.Backlog.Oldest?.AcceptedAt ?? DateTimeOffset.MaxValue))
+                slowest = neighbour;
+        }
+
+        return slowest;
+    }
+
+    private void Skip(Neighbour neighbour, KeptFrame frame)
+    {
+        Remove(neighbour, frame.Id);
+        mesh.Counters.Drop(DropReason.LinkFull);
+        if (!neighbour.Backlog.IsSkipping)
+            MeshLog.NeighbourSkips.To(log, neighbour.Peer, network);
+        neighbour.Backlog.IsSkipping = true;
+        DataFrameCodec.TryDecode(frame.Utf8, ProtocolLimits.Default, out DataFrame? decoded, out _);
+        neighbour.Backlog.AddSkipped(frame.Origin, decoded?.Gossip?.Sequence);
+        if (neighbour.Backlog.HasManySkipped)
+            TellSkipped(neighbour);
+    }
+}

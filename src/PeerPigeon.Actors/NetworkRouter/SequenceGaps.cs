@@ -1,0 +1,85 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>The sequence numbers of one run of one origin that are known to exist and have not arrived.</summary>
+internal sealed class SequenceGaps
+{
+    /// <summary>The low bits of a sequence number count. The others are random, and tell an origin's runs apart.</summary>
+    public const int CounterBits = 32;
+
+    private const int MaxGaps = 256;
+
+    private readonly List<Gap> _gaps = [];      // ascending
+    private long? _lowest;
+    private long _highestReceived = -1;
+    private long _givenUp;
+
+    /// <summary>The highest number that is known to exist.</summary>
+    public long Highest { get; private set; } = -1;
+
+    public bool IsComplete => _gaps.Count == 0 && _givenUp == 0;
+
+    /// <summary>A broadcast arrived for the first time.</summary>
+    public void Add(long number, DateTimeOffset now)
+    {
+        // It was reported as missed on a neighbour's word. A false report must not hide the gaps to come.
+        if (number > _highestReceived && _gaps.Count == 0)
+            Highest = Math.Min(Highest, number);
+        _highestReceived = Math.Max(_highestReceived, number);
+        if (number == Highest + 1 && _lowest is not null)
+        {
+            Highest = number;
+            return;
+        }
+
+        Expect(number, number, now);
+        Fill(number, now);
+    }
+
+    /// <summary>These broadcasts exist, and so do all between them and those that were known.</summary>
+    public void Expect(long first, long last, DateTimeOffset now)
+    {
+        if (_lowest is not { } lowest)
+            (_lowest, lowest, Highest) = (first, first, first - 1);
+        if (first < lowest)
+            _gaps.Insert(0, new(first, lowest - 1, now));
+        if (last > Highest)
+            _gaps.Add(new(Highest + 1, last, now));
+        (_lowest, Highest) = (Math.Min(first, lowest), Math.Max(last, Highest));
+        while (_gaps.Count > MaxGaps)
+        {
+            _givenUp += _gaps[0].Count;
+            _gaps.RemoveAt(0);
+        }
+    }
+
+    /// <summary>Gives up the gaps that have not shrunk since a time.</summary>
+    /// <returns>How many broadcasts they hold.</returns>
+    public long GiveUp(DateTimeOffset since)
+    {
+        long count = _givenUp + _gaps.Where(gap => gap.ChangedAt <= since).Sum(gap => gap.Count);
+        _gaps.RemoveAll(gap => gap.ChangedAt <= since);
+        _givenUp = 0;
+        return count;
+    }
+
+    // A backlog arrives in order, so the gaps above a broadcast that came late are likely to be filled too.
+    private void Fill(long number, DateTimeOffset now)
+    {
+        int index = _gaps.FindLastIndex(gap => gap.First <= number);
+        if (index < 0 || _gaps[index].Last < number)
+            return;
+        Gap filled = _gaps[index];
+        _gaps.RemoveAt(index);
+        for (int i = index; i < _gaps.Count; i++)
+            _gaps[i] = _gaps[i] with { ChangedAt = now };
+        if (number < filled.Last)
+            _gaps.Insert(index, new(number + 1, filled.Last, now));
+        if (number > filled.First)
+            _gaps.Insert(index, filled with { Last = number - 1 });
+    }
+
+    private readonly record struct Gap(long First, long Last, DateTimeOffset ChangedAt)
+    {
+        public long Count => Last - First + 1;
+    }
+}

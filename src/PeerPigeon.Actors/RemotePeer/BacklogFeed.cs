@@ -1,0 +1,57 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.NetworkRouterProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The link's side of the router's <see cref="Backlog"/>: says when broadcasts should wait there, and fetches them in batches.</summary>
+/// <param name="peer">The neighbour.</param>
+/// <param name="router">Has the backlog.</param>
+internal sealed class BacklogFeed(PeerId peer, IActorRef router)
+{
+    private const long MinBatchBytes = 16 * 1024;
+    private const int RateSeconds = 10;
+
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Queue<(DateTimeOffset At, long Sent)> _samples = [];
+    private DateTimeOffset _reportedAt;
+    private bool _isFetching;
+
+    /// <summary>Whether the router keeps broadcasts back.</summary>
+    public bool IsBlocked { get; private set; }
+
+    /// <summary>Broadcasts wait for the link. While that lasts the router hears its rate every second.</summary>
+    /// <param name="sent">Bytes that the link has sent so far.</param>
+    /// <param name="now">The time.</param>
+    public void OnWaiting(long sent, DateTimeOffset now)
+    {
+        if (IsBlocked && now - _reportedAt < ReportInterval)
+            return;
+        if (!IsBlocked)
+            _samples.Clear();
+        (IsBlocked, _reportedAt) = (true, now);
+        _samples.Enqueue((now, sent));
+        (DateTimeOffset since, long before) = _samples.Count > RateSeconds ? _samples.Dequeue() : _samples.Peek();
+        long? rate = _samples.Count >= RateSeconds ? (long)((sent - before) / (now - since).TotalSeconds) : null;
+        router.Tell(new LinkBlocked(peer, rate));
+    }
+
+    /// <summary>Fetches more before the link runs dry.</summary>
+    /// <param name="queued">Bytes of broadcasts that wait at the link.</param>
+    /// <param name="window">Bytes that the link takes at a time.</param>
+    public void OnDrained(long queued, long window)
+    {
+        long batch = Math.Max(MinBatchBytes, window);
+        if (!IsBlocked || _isFetching || queued > batch)
+            return;
+        _isFetching = true;
+        router.Tell(new FetchBacklog(peer, batch));
+    }
+
+    /// <summary>The batch has arrived.</summary>
+    /// <param name="isBlocked">Whether the router still keeps broadcasts back.</param>
+    public void OnFetched(bool isBlocked) => (_isFetching, IsBlocked) = (false, IsBlocked && isBlocked);
+
+    public void Reset() => _isFetching = IsBlocked = false;
+}

@@ -1,0 +1,33 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Passes the frames of transfers on: to an outgoing transfer of this link, or to the actor that has the incoming ones.</summary>
+/// <param name="remote">The neighbour.</param>
+/// <param name="outgoing">The transfers that go to it.</param>
+/// <param name="streams">The network's <see cref="StreamsActor"/>.</param>
+/// <param name="self">The actor of the link, to which it replies.</param>
+internal sealed class TransferFrames(RemoteEnd remote, OutgoingTransfers outgoing, IActorRef streams, IActorRef self)
+{
+    private bool _hasIncoming;
+
+    /// <param name="frame">The frame.</param>
+    /// <param name="bytes">The binary frame that it announced, if any.</param>
+    public void Take(LinkControl.Transfer frame, InboundFrame? bytes = null)
+    {
+        if (bytes is null && outgoing.TryTake(frame))
+            return;
+        _hasIncoming = true;
+        streams.Tell(new TransferProtocol.Heard(remote.Id, remote.Link is { IsProven: true }, frame, bytes), self);
+    }
+
+    public void OnLinkEnded(LinkEnding ending)
+    {
+        outgoing.BreakAll(ending);
+        if (_hasIncoming)
+            streams.Tell(new TransferProtocol.LinkEnded(ending), self);
+        _hasIncoming = false;
+    }
+}

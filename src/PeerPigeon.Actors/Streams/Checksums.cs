@@ -1,0 +1,33 @@
+using System.Security.Cryptography;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The SHA-256 of a stream's content.</summary>
+internal static class Checksums
+{
+    public static IncrementalHash Create() => IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
+    /// <summary>The hash of what was added so far, in lower-case hex.</summary>
+    public static string Of(IncrementalHash hash) => Convert.ToHexStringLower(hash.GetCurrentHash());
+
+    /// <summary>Adds the next bytes of a stream.</summary>
+    /// <param name="hash">Gets them.</param>
+    /// <param name="content">Is read.</param>
+    /// <param name="count">How many, unless it ends before.</param>
+    /// <param name="advanced">Called after each read.</param>
+    /// <param name="stop">Cancels it.</param>
+    /// <returns>How many were added.</returns>
+    public static async Task<long> AppendAsync(IncrementalHash hash, Stream content, long count, Action? advanced, CancellationToken stop)
+    {
+        var buffer = new byte[StreamSource.MaxBlockBytes];
+        long added = 0;
+        while (added < count && await content.ReadAsync(buffer.AsMemory(0, (int)Math.Min(buffer.Length, count - added)), stop) is > 0 and var read)
+        {
+            hash.AppendData(buffer, 0, read);
+            added += read;
+            advanced?.Invoke();
+        }
+
+        return added;
+    }
+}

@@ -1,0 +1,114 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>One incoming transfer, from its opening until its sender can no longer ask what became of it.</summary>
+/// <param name="stream">What the application reads.</param>
+/// <param name="reader">The reader's side of it.</param>
+/// <param name="now">When it was opened.</param>
+internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader, DateTimeOffset now)
+{
+    private long _acknowledged;
+    private long _activity;
+    private DateTimeOffset _activeAt = now;
+
+    public MeshStream Stream => stream;
+
+    /// <summary>The actor of the link that brings it; null while there is none.</summary>
+    public IActorRef? Link { get; private set; }
+
+    /// <summary>When it last lost its link, arrived whole, or ended.</summary>
+    public DateTimeOffset ChangedAt { get; private set; } = now;
+
+    /// <summary>Where the application wants it to begin; null while it has not said.</summary>
+    public LinkControl.TransferAccept? Accept { get; private set; }
+
+    /// <summary>The offset of the next byte; null before the first.</summary>
+    public long? Received { get; private set; }
+
+    /// <summary>Whether all of it has arrived.</summary>
+    public bool IsWhole { get; private set; }
+
+    /// <summary>The confirmation, or the refusal.</summary>
+    public LinkControl.Transfer? Result { get; private set; }
+
+    public bool IsArriving => !IsWhole && Result is null;
+
+    /// <summary>It comes over this link from now on. The sender hears where things stand.</summary>
+    public void Attach(IActorRef link)
+    {
+        (Link, _acknowledged) = (link, 0);
+        if ((Result ?? (Received is { } offset ? new LinkControl.TransferAccept(stream.Id, offset, Sha256: null) : Accept)) is { } state)
+            Say(state);
+    }
+
+    public void Detach(DateTimeOffset at) => (Link, ChangedAt) = (null, at);
+
+    /// <summary>The application says something.</summary>
+    public void OnReader(LinkControl.Transfer frame, DateTimeOffset at)
+    {
+        if (Result is not null)
+            return;
+        switch (frame)
+        {
+            case LinkControl.TransferAccept accept:
+                Accept = accept;
+                break;
+            case LinkControl.TransferAck ack:
+                _acknowledged = ack.Offset;
+                break;
+            case LinkControl.TransferAbort abort:
+                Fail(abort.Reason, at);
+                return;
+            default:
+                (Result, ChangedAt) = (frame, at);
+                break;
+        }
+
+        Say(frame);
+    }
+
+    /// <summary>Moves on by bytes that arrived at an offset.</summary>
+    /// <returns>False if others were due.</returns>
+    public bool TryAdvance(long offset, int bytes)
+    {
+        if (Received is { } due ? offset != due : Accept is null || (offset != 0 && offset != Accept.Offset))
+            return false;
+        reader.Begin(offset);
+        Received = offset + bytes;
+        return true;
+    }
+
+    public void Complete(string? sha256, DateTimeOffset at)
+    {
+        (IsWhole, ChangedAt, reader.Sha256) = (true, at, sha256);
+        stream.Complete();
+    }
+
+    /// <summary>Gives it up, with what is not read yet, and tells the sender.</summary>
+    public void Fail(string reason, DateTimeOffset at)
+    {
+        if (Result is not null)
+            return;
+        (Result, ChangedAt) = (new LinkControl.TransferAbort(stream.Id, reason), at);
+        stream.Break(reason);
+        stream.Abandon(reason);
+        Say(Result);
+    }
+
+    /// <summary>Acknowledges what a slow reader has taken since the last time.</summary>
+    /// <returns>How long the application has kept it waiting.</returns>
+    public TimeSpan Tick(DateTimeOffset at)
+    {
+        long read = stream.BytesRead;
+        if (read > 0 && reader.Start + read > _acknowledged)
+            Say(new LinkControl.TransferAck(stream.Id, _acknowledged = reader.Start + read));
+        bool isWaiting = Accept is null || stream.BytesReceived > read;
+        if (!isWaiting || read + reader.Activity != _activity)
+            (_activity, _activeAt) = (read + reader.Activity, at);
+        return at - _activeAt;
+    }
+
+    private void Say(LinkControl.Transfer frame) => Link?.Tell(new TransferProtocol.Reply(frame));
+}

@@ -1,0 +1,179 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The transfers that come to this peer in one network, over any link.</summary>
+/// <remarks>
+/// A chunk gives its place in the link's receive window back at once, so that a slow reader holds up no messages: its sender has a window of its
+/// own. Only while very much is unread do chunks keep their place.
+/// </remarks>
+/// <param name="mesh">The limits.</param>
+/// <param name="network">The network.</param>
+/// <param name="self">Hears from readers, on any thread.</param>
+/// <param name="application">Gets new streams.</param>
+/// <param name="clock">When to acknowledge, and to look for neglected transfers.</param>
+internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, IActorRef self, IActorRef application, IActorClock clock) : IFrameOwner
+{
+    private const long MaxBufferedBytes = 64 << 20;
+    private const int MaxTransfers = 4096;
+
+    private readonly StreamSettings _settings = mesh.Settings.Stream;
+    private readonly Dictionary<(PeerIdentity From, string Id), IncomingTransfer> _transfers = [];
+    private long _bufferedBytes;
+
+    /// <summary>Whether a transfer still needs this link.</summary>
+    public bool Uses(IActorRef link) => _transfers.Values.Any(transfer => transfer.Result is null && link.Equals(transfer.Link));
+
+    public void Take(TransferProtocol.Heard heard, IActorRef link)
+    {
+        IncomingTransfer? transfer = _transfers.GetValueOrDefault((heard.Peer, heard.Frame.Id));
+        if (heard.Frame is LinkControl.TransferOpen open)
+        {
+            if (transfer is null)
+                Begin(heard, open, link);
+            else if (heard.IsProven || !transfer.Stream.IsProven)
+                transfer.Attach(link);
+            return;
+        }
+
+        if (transfer is not { IsArriving: true } || !link.Equals(transfer.Link))
+        {
+            heard.Bytes?.Release();
+            return;
+        }
+
+        switch (heard.Frame)
+        {
+            case LinkControl.TransferData data:
+                Add(transfer, data.Offset, heard.Bytes!);
+                break;
+            case LinkControl.TransferEnd end when transfer.TryAdvance(end.Size, 0):
+                transfer.Complete(end.Sha256, clock.Now);
+                break;
+            case LinkControl.TransferEnd end:
+                Refuse(transfer, $"{transfer.Received ?? 0} of {end.Size} bytes came");
+                break;
+            case LinkControl.TransferAbort abort:
+                transfer.Fail($"the sender aborted it: {abort.Reason}", clock.Now);
+                break;
+        }
+    }
+
+    public void OnReader(TransferProtocol.FromReader said) => _transfers.GetValueOrDefault((said.Peer, said.Frame.Id))?.OnReader(said.Frame, clock.Now);
+
+    public void OnLinkEnded(IActorRef link, LinkEnding ending)
+    {
+        foreach (((PeerIdentity, string) key, IncomingTransfer transfer) in _transfers.Where(entry => link.Equals(entry.Value.Link)).ToArray())
+        {
+            transfer.Detach(clock.Now);
+            if (!ending.LeftNetwork || !transfer.IsArriving)
+                continue;
+            // Forgotten, so that a sender which comes back can start over.
+            transfer.Fail($"the link ended ({ending.Reason})", clock.Now);
+            _transfers.Remove(key);
+        }
+    }
+
+    /// <summary>The network ends. What came whole can still be read.</summary>
+    public void BreakAll(string reason)
+    {
+        foreach (IncomingTransfer transfer in _transfers.Values)
+            transfer.Stream.Break(reason);
+    }
+
+    void IFrameOwner.OnReleased(InboundFrame frame) => Interlocked.Add(ref _bufferedBytes, -LinkCost.Of(frame.Payload.Length));
+
+    private void Begin(TransferProtocol.Heard heard, LinkControl.TransferOpen open, IActorRef link)
+    {
+        if (FaultOf(heard.Peer, open) is { } fault)
+        {
+            mesh.Counters.Drop(DropReason.StreamRefused);
+            link.Tell(new TransferProtocol.Reply(new LinkControl.TransferAbort(open.Id, fault)));
+            return;
+        }
+
+        void Tell(LinkControl.Transfer frame) => self.Tell(new TransferProtocol.FromReader(heard.Peer, frame), ActorRefs.NoSender);
+        var reader = new TransferReader(open, Tell);
+        var init = new StreamFrame.Init(open.Id, open.Name is null ? "binary" : "file", 0)
+        {
+            FileName = open.Name, MimeType = open.MimeType, TotalSize = open.Size,
+        };
+        var stream = new MeshStream(heard.Peer, network, init, reason => Tell(new LinkControl.TransferAbort(open.Id, reason)), reader)
+        {
+            IsProven = heard.IsProven,
+        };
+        IncomingTransfer transfer = _transfers[(heard.Peer, open.Id)] = new(stream, reader, clock.Now);
+        transfer.Attach(link);
+        if (!open.IsRestartable)
+            transfer.OnReader(new LinkControl.TransferAccept(open.Id, 0, Sha256: null), clock.Now);
+        if (!clock.IsRunning("transfers"))
+            clock.Every("transfers", TimeSpan.FromSeconds(1), Tick);
+        application.Tell(new NetworkProtocol.StreamArrived(stream));
+    }
+
+    private string? FaultOf(PeerId from, LinkControl.TransferOpen open) =>
+        open.Continues ? "it no longer has the beginning of this stream"
+        : open.Size > _settings.MaxBytes ? $"{open.Size} bytes exceed stream.max-bytes ({_settings.MaxBytes})"
+        : _transfers.Values.Count(other => other is { IsArriving: true, Link: not null } && other.Stream.From == from) >= _settings.Incoming
+            ? $"{_settings.Incoming} streams (stream.incoming) are under way already"
+        : !TryMakeRoom() ? $"{MaxTransfers} streams wait to be read already"
+        : null;
+
+    private bool TryMakeRoom()
+    {
+        if (_transfers.Count < MaxTransfers)
+            return true;
+        foreach ((PeerIdentity, string) key in _transfers.Where(entry => entry.Value.Result is not null).Select(entry => entry.Key).ToArray())
+            _transfers.Remove(key);
+        return _transfers.Count < MaxTransfers;
+    }
+
+    private void Add(IncomingTransfer transfer, long offset, InboundFrame bytes)
+    {
+        int length = bytes.Payload.Length;
+        string? fault = offset + length > _settings.MaxBytes ? $"more than stream.max-bytes ({_settings.MaxBytes})"
+            : !transfer.TryAdvance(offset, length) ? $"bytes came at offset {offset} where {transfer.Received ?? 0} was due"
+            : null;
+        if (fault is not null)
+        {
+            bytes.Release();
+            Refuse(transfer, fault);
+        }
+        else if (Interlocked.Read(ref _bufferedBytes) >= MaxBufferedBytes)
+        {
+            transfer.Stream.Add(bytes);
+        }
+        else
+        {
+            Interlocked.Add(ref _bufferedBytes, LinkCost.Of(length));
+            transfer.Stream.Add(new(bytes.Payload, isBinary: true, owner: this));
+            bytes.Release();
+        }
+    }
+
+    private void Refuse(IncomingTransfer transfer, string reason)
+    {
+        mesh.Counters.Drop(DropReason.StreamRefused);
+        transfer.Fail(reason, clock.Now);
+    }
+
+    private void Tick()
+    {
+        DateTimeOffset now = clock.Now;
+        foreach (((PeerIdentity, string) key, IncomingTransfer transfer) in _transfers.ToArray())
+        {
+            bool isOld = now - transfer.ChangedAt >= _settings.ResumeTimeout;
+            if (transfer.Result is null && transfer.Tick(now) >= _settings.Patience)
+                Refuse(transfer, $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)");
+            else if (isOld && transfer is { IsArriving: true, Link: null })
+                transfer.Fail($"the link ended, and the sender did not resume within {_settings.ResumeTimeout.TotalSeconds} s", now);
+            else if (isOld && !transfer.IsArriving && (transfer.Result is not null || transfer.Stream.BytesRead == transfer.Stream.BytesReceived))
+                _transfers.Remove(key);
+        }
+
+        if (_transfers.Count == 0)
+            clock.Cancel("transfers");
+    }
+}

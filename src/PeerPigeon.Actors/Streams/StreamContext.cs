@@ -1,0 +1,41 @@
+using Akka.Actor;
+using Akka.Event;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What the outgoing streams of one mesh share. They run in their callers' tasks, so any thread may use this.</summary>
+/// <param name="mesh">The settings, and the source of ids.</param>
+/// <param name="scheduler">The clock of the actors, which is virtual in simulations.</param>
+/// <param name="log">Hears of failures that no caller awaits any more.</param>
+internal sealed class StreamContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)
+{
+    private readonly Lock _gate = new();
+    private Random? _random;
+
+    public StreamSettings Settings => mesh.Settings.Stream;
+
+    public DateTimeOffset Now => scheduler.Now;
+
+    public ILoggingAdapter Log => log;
+
+    /// <summary>The limit of all streams together; null if there is none.</summary>
+    public Throttle? Throttle { get; } = mesh.Settings.Stream.MaxRate > 0 ? new(mesh.Settings.Stream.MaxRate) : null;
+
+    public string NewId()
+    {
+        Span<byte> bytes = stackalloc byte[FrameId.ByteLength];
+        lock (_gate)
+            (_random ??= mesh.Ports.NewRandom()).NextBytes(bytes);
+        return $"stream-{Convert.ToHexStringLower(bytes)}";
+    }
+
+    public Task DelayAsync(TimeSpan delay, CancellationToken stop)
+    {
+        if (delay <= TimeSpan.Zero)
+            return Task.CompletedTask;
+        var due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        scheduler.Advanced.ScheduleOnce(delay, due.SetResult);
+        return due.Task.WaitAsync(stop);
+    }
+}

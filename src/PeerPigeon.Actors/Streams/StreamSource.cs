@@ -1,0 +1,53 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The content of an outgoing stream, read in blocks and no faster than the rate limits allow.</summary>
+internal sealed class StreamSource
+{
+    /// <summary>The largest block: below the large object heap.</summary>
+    public const int MaxBlockBytes = StreamFrame.MaxChunkBytes;
+
+    private readonly Stream _content;
+    private readonly StreamContext _context;
+    private readonly Throttle[] _throttles;
+    private readonly long _start;
+
+    public StreamSource(Stream content, StreamOptions options, StreamContext context)
+    {
+        (_content, _context) = (content, context);
+        _start = content.CanSeek ? content.Position : 0;
+        Throttle?[] throttles = [context.Throttle, options.BytesPerSecond is { } rate ? new(rate) : null];
+        _throttles = [.. throttles.OfType<Throttle>()];
+        ChunkBytes = Math.Clamp(options.ChunkSize, StreamFrame.MinChunkBytes, StreamFrame.MaxChunkBytes);
+        long tenth = _throttles.Select(throttle => throttle.BytesPerSecond / 10).DefaultIfEmpty(MaxBlockBytes).Min();
+        BlockBytes = (int)Math.Clamp(tenth, ChunkBytes, MaxBlockBytes) / ChunkBytes * ChunkBytes;
+    }
+
+    /// <summary>Bytes in one frame.</summary>
+    public int ChunkBytes { get; }
+
+    /// <summary>Bytes that are worth reading at once: whole chunks.</summary>
+    public int BlockBytes { get; }
+
+    /// <summary>Reads at least a chunk, unless the content ends.</summary>
+    /// <returns>Nothing at the end.</returns>
+    public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(int most, CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        byte[] block = GC.AllocateUninitializedArray<byte>(most);
+        int read = await _content.ReadAtLeastAsync(block, ChunkBytes, throwOnEndOfStream: false, stop);
+        if (_throttles.Length > 0)
+            await _context.DelayAsync(_throttles.Max(throttle => throttle.Take(read, _context.Now)), stop);
+        // The block is kept until the receiver has read it, and only its content counts against the window.
+        return read < most / 2 ? block[..read] : block.AsMemory(0, read);
+    }
+
+    /// <summary>Goes back to the beginning.</summary>
+    /// <returns>The content, to be read without a limit.</returns>
+    public Stream Rewind()
+    {
+        _content.Position = _start;
+        return _content;
+    }
+}

@@ -1,0 +1,60 @@
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What streams need beyond a single link, in one network: incoming transfers, and the links that are opened only for streams.</summary>
+/// <remarks>To the actors of those links it stands in for both the network and the router, and drops whatever else they bring.</remarks>
+internal sealed class StreamsActor : GuardedActor, IWithTimers
+{
+    private readonly MeshContext _mesh;
+    private readonly IncomingTransfers _incoming;
+    private readonly StreamLinks _links;
+
+    private StreamsActor(MeshContext mesh, NetworkName network, IActorRef application)
+    {
+        var clock = new ActorClock(this, Context.System.Scheduler);
+        _mesh = mesh;
+        _incoming = new(mesh, network, Self, application, clock);
+        _links = new(mesh, network, Context, _incoming.Uses, clock);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(MeshContext mesh, NetworkName network, IActorRef application) =>
+        ActorFactory<StreamsActor>.Props(() => new StreamsActor(mesh, network, application));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case TransferProtocol.Heard m: _incoming.Take(m, Sender); break;
+            case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
+            case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
+            case TransferProtocol.OpenToMember m: _links.Open(m, Sender); break;
+            case TransferProtocol.Signal m: _links.OnSignal(m); break;
+            case MembersProtocol.MembersChanged m: _links.Members = m.Members; break;
+            case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
+            case NetworkRouterProtocol.HeardOnLink m: Drop(m.Inbound); break;
+            case RemotePeerProtocol.BinaryHeard m: Drop(m.Frame); break;
+            case RemotePeerProtocol.StreamHeard m: m.Stream.Abort("this link carries only transfers"); break;
+            case ActorClock.Due m: m.Call(); break;
+            default: _links.On(message, Sender); break;
+        }
+    }
+
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
+
+    protected override void PostStop()
+    {
+        _links.RefuseAll();
+        _incoming.BreakAll($"the link ended ({(HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork)})");
+    }
+
+    private void Drop(Transport.InboundFrame frame)
+    {
+        _mesh.Counters.Drop(DropReason.UnknownType);
+        frame.Release();
+    }
+}

@@ -1,0 +1,73 @@
+using Akka.Event;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Messages about transfers: streams between native peers, which outlive a link (docs/protocol.md, "Streams").</summary>
+internal static class TransferProtocol
+{
+    /// <summary>To the actor of a link: queue these bytes of an outgoing transfer.</summary>
+    public sealed record SendBlock(string Id, long Offset, ReadOnlyMemory<byte> Bytes, int ChunkBytes) : IDeadLetterSuppression;
+
+    /// <summary>To the actor of a link: an outgoing transfer ends, behind its blocks, or is aborted at once.</summary>
+    public sealed record Finish(LinkControl.Transfer Frame) : IDeadLetterSuppression;
+
+    /// <summary>To the actor of a link: say this about an incoming transfer.</summary>
+    public sealed record Reply(LinkControl.Transfer Frame) : IDeadLetterSuppression;
+
+    /// <summary>From the actor of a link: a frame of an incoming transfer arrived.</summary>
+    /// <param name="Peer">The sender.</param>
+    /// <param name="IsProven">Whether it proved its id on that link.</param>
+    /// <param name="Frame">The frame.</param>
+    /// <param name="Bytes">The binary frame of <see cref="LinkControl.TransferData"/>.</param>
+    public sealed record Heard(PeerId Peer, bool IsProven, LinkControl.Transfer Frame, InboundFrame? Bytes) : IDeadLetterSuppression;
+
+    /// <summary>From the actor of a link that brought such frames: the link ended.</summary>
+    public sealed record LinkEnded(LinkEnding Ending) : IDeadLetterSuppression;
+
+    /// <summary>From the actor of a link: it is done with one stream that it was asked to open.</summary>
+    public sealed record Released : IDeadLetterSuppression;
+
+    /// <summary>From the reader of an incoming transfer.</summary>
+    /// <param name="Peer">The sender.</param>
+    /// <param name="Frame">What the sender is to hear.</param>
+    public sealed record FromReader(PeerId Peer, LinkControl.Transfer Frame) : IDeadLetterSuppression;
+
+    /// <summary>Open a stream to a member that is not a neighbour.</summary>
+    public sealed record OpenToMember(PeerId To, RemotePeerProtocol.OpenStream Stream);
+
+    /// <summary>A signal of a link for streams, on its way in or out.</summary>
+    /// <param name="Peer">The other side.</param>
+    /// <param name="Kind">Offer, answer or candidate.</param>
+    /// <param name="Data">Wrapped by <see cref="StreamLinkSignals"/>.</param>
+    /// <param name="ThroughMesh">Whether members are to carry it although there is a hub.</param>
+    public sealed record Signal(PeerId Peer, SignalKind Kind, RawJson Data, bool ThroughMesh = false) : IDeadLetterSuppression;
+}
+
+/// <summary>All that has become of an outgoing transfer on one link so far.</summary>
+internal sealed record TransferStatus
+{
+    /// <summary>The receiver's answer to the opening.</summary>
+    public LinkControl.TransferAccept? Accept { get; init; }
+
+    /// <summary>The offset up to which the link has taken the content.</summary>
+    public long Taken { get; init; }
+
+    /// <summary>Whether the link has taken the end too.</summary>
+    public bool IsFlushed { get; init; }
+
+    /// <summary>The offset up to which the receiver has read.</summary>
+    public long Read { get; init; }
+
+    /// <summary>The receiver's confirmation.</summary>
+    public LinkControl.TransferDone? Done { get; init; }
+
+    /// <summary>Why the transfer cannot succeed.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>How the link ended.</summary>
+    public LinkEnding? Lost { get; init; }
+
+    public bool IsOver => Done is not null || Failure is not null || Lost is not null;
+}

@@ -1,0 +1,85 @@
+using System.Security.Cryptography;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What the reader of a <see cref="MeshStream"/> tells the sender of a transfer: where to begin, how far it is, and that it has all.</summary>
+/// <remarks>Used on the reader's thread, but for <see cref="Begin"/>, <see cref="Fail"/> and <see cref="Sha256"/>.</remarks>
+/// <param name="open">Describes the transfer.</param>
+/// <param name="tell">Passes a frame on to the sender.</param>
+internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkControl.Transfer> tell)
+{
+    private const int AckBytes = LinkControl.Transfer.WindowBytes / 16;
+
+    private readonly TaskCompletionSource<long?> _start = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private IncrementalHash? _hash;
+    private bool _hasAccepted = !open.IsRestartable;
+    private long _acknowledged;
+    private long _activity;
+
+    /// <summary>Whether the sender can begin elsewhere than it stands.</summary>
+    public bool IsRestartable => open.IsRestartable;
+
+    /// <summary>The sender's checksum; set before the last chunk is read.</summary>
+    public string? Sha256 { get; set; }
+
+    /// <summary>Grows while the part that the application already has is read.</summary>
+    public long Activity => Interlocked.Read(ref _activity);
+
+    /// <summary>The offset of the first byte that comes.</summary>
+    public long Start => _start.Task.IsCompleted ? _start.Task.Result ?? 0 : 0;
+
+    /// <summary>The first data, or the end, has come at this offset.</summary>
+    public void Begin(long offset) => _start.TrySetResult(offset);
+
+    /// <summary>Nothing will come.</summary>
+    public void Fail() => _start.TrySetResult(null);
+
+    /// <summary>Offers the sender the part that is here already.</summary>
+    /// <returns>Its length if the sender goes on behind it, 0 if it starts over, null if the transfer failed.</returns>
+    public async Task<long?> OfferAsync(Stream partial, CancellationToken stop)
+    {
+        if (_hasAccepted || partial.Length == 0 || partial.Length > open.Size)
+            return 0;
+        _hasAccepted = true;
+        _hash = Checksums.Create();
+        partial.Position = 0;
+        long length = await Checksums.AppendAsync(_hash, partial, partial.Length, () => Interlocked.Increment(ref _activity), stop);
+        tell(new LinkControl.TransferAccept(open.Id, length, Checksums.Of(_hash)));
+        long? start = await _start.Task.WaitAsync(stop);
+        if (start != length)
+            _hash.GetHashAndReset();
+        return start;
+    }
+
+    /// <summary>The application begins to read.</summary>
+    public void Accept()
+    {
+        if (!_hasAccepted)
+            tell(new LinkControl.TransferAccept(open.Id, 0, Sha256: null));
+        _hasAccepted = true;
+        if (open.HasChecksum)
+            _hash ??= Checksums.Create();
+    }
+
+    /// <summary>The application takes a chunk.</summary>
+    /// <param name="chunk">The chunk.</param>
+    /// <param name="bytesRead">Bytes read with it.</param>
+    public void OnRead(ReadOnlySpan<byte> chunk, long bytesRead)
+    {
+        if (open.HasChecksum)
+            _hash!.AppendData(chunk);
+        if (bytesRead - _acknowledged < AckBytes)
+            return;
+        _acknowledged = bytesRead;
+        tell(new LinkControl.TransferAck(open.Id, Start + bytesRead));
+    }
+
+    /// <summary>Whether all that was read has the sender's checksum, if there is one.</summary>
+    public bool IsIntact() => !open.HasChecksum || Checksums.Of(_hash!) == Sha256;
+
+    public void Confirm() => tell(new LinkControl.TransferDone(open.Id, open.HasChecksum ? Sha256 : null));
+
+    /// <summary>The application reads no more.</summary>
+    public void Close() => _hash?.Dispose();
+}

@@ -1,0 +1,58 @@
+using System.Text.RegularExpressions;
+using PeerPigeon.Actors;
+using PeerPigeon.AspNetCore;
+using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Cli.Join;
+
+/// <summary>Sends the file of a <c>/file</c> command, and says "sent" only once the receiver has kept it.</summary>
+/// <param name="mesh">Sends it.</param>
+/// <param name="transfers">Told how far it is.</param>
+/// <param name="show">Shows a line.</param>
+/// <param name="paint">Its colours.</param>
+internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, Paint paint)
+{
+    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The path that was typed or pasted: terminals put one with spaces in quotes, or on Unix escape them with backslashes.</summary>
+    public static string PathOf(string typed)
+    {
+        string path = JoinCompletion.Home(typed);
+        return Path.Exists(path) ? path
+            : typed is ['"', .. var quoted, '"'] ? JoinCompletion.Home(quoted)
+            : typed is ['\'', .. var literal, '\''] ? JoinCompletion.Home(literal.Replace(@"'\''", "'", StringComparison.Ordinal))
+            : OperatingSystem.IsWindows() ? path
+            : JoinCompletion.Home(Escape().Replace(typed, "${escaped}"));
+    }
+
+    public async Task SendAsync(PeerId to, string typed, CancellationToken stop)
+    {
+        string path = PathOf(typed), name = Path.GetFileName(path), shown = Printable.Of(name);
+        await using FileStream file = await MeshCommands.OpenFileAsync(path, stop);
+        using Transfers.Transfer transfer = transfers.Start($"to {to.ToShortString()}  {shown}", file.CanSeek ? file.Length : null);
+        while (true)
+        {
+            try
+            {
+                SentStream sent = await mesh.SendStreamAsync(to, file, new StreamOptions { FileName = name, Confirm = true }, transfer, stop);
+                string outcome = sent.IsConfirmed ? "sent" : "unconfirmed: that peer cannot say whether it kept the file";
+                show($"→ {paint.Name(to)}  {shown}, {ProgressText.Bytes(sent.Bytes)}, {outcome}");
+                return;
+            }
+            catch (MeshException refused) when (refused.Code == MeshErrors.Busy)
+            {
+                await Task.Delay(BusyPause, transfers.Time, stop);      // it waits for the files before it
+            }
+            catch (MeshException refused)
+            {
+                throw new MeshException(refused.Code, refused.Message.Contains(FileRefuser.Reason, StringComparison.Ordinal)
+                    ? $"{to.ToShortString()} does not take {name}: {FileRefuser.Reason}"
+                    : $"{name} was not sent: {refused.Message}");
+            }
+        }
+    }
+
+    [GeneratedRegex(@"\\(?<escaped>.)", RegexOptions.NonBacktracking)]
+    private static partial Regex Escape();
+}

@@ -1,0 +1,132 @@
+namespace PeerPigeon.Protocol;
+
+// Streams between native peers (capability streams/1). A transfer is such a stream: unlike one of 1.1.3 it outlives its link.
+public abstract partial record LinkControl
+{
+    /// <summary>A frame about one transfer.</summary>
+    /// <param name="Id">Random, chosen by the sender.</param>
+    internal abstract record Transfer(string Id) : LinkControl
+    {
+        /// <summary>Bytes that a sender may be ahead of what the receiver has read.</summary>
+        public const int WindowBytes = 4 << 20;
+
+        private protected void Begin(ref JsonOutput output, string kind)
+        {
+            output.Text("kind"u8, kind);
+            output.Text("stream"u8, Id);
+        }
+    }
+
+    /// <summary>Begins a transfer, or continues it on this link.</summary>
+    internal sealed record TransferOpen(string Id, string? Name, string? MimeType, long? Size) : Transfer(Id)
+    {
+        /// <summary>Whether the sender can seek. It then waits to hear which part the receiver already has.</summary>
+        public bool IsRestartable { get; init; }
+
+        /// <summary>Whether the sender no longer has the beginning, so that a receiver which does not know the id has to refuse.</summary>
+        public bool Continues { get; init; }
+
+        /// <summary>Whether both sides compute the SHA-256 of the content.</summary>
+        public bool HasChecksum { get; init; }
+
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-open");
+            output.Text("name"u8, Name);
+            output.Text("mimeType"u8, MimeType);
+            output.Integer("size"u8, Size);
+            output.Boolean("restartable"u8, IsRestartable ? true : null);
+            output.Boolean("continues"u8, Continues ? true : null);
+            output.Boolean("checksum"u8, HasChecksum ? true : null);
+        }
+    }
+
+    /// <summary>The receiver has the bytes before an offset.</summary>
+    /// <param name="Id">The transfer.</param>
+    /// <param name="Offset">Where to go on.</param>
+    /// <param name="Sha256">Of those bytes, if they are left from another transfer: the sender compares them with its own.</param>
+    internal sealed record TransferAccept(string Id, long Offset, string? Sha256) : Transfer(Id)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-accept");
+            output.Integer("offset"u8, Offset);
+            output.Text("sha256"u8, Sha256);
+        }
+    }
+
+    /// <summary>The next binary frame holds the bytes from an offset on.</summary>
+    internal sealed record TransferData(string Id, long Offset) : Transfer(Id)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-data");
+            output.Integer("offset"u8, Offset);
+        }
+    }
+
+    /// <summary>The receiver's application has read the bytes before an offset.</summary>
+    internal sealed record TransferAck(string Id, long Offset) : Transfer(Id)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-ack");
+            output.Integer("offset"u8, Offset);
+        }
+    }
+
+    /// <summary>All bytes were sent.</summary>
+    internal sealed record TransferEnd(string Id, long Size, string? Sha256) : Transfer(Id)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-end");
+            output.Integer("size"u8, Size);
+            output.Text("sha256"u8, Sha256);
+        }
+    }
+
+    /// <summary>The receiver confirms the whole content.</summary>
+    internal sealed record TransferDone(string Id, string? Sha256) : Transfer(Id)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-done");
+            output.Text("sha256"u8, Sha256);
+        }
+    }
+
+    /// <summary>Either side gives the transfer up.</summary>
+    internal sealed record TransferAbort(string Id, string Reason) : Transfer(Id)
+    {
+        private protected override void Write(ref JsonOutput output)
+        {
+            Begin(ref output, "transfer-abort");
+            output.Text("reason"u8, Reason.Length > ProtocolLimits.MaxTextLength ? Reason[..ProtocolLimits.MaxTextLength] : Reason);
+        }
+    }
+
+    private static Transfer? ReadTransfer(string kind, ref MemberReader members)
+    {
+        if (!kind.StartsWith("transfer-", StringComparison.Ordinal))
+            return null;
+        const int MaxText = ProtocolLimits.MaxTextLength;
+        string id = members.NonEmptyText("stream", ProtocolLimits.MaxNameLength);
+        string? sha256 = members.OptionalText("sha256", 64);
+        return kind switch
+        {
+            "transfer-data" => new TransferData(id, members.Integer("offset", 0)),
+            "transfer-ack" => new TransferAck(id, members.Integer("offset", 0)),
+            "transfer-open" => new TransferOpen(
+                id, members.OptionalText("name", MaxText), members.OptionalText("mimeType", MaxText), members.OptionalInteger("size", 0))
+            {
+                IsRestartable = members.IsTrue("restartable"), Continues = members.IsTrue("continues"), HasChecksum = members.IsTrue("checksum"),
+            },
+            "transfer-accept" => new TransferAccept(id, members.Integer("offset", 0), sha256),
+            "transfer-end" => new TransferEnd(id, members.Integer("size", 0), sha256),
+            "transfer-done" => new TransferDone(id, sha256),
+            "transfer-abort" => new TransferAbort(id, members.Text("reason", MaxText)),
+            _ => null,
+        };
+    }
+}
