@@ -20,7 +20,6 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly IActorRef _router;
     private readonly IActorRef? _membership;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly DhtNeighbours _neighbours = new();
     private readonly DhtMembers _members;
     private readonly DhtShards _shards;
     private readonly DhtRequests _requests;
@@ -37,6 +36,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly RecordWrites _writes;
     private readonly WatchedKeys _watched;
     private readonly DiskWarnings _disk;
+    private LinkTable _links = LinkTable.Empty;
 
     /// <summary>Starts knowing nobody.</summary>
     /// <param name="mesh">Who we are.</param>
@@ -51,7 +51,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         var clock = new ActorClock(this, Context.System.Scheduler);
         var ticks = new DhtTicks(clock);
 
-        _members = new(mesh.Self, _neighbours);
+        _members = new(mesh.Self, () => _links);
         _shards = new(settings.Shards, StartShard);
         var mail = new DhtMail(_members, mesh.Counters.Dht, router, clock);
         var requests = new DhtRequests(mesh, mail, members, random, clock, ticks);
@@ -69,7 +69,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         _transfers = new(mesh, _shards, requests, received, _renewals, clock, ticks);
 
         var adopted = new AdoptedRecords(mesh.Counters.Dht, _shards, spreading);
-        _legacyQuestions = new(mesh, _neighbours, checks, random, clock, ticks);
+        _legacyQuestions = new(mesh, () => _links, checks, random, clock, ticks);
         _legacyRequests = new(mesh, checks, shares, _lookups, background, adopted, clock, Self);
 
         var keys = new RecordKeys(mesh.Ports.Key, network);
@@ -95,10 +95,9 @@ public sealed class DhtActor : GuardedActor, IWithTimers
             case Subscribe m: _watched.Subscribe(m, Sender); break;
             case Unsubscribe m: _watched.Unsubscribe(m.Watch); break;
             case MembersProtocol.MembersChanged m: OnMembersChanged(m); break;
-            case NeighbourLinked m: _neighbours.OnNativeLinked(m.Peer, m.Capabilities); break;
-            case TabLinked m: OnTabLinked(m); break;
-            case TellTabs m: _legacyRequests.Tell(m.Record, _neighbours.Legacy.Values); break;
-            case NeighbourGone m: OnNeighbourGone(m.Peer); break;
+            case LinkTable m: OnLinks(m); break;
+            case NeighbourLinked or TabLinked or NeighbourGone: OnLinks(_links.Apply(message)); break;
+            case TellTabs m: _legacyRequests.Tell(m.Record, _links.Legacy.Select(link => link.Actor)); break;
             case NeighbourSaid { Message: DhtMessage.Store store } m: _legacyRequests.OnStore(store.Record, m.Peer); break;
             case NeighbourSaid { Message: DhtMessage.Query query } m: _legacyRequests.OnQuery(query, m.Peer, Sender); break;
             case NeighbourSaid { Message: DhtMessage.Response answer } m: _legacyQuestions.OnAnswer(answer, m.Peer); break;
@@ -171,16 +170,21 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         }
     }
 
-    private void OnTabLinked(TabLinked linked)
+    private void OnLinks(LinkTable links)
     {
-        _neighbours.OnLegacyLinked(linked.Peer, linked.Link);
-        _mesh.Storage.Actor?.Tell(new StorageProtocol.TabCame(_network), Self);
-    }
-
-    private void OnNeighbourGone(PeerId peer)
-    {
-        _neighbours.OnGone(peer);
-        _requests.OnLinkLost(peer);
+        LinkTable before = _links;
+        _links = links;
+        foreach (LinkChange change in links.ChangesSince(before))
+        {
+            if (change is LinkChange.Opened { Entry.Capabilities: null })
+                _mesh.Storage.Actor?.Tell(new StorageProtocol.TabCame(_network), Self);
+            if (change is LinkChange.Opened)
+                continue;
+            _legacyQuestions.OnGone(change.Entry.Peer);     // closed or identified: either way it is no longer a legacy neighbour
+            _members.Reckon();
+            if (change is LinkChange.Closed)
+                _requests.OnLinkLost(change.Entry.Peer);
+        }
     }
 
     private void OnMembersChanged(MembersProtocol.MembersChanged changed)

@@ -5,23 +5,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Who is here, by the membership and by our links, and so who holds records.</summary>
-internal sealed class DhtMembers
+/// <param name="self">Who we are; we hold records.</param>
+/// <param name="links">The current links. Neighbours hold records even if the membership has not reported them yet.</param>
+internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
 {
-    private readonly PeerId _self;
-    private readonly DhtNeighbours _neighbours;
     private Dictionary<PeerIdentity, MemberFact> _known = [];
     private Dictionary<PeerIdentity, MemberFact> _former = [];
     private List<PeerId> _others = [];
     private Holders? _holders;
-
-    /// <summary>Starts knowing nobody.</summary>
-    /// <param name="self">Who we are; we hold records.</param>
-    /// <param name="neighbours">Hold records even if the membership has not told of them yet.</param>
-    public DhtMembers(PeerId self, DhtNeighbours neighbours)
-    {
-        (_self, _neighbours) = (self, neighbours);
-        neighbours.NativeChanged += Reckon;
-    }
 
     /// <summary>A member came, or began anew: it may hold nothing of what it held.</summary>
     public event Action<PeerId>? Begun;
@@ -30,7 +21,7 @@ internal sealed class DhtMembers
     public event Action? HoldersChanged;
 
     /// <summary>Who holds records. It is made when it is asked for: members come and go more often.</summary>
-    public Holders Holders => _holders ??= new(_self, _others);
+    public Holders Holders => _holders ??= new(self, _others);
 
     /// <summary>The membership says who is here.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
@@ -50,29 +41,29 @@ internal sealed class DhtMembers
     /// <summary>What a peer says that it understands; false if it is not known, or suspected.</summary>
     public bool TryCapabilities(PeerId peer, out ImmutableArray<string> capabilities)
     {
-        if (_neighbours.Native.TryGetValue(peer, out capabilities))
-            return true;
-        bool isKnown = _known.TryGetValue(peer, out MemberFact? member) && !member.IsSuspected;
-        capabilities = isKnown ? member!.Capabilities : [];
-        return isKnown;
+        ImmutableArray<string>? found = links().Find(peer)?.Capabilities
+            ?? (_known.GetValueOrDefault(peer) is { IsSuspected: false } member ? member.Capabilities : null);
+        capabilities = found ?? [];
+        return found is not null;
     }
 
     /// <summary>Whether a peer is known to understand this.</summary>
     public bool Takes(PeerId peer, string capability) =>
         TryCapabilities(peer, out ImmutableArray<string> capabilities) && capabilities.Contains(capability);
 
-    private void Reckon()
+    /// <summary>Recomputes the holders, after members or links have changed.</summary>
+    public void Reckon()
     {
-        var others = new List<PeerId>(_known.Count + _neighbours.Native.Count);
+        var others = new List<PeerId>(_known.Count + links().Count);
         foreach (MemberFact member in _known.Values)
         {
             if (HoldsRecords(member))
                 others.Add(member.Id);
         }
 
-        foreach ((PeerId peer, ImmutableArray<string> capabilities) in _neighbours.Native)
+        foreach ((PeerId peer, LinkEntry link) in links().Entries)
         {
-            if (HoldsRecords(peer, capabilities) && !(_known.TryGetValue(peer, out MemberFact? told) && HoldsRecords(told)))
+            if (HoldsRecords(peer, link.Capabilities ?? []) && !(_known.TryGetValue(peer, out MemberFact? told) && HoldsRecords(told)))
                 others.Add(peer);
         }
 
@@ -86,5 +77,5 @@ internal sealed class DhtMembers
 
     private bool HoldsRecords(MemberFact member) => !member.IsSuspected && HoldsRecords(member.Id, member.Capabilities);
 
-    private bool HoldsRecords(PeerId peer, ImmutableArray<string> capabilities) => capabilities.Contains(Capabilities.Dht) && !peer.SameBytes(_self);
+    private bool HoldsRecords(PeerId peer, ImmutableArray<string> capabilities) => capabilities.Contains(Capabilities.Dht) && !peer.SameBytes(self);
 }

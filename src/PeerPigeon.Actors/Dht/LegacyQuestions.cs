@@ -6,29 +6,17 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>What no native member has may be with a legacy neighbour, which kept it before we came. It answers from what it holds itself.</summary>
-internal sealed class LegacyQuestions : IDhtWork
+/// <param name="mesh">Who asks.</param>
+/// <param name="links">The current links, whose legacy peers are asked.</param>
+/// <param name="checks">Judges what they have.</param>
+/// <param name="random">Draws numbers of questions.</param>
+/// <param name="clock">The time.</param>
+/// <param name="ticks">When a neighbour has been silent for too long.</param>
+internal sealed class LegacyQuestions(MeshContext mesh, Func<LinkTable> links, RecordChecks checks, Random random, IActorClock clock, DhtTicks ticks)
+    : IDhtWork
 {
-    private readonly MeshContext _mesh;
-    private readonly DhtNeighbours _neighbours;
-    private readonly RecordChecks _checks;
-    private readonly Random _random;
-    private readonly IActorClock _clock;
-    private readonly DhtTicks _ticks;
-    private readonly DhtSettings _settings;
+    private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly SortedDictionary<long, Question> _asked = [];
-
-    /// <summary>Nothing is asked.</summary>
-    /// <param name="mesh">Who asks.</param>
-    /// <param name="neighbours">Who is asked.</param>
-    /// <param name="checks">Judges what they have.</param>
-    /// <param name="random">Draws numbers of questions.</param>
-    /// <param name="clock">The time.</param>
-    /// <param name="ticks">When a neighbour has been silent for too long.</param>
-    public LegacyQuestions(MeshContext mesh, DhtNeighbours neighbours, RecordChecks checks, Random random, IActorClock clock, DhtTicks ticks)
-    {
-        (_mesh, _neighbours, _checks, _random, _clock, _ticks, _settings) = (mesh, neighbours, checks, random, clock, ticks, mesh.Settings.Dht);
-        neighbours.LegacyGone += OnGone;
-    }
 
     public bool IsWaiting => _asked.Count > 0;
 
@@ -36,26 +24,26 @@ internal sealed class LegacyQuestions : IDhtWork
     /// <returns>False: there is nobody to ask, or no time.</returns>
     public bool TryAsk(DhtKey key, DateTimeOffset until, Action<ProvenRecord?> done)
     {
-        DateTimeOffset now = _clock.Now;
-        if (_neighbours.Legacy.Count == 0 || until <= now || key.IsOwned)
+        DateTimeOffset now = clock.Now;
+        if (!links().Legacy.Any() || until <= now || key.IsOwned)
             return false;
         if (_asked.Count >= _settings.Lookups)
         {
-            _mesh.Counters.Drop(DropReason.DhtBusy);
+            mesh.Counters.Drop(DropReason.DhtBusy);
             return false;
         }
 
         long number;
         do
-            number = _random.NextInt64(1, 1L << 53);
+            number = random.NextInt64(1, 1L << 53);
         while (_asked.ContainsKey(number));
 
         TimeSpan patience = _settings.RequestTimeout * _settings.Tries;
-        _asked.Add(number, new(key, until - now < patience ? until : now + patience, [.. _neighbours.Legacy.Keys], done));
-        byte[] frame = new DhtMessage.Query(key, number.ToString(CultureInfo.InvariantCulture)).Encode(_mesh.Self, _mesh.Stamp(now));
-        foreach (IActorRef link in _neighbours.Legacy.Values)
-            link.Tell(new RemotePeerProtocol.SendFrame(frame));
-        _ticks.Start();
+        _asked.Add(number, new(key, until - now < patience ? until : now + patience, [.. links().Legacy.Select(link => link.Peer)], done));
+        byte[] frame = new DhtMessage.Query(key, number.ToString(CultureInfo.InvariantCulture)).Encode(mesh.Self, mesh.Stamp(now));
+        foreach (LinkEntry link in links().Legacy)
+            link.Actor.Tell(new RemotePeerProtocol.SendFrame(frame));
+        ticks.Start();
         return true;
     }
 
@@ -65,7 +53,7 @@ internal sealed class LegacyQuestions : IDhtWork
         if (!long.TryParse(answer.Request, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
             || !_asked.TryGetValue(number, out Question? question) || !question.Waiting.Remove(from))
         {
-            _mesh.Counters.Drop(DropReason.DhtUnasked);
+            mesh.Counters.Drop(DropReason.DhtUnasked);
             return;
         }
 
@@ -81,7 +69,8 @@ internal sealed class LegacyQuestions : IDhtWork
             End(number, question);
     }
 
-    private void OnGone(PeerId peer)
+    /// <summary>Stops waiting for the answers of this peer.</summary>
+    public void OnGone(PeerId peer)
     {
         foreach ((long number, Question question) in _asked.ToArray())
         {
@@ -94,15 +83,15 @@ internal sealed class LegacyQuestions : IDhtWork
     private ProvenRecord? Judge(DhtKey key, DhtRecord record)
     {
         if (record.Key.Equals(key))
-            return _checks.Accept(record, held: null, maker: null);
-        _checks.OnMalformed(maker: null);
+            return checks.Accept(record, held: null, maker: null);
+        checks.OnMalformed(maker: null);
         return null;
     }
 
     private void End(long number, Question question)
     {
         _asked.Remove(number);
-        _mesh.Counters.Dht.CountAskedLegacy(question.Best is not null, question.Waiting.Count == 0);
+        mesh.Counters.Dht.CountAskedLegacy(question.Best is not null, question.Waiting.Count == 0);
         question.Done(question.Best);
     }
 

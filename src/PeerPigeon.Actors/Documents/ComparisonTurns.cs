@@ -30,7 +30,7 @@ internal sealed class ComparisonTurns(StorageMemory memory, DocumentComparison c
     /// <summary>Entries came from a member. What was missed here, others behind this peer may have missed too.</summary>
     public void OnTaken(PeerId from)
     {
-        _behind.UnionWith(memory.Links.Where(link => link != from));
+        _behind.UnionWith(memory.Links.Entries.Keys.Where(link => link != from));
         Soon();
     }
 

@@ -84,8 +84,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case Serve: OnServe(); break;
-            case NetworkProtocol.PeerJoined m: _memory.Links.Add(m.Peer); IfLoaded(_home.Comparisons.Soon); break;
-            case NetworkProtocol.PeerGone m: _memory.Links.Remove(m.Peer); break;
+            case LinkTable m: OnLinks(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.OnHeard(m, _shares)); break;
             case Said m when m.Network == _home.Network: IfLoaded(() => _home.OnSaid(m)); break;
@@ -144,7 +143,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             return;
         EndCalls("the mesh has another home network now");
         RefuseStashed(new(MeshErrors.Internal, "the mesh has another home network now; try again there"));
-        _memory.Links.Clear();
+        _memory.Links = LinkTable.Empty;
         _memory.Members = [];
         _isLoaded = false;
         _home = Open(home);
@@ -154,6 +153,13 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     // Until the network's actors are there nobody hears it; they say when they begin.
     private void OnServe() => _networks.Tell(
         new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
+
+    private void OnLinks(LinkTable links)
+    {
+        if (links.ChangesSince(_memory.Links).Any(change => change is LinkChange.Opened))
+            IfLoaded(_home.Comparisons.Soon);
+        _memory.Links = links;
+    }
 
     private void OnMembers(MembersProtocol.MembersChanged changed)
     {

@@ -1,5 +1,3 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
 /// <summary>What the supervisor of fallback was told, and cannot find out again: it outlives a fault, unlike what was decided from it.</summary>
@@ -8,11 +6,11 @@ internal sealed class FallbackMemory
     /// <summary>The home that is watched; null: none is.</summary>
     public FallbackProtocol.Watch? Watched { get; set; }
 
-    /// <summary>Neighbours in the home network.</summary>
-    public SortedSet<PeerId> HomeLinks { get; } = [];
+    /// <summary>The latest snapshot of the home network.</summary>
+    public LinkTable HomeLinks { get; set; } = LinkTable.Empty;
 
-    /// <summary>Neighbours in the global network.</summary>
-    public SortedSet<PeerId> GlobalLinks { get; } = [];
+    /// <summary>The latest snapshot of the global network.</summary>
+    public LinkTable GlobalLinks { get; set; } = LinkTable.Empty;
 
     /// <summary>Whether the mesh was told last that the global network is the active one.</summary>
     public bool IsInGlobal { get; set; }
@@ -23,8 +21,7 @@ internal sealed class FallbackMemory
     /// <summary>Another home is watched, or the same after a pause.</summary>
     public void Begin()
     {
-        HomeLinks.Clear();
-        GlobalLinks.Clear();
+        HomeLinks = GlobalLinks = LinkTable.Empty;
         IsInGlobal = false;
     }
 }

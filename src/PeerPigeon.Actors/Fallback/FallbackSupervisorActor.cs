@@ -57,9 +57,10 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             case SignalingProtocol.HubLost: _facts.OnHubLost(Now); Judge(); break;
             case SignalingProtocol.SignalHeard m when _facts.On(m.Message, Now): Judge(); break;
             case SignalingProtocol.SignalHeard: break;
-            case NetworkProtocol.PeerJoined m: _facts.On(m, Now); Judge(); break;
-            case NetworkProtocol.PeerGone m: _facts.On(m, isAway: _state is not { IsSessionInGlobal: false }, Now); Judge(); break;
-            case NetworkProtocol.NetworkReset m: _facts.On(m, Now); Judge(); break;
+            case LinkTable m: OnLinks(m); break;
+            case NetworkProtocol.NetworkReset m: OnLinks(LinkTable.Empty with { Network = m.Network }); break;
+            case NetworkProtocol.PeerJoined m: OnLinks(_facts.LinksOf(m.Network).Apply(m)); break;
+            case NetworkProtocol.PeerGone m: OnLinks(_facts.LinksOf(m.Network).Apply(m)); break;
             case Check: OnCheck(); break;
             default: Unhandled(message); break;
         }
@@ -133,6 +134,12 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             _memory.Watched = watched with { Allowed = allow.IsAllowed };
         Judge();
         Sender.Tell(new Allowed { Number = allow.Number });
+    }
+
+    private void OnLinks(LinkTable links)
+    {
+        _facts.On(links, isAway: _state is not { IsSessionInGlobal: false }, Now);
+        Judge();
     }
 
     private void OnCheck()

@@ -23,7 +23,7 @@ internal sealed class HomeFacts
         (_mesh, _home, _memory) = (mesh, home, memory);
         _rules = mesh.Settings.Fallback.Rules;
         _census = new(mesh.Self, mesh.FormerIds, _rules);
-        foreach (PeerId peer in memory.HomeLinks)
+        foreach (PeerId peer in memory.HomeLinks.Entries.Keys)
             _census.Linked(peer, now);
     }
 
@@ -71,42 +71,31 @@ internal sealed class HomeFacts
         return true;
     }
 
-    public void On(NetworkProtocol.PeerJoined joined, DateTimeOffset now)
-    {
-        if (joined.Network == _home)
-        {
-            _memory.HomeLinks.Add(joined.Peer);
-            _census.Linked(joined.Peer, now);
-        }
-        else if (joined.Network.IsGlobal)
-            _memory.GlobalLinks.Add(joined.Peer);
-    }
+    /// <summary>The latest snapshot of a network.</summary>
+    public LinkTable LinksOf(NetworkName network) => (network == _home ? _memory.HomeLinks : _memory.GlobalLinks) with { Network = network };
 
-    /// <summary>A link ended.</summary>
-    /// <param name="gone">Which.</param>
+    /// <summary>The links of a network changed.</summary>
+    /// <param name="links">The new snapshot.</param>
     /// <param name="isAway">Whether the hub has us in the global network: then it is we who left.</param>
     /// <param name="now">The time.</param>
-    public void On(NetworkProtocol.PeerGone gone, bool isAway, DateTimeOffset now)
+    public void On(LinkTable links, bool isAway, DateTimeOffset now)
     {
-        if (gone.Network == _home)
+        if (links.Network == _home)
         {
-            LoseHomeLink(gone.Peer, now);
-            if (gone.Reason == LinkReasons.LeftNetwork && !isAway)
-                _census.Gone(gone.Peer);      // it said so
-        }
-        else if (gone.Network.IsGlobal)
-            _memory.GlobalLinks.Remove(gone.Peer);
-    }
+            foreach (LinkChange change in links.ChangesSince(_memory.HomeLinks))
+            {
+                if (change is LinkChange.Opened)
+                    _census.Linked(change.Entry.Peer, now);
+                if (change is LinkChange.Closed)
+                    _census.Unlinked(change.Entry.Peer, now);
+                if (change is LinkChange.Closed { Closure.Reason: LinkReasons.LeftNetwork } && !isAway)
+                    _census.Gone(change.Entry.Peer);      // it said so
+            }
 
-    public void On(NetworkProtocol.NetworkReset reset, DateTimeOffset now)
-    {
-        if (reset.Network == _home)
-        {
-            foreach (PeerId peer in _memory.HomeLinks.ToArray())
-                LoseHomeLink(peer, now);
+            _memory.HomeLinks = links;
         }
-        else if (reset.Network.IsGlobal)
-            _memory.GlobalLinks.Clear();
+        else if (links.Network.IsGlobal)
+            _memory.GlobalLinks = links;
     }
 
     private void OnHomeSignal(SignalMessage message, DateTimeOffset now)
@@ -138,11 +127,5 @@ internal sealed class HomeFacts
         if (PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _)
             && found.Sighting is { } sighting && sighting.IsOf(_home, _mesh.NetworkSecret, found.PeerId))
             _census.Sighted(found.PeerId, now);
-    }
-
-    private void LoseHomeLink(PeerId peer, DateTimeOffset now)
-    {
-        _memory.HomeLinks.Remove(peer);
-        _census.Unlinked(peer, now);
     }
 }

@@ -130,7 +130,7 @@ internal sealed class MeshHost
             if (_keeper is not null)
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options);
-            _view.Show(settings.Describe(_view.Status), []);
+            _view.Show(settings.Describe(_view.Status));
             _handlers.Most = settings.EventsWaiting;
             WarnOfFallback(log);
             SharedSockets sockets = SharedSockets.Of(system);

@@ -37,6 +37,9 @@ public static class MembersProtocol
     /// <summary>It is said.</summary>
     public sealed record Departed;
 
+    /// <summary>Cancels <see cref="Depart"/>: the network resumed before its links were closed.</summary>
+    internal sealed record Resume;
+
     /// <summary>Told to the network's actor: find out whether this neighbour still answers.</summary>
     public sealed record ProbeWanted(PeerId Peer);
 

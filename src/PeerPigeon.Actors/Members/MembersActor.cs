@@ -26,6 +26,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly MemberNeighbours _neighbours;
     private readonly MembersAlarm _alarm;
     private readonly MemberNotices _notices;
+    private LinkTable _links = LinkTable.Empty;
 
     /// <summary>Starts alone and silent.</summary>
     /// <param name="mesh">Who we are.</param>
@@ -54,8 +55,9 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         {
             case NetworkRouterProtocol.Heard m: _notices.Hear(m); break;
             case Told m: OnTold(m); break;
-            case LinkUp m: OnLinkUp(m); break;
-            case LinkDown m: OnLinkDown(m); break;
+            case LinkTable m: OnLinks(m, _links); break;
+            case LinkUp or LinkDown: OnLinks(_links.Apply(message), _links); break;
+            case Resume: OnLinks(_links, LinkTable.Empty); break;
             case Doubt m: OnSilent(m.Peer); break;
             case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart: OnDepart(); break;
@@ -96,23 +98,35 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         }
     }
 
-    private void OnLinkUp(LinkUp up)
+    private void OnLinks(LinkTable links, LinkTable before)
+    {
+        _links = links;
+        foreach (LinkChange change in links.ChangesSince(before))
+        {
+            if (change is LinkChange.Identified identified && identified.Capabilities.Contains(Capabilities.Members))
+                OnLinkUp(change.Entry);
+            else if (change is LinkChange.Closed closed)
+                OnLinkDown(closed.Closure);
+        }
+    }
+
+    private void OnLinkUp(LinkEntry up)
     {
         _lost.Remove(up.Peer);
-        _neighbours.Add(up.Peer, up.Link);
+        _neighbours.Add(up.Peer, up.Actor);
         _members.View.Linked(up.Peer);
         _own.Arrive();
         _alarm.Arm();
     }
 
-    private void OnLinkDown(LinkDown down)
+    private void OnLinkDown(LinkClosure down)
     {
         if (!_neighbours.Remove(down.Peer))
             return;
         _members.View.Unlinked(down.Peer);
         if (down.IsLost)
             _health.Worsen(_clock.Now);
-        if (down.IsDoubtful && !_own.IsAway)
+        if (down.MayBeGone && !_own.IsAway)
             _lost.AddLost(down.Peer);
         if (_neighbours.Count == 0)
             BeAlone();

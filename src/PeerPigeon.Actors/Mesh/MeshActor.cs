@@ -98,9 +98,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
             case NetworkProtocol.NetworkReset m: _fallback.Tell(m); _report.Forget(m.Network, m.Reason); break;
             case NetworkProtocol.RecordsBegun m: OnRecordsBegun(m.Network); break;
-            case NetworkProtocol.PeerJoined m: TellStorage(m.Network, m); _fallback.Tell(m); _report.On(m, Now); break;
-            case NetworkProtocol.PeerGone m: TellStorage(m.Network, m); _fallback.Tell(m); _report.On(m); break;
-            case NetworkProtocol.PeerAgent m: _report.On(m); break;
+            case NetworkProtocol.PeerJoined m: OnLinks(_view.LinksOf(m.Network).Apply(m, Now)); break;
+            case NetworkProtocol.PeerGone m: OnLinks(_view.LinksOf(m.Network).Apply(m)); break;
+            case NetworkProtocol.PeerAgent m: _report.On(_view.LinksOf(m.Network).Apply(m)); break;
             case NetworkProtocol.KeyMissed: _report.MissKey(); break;
             case NetworkProtocol.PeersCounted m: _report.On(m); break;
             case NetworkProtocol.PeersUnreachable m: _report.On(m); break;
@@ -152,7 +152,6 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        _report.TakeOver();
         _beginsAnew = true;
         Self.Tell(BeginAnew.Instance);
     }
@@ -224,6 +223,13 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (network == Status.OriginalNetworkName)
             _storage.Tell(fact);
+    }
+
+    private void OnLinks(LinkTable links)
+    {
+        TellStorage(links.Network, links);
+        _fallback.Tell(links);
+        _report.On(links);
     }
 
     private void OnRecordsBegun(NetworkName network)

@@ -14,7 +14,6 @@ namespace PeerPigeon.Actors;
 /// <param name="log">For what somebody has to do something about.</param>
 internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, ILoggingAdapter log)
 {
-    private readonly LinkedPeers _links = new();
     private ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted> _counted =
         ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted>.Empty;
     private ImmutableArray<UnreachablePeer> _unreachable = [];
@@ -30,10 +29,12 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void Change(MeshStatusChange change, string message, MeshStatus next, string? errorCode = null)
     {
         NetworkProtocol.PeersCounted? counted = _counted.GetValueOrDefault(next.NetworkName);
+        // During a switch a peer may be linked in both networks.
+        int peers = view.Links is [var only] ? only.Count : view.Links.SelectMany(links => links.Entries.Keys).Distinct().Count();
         Status = next with
         {
-            ConnectedCount = _links.Peers,
-            TotalPeerCount = _links.Peers + (counted?.Connecting ?? 0),
+            ConnectedCount = peers,
+            TotalPeerCount = peers + (counted?.Connecting ?? 0),
             DiscoveredCount = counted?.Discovered ?? 0,
             Hub = new(next.Connected, next.SignalingUrl, next.Connected ? next.Hub.HomeCount : null)
             {
@@ -41,7 +42,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             },
             UnreachablePeers = _unreachable,
         };
-        view.Show(Status, _links.All);
+        view.Show(Status);
         var changed = new MeshStatusChanged(change, message, Status, errorCode);
         view.Note(changed);
         handlers.Tell(() => view.Raise(changed));
@@ -105,27 +106,18 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             MeshErrors.KeyMissing);
     }
 
-    public void On(NetworkProtocol.PeerJoined joined, DateTimeOffset now)
+    public void On(LinkTable links)
     {
-        _links.Set(new(joined.Peer, joined.Network, joined.Link, joined.IsOutgoing, now, Agent: null));
-        Change(MeshStatusChange.Peers, $"linked with {joined.Peer.ToShortString()}", Status);
-        var linked = new PeerLinked(joined.Peer, joined.Network, joined.Link.Kind);
-        view.Note(linked);
-        handlers.Tell(() => view.Raise(linked));
-    }
-
-    public void On(NetworkProtocol.PeerGone gone)
-    {
-        if (_links.Find(gone.Network, gone.Peer) is { } neighbour)
-            Unlink(neighbour, gone.Reason);
-    }
-
-    public void On(NetworkProtocol.PeerAgent told)
-    {
-        if (_links.Find(told.Network, told.Peer) is not { } neighbour)
-            return;
-        _links.Set(neighbour with { Agent = told.Agent });
-        view.Show(Status, _links.All);
+        LinkTable before = view.LinksOf(links.Network);
+        view.Show(links);
+        foreach (LinkChange change in links.ChangesSince(before))
+        {
+            (PeerId peer, string kind) = (change.Entry.Peer, change.Entry.Link!.Kind);
+            if (change is LinkChange.Opened)
+                OnLinked(new(peer, links.Network, kind));
+            else if (change is LinkChange.Closed closed)
+                OnUnlinked(new(peer, links.Network, kind, closed.Closure.Reason));
+        }
     }
 
     public void On(NetworkProtocol.PeersCounted counted)
@@ -160,27 +152,16 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         if (_unreachable.Any(peer => peer.NetworkName == network))
             On(new NetworkProtocol.PeersUnreachable(network, []));
         view.ForgetMembers(network);
-        foreach (MeshView.Neighbour neighbour in _links.All)
-        {
-            if (neighbour.Network == network)
-                Unlink(neighbour, reason);
-        }
+        Unlink(network, reason);
     }
 
     /// <summary>No network is left.</summary>
     public void UnlinkAll(string reason)
     {
         _unreachable = [];
-        foreach (MeshView.Neighbour neighbour in _links.All)
-            Unlink(neighbour, reason);
+        foreach (LinkTable links in view.Links)
+            Unlink(links.Network, reason);
         _counted = _counted.Clear();
-    }
-
-    /// <summary>After a fault: what is shown still is from before.</summary>
-    public void TakeOver()
-    {
-        foreach (MeshView.Neighbour neighbour in view.Neighbours)
-            _links.Set(neighbour);
     }
 
     public void On(MembersProtocol.MembersChanged changed)
@@ -207,10 +188,23 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     private static string Describe(FallbackStatus status) =>
         $"{status.State.ToString().ToLowerInvariant()}, {(status.HomePeers is { } peers ? peers == 1 ? "1 other peer" : $"{peers} other peers" : "not known how many others")}";
 
-    private void Unlink(MeshView.Neighbour neighbour, string reason)
+    // One link at a time, so that each status change has the count after its own link closed.
+    private void Unlink(NetworkName network, string reason)
     {
-        _links.Remove(neighbour);
-        Change(MeshStatusChange.Peers, $"no longer linked with {neighbour.Peer.ToShortString()}: {reason}", Status);
-        handlers.Tell(() => view.Raise(new PeerUnlinked(neighbour.Peer, neighbour.Network, neighbour.Link.Kind, reason)));
+        foreach (PeerId peer in view.LinksOf(network).Entries.Keys)
+            On(view.LinksOf(network).Close(new(peer, reason)));
+    }
+
+    private void OnLinked(PeerLinked linked)
+    {
+        Change(MeshStatusChange.Peers, $"linked with {linked.PeerId.ToShortString()}", Status);
+        view.Note(linked);
+        handlers.Tell(() => view.Raise(linked));
+    }
+
+    private void OnUnlinked(PeerUnlinked unlinked)
+    {
+        Change(MeshStatusChange.Peers, $"no longer linked with {unlinked.PeerId.ToShortString()}: {unlinked.Reason}", Status);
+        handlers.Tell(() => view.Raise(unlinked));
     }
 }

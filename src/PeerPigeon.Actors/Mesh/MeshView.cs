@@ -10,7 +10,7 @@ public sealed class MeshView
 {
     private MeshStatus _status;
     private volatile MeshCounters? _counters;
-    private ImmutableArray<Neighbour> _neighbours = [];
+    private ImmutableArray<LinkTable> _links = [];
     private ImmutableArray<MessageFeed> _feeds = [];
     private MeshChanges _changes = MeshChanges.None;
     private ImmutableSortedDictionary<NetworkName, SeenMembers> _members = ImmutableSortedDictionary<NetworkName, SeenMembers>.Empty;
@@ -58,7 +58,8 @@ public sealed class MeshView
     public MeshStatus Status => Volatile.Read(ref _changes).Apply(Volatile.Read(ref _status));
 
     /// <summary>The open links.</summary>
-    public ImmutableArray<MeshPeer> Peers => [.. _neighbours.Select(neighbour => neighbour.ToPeer())];
+    public ImmutableArray<MeshPeer> Peers =>
+        [.. _links.SelectMany(links => links.Entries.Values, (links, entry) => Describe(entry, entry.Link!, links.Network))];
 
     /// <summary>The private networks of the mesh's key; null: it has none.</summary>
     public NetworkCiphers? Networks { get; init; }
@@ -76,7 +77,8 @@ public sealed class MeshView
         }
     }
 
-    internal ImmutableArray<Neighbour> Neighbours => _neighbours;
+    /// <summary>The latest snapshot of each network that has links, by name.</summary>
+    internal ImmutableArray<LinkTable> Links => _links;
 
     /// <summary>Those who read messages one after another.</summary>
     internal ImmutableArray<MessageFeed> Feeds => _feeds;
@@ -143,11 +145,13 @@ public sealed class MeshView
 
     internal void ForgetMembers(NetworkName network) => Volatile.Write(ref _members, _members.Remove(network));
 
-    internal void Show(MeshStatus status, ImmutableArray<Neighbour> neighbours)
-    {
-        ImmutableInterlocked.InterlockedExchange(ref _neighbours, neighbours);
-        Volatile.Write(ref _status, status);
-    }
+    internal LinkTable LinksOf(NetworkName network) =>
+        _links.FirstOrDefault(links => links.Network == network) ?? LinkTable.Empty with { Network = network };
+
+    internal void Show(LinkTable links) => ImmutableInterlocked.InterlockedExchange(
+        ref _links, [.. _links.Remove(LinksOf(links.Network)).Add(links).Where(table => table.Count > 0).OrderBy(table => table.Network)]);
+
+    internal void Show(MeshStatus status) => Volatile.Write(ref _status, status);
 
     internal void Note(MeshStatusChanged change) => StatusNoted?.Invoke(change);
 
@@ -176,24 +180,20 @@ public sealed class MeshView
 
     internal void Raise(PeerUnlinked unlinked) => PeerDisconnected?.Invoke(unlinked);
 
+    private static MeshPeer Describe(LinkEntry entry, ILink link, NetworkName network) => new(
+        entry.Peer, network, "connected", entry.IsOutgoing ? "outgoing" : "incoming", link.Kind, entry.OpenedAt.ToUnixTimeMilliseconds(),
+        entry.Agent, link.BytesIn, link.BytesOut)
+    {
+        IsProven = link.IsProven,
+        Path = link.IsRelayed ? MeshPeer.RelayPath : MeshPeer.DirectPath,
+        RttMs = link.RoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 2) : null,
+    };
+
     // They change far more often than anybody looks.
     private sealed class SeenMembers(MembersProtocol.MembersChanged told)
     {
         public MembersProtocol.MembersChanged Told => told;
 
         public MeshMembers Shown => field ??= new(told.Network, [.. told.Members.Select(member => Describe(member, told.Network))], told.Estimate);
-    }
-
-    /// <summary>An open link and what is known of its other end.</summary>
-    internal sealed record Neighbour(PeerId Peer, NetworkName Network, ILink Link, bool IsOutgoing, DateTimeOffset OpenedAt, string? Agent)
-    {
-        public MeshPeer ToPeer() => new(
-            Peer, Network, "connected", IsOutgoing ? "outgoing" : "incoming", Link.Kind, OpenedAt.ToUnixTimeMilliseconds(), Agent, Link.BytesIn,
-            Link.BytesOut)
-        {
-            IsProven = Link.IsProven,
-            Path = Link.IsRelayed ? MeshPeer.RelayPath : MeshPeer.DirectPath,
-            RttMs = Link.RoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 2) : null,
-        };
     }
 }

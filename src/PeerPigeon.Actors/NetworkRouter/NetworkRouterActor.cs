@@ -39,6 +39,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly Backlog _backlog;
     private readonly OwnBroadcasts _broadcasts;
     private readonly WaitingPublications _waiting;
+    private LinkTable _links = LinkTable.Empty;
     private IActorRef? _globalRouter;
     private bool _isSwitching;
     private bool _hasToldOfOldKey;
@@ -93,9 +94,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case Escalate m: OnEscalate(m); break;
             case ReturnHome: OnReturnHome(); break;
             case Rest m: OnRest(m); break;
-            case AttachLink m: OnAttach(m); break;
-            case DetachLink m: OnDetach(m); break;
-            case MarkOurs m: OnIdentified(m); break;
+            case LinkTable m: OnLinks(m); break;
+            case AttachLink or DetachLink or MarkOurs: OnLinks(_links.Apply(message)); break;
             case Serve m: _servers[m.Subtype] = m.Server; break;
             case SendRouted m: _routed.Send(m); break;
             case HeardOnLink m: OnHeardOnLink(m); break;
@@ -195,15 +195,30 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         Sender.Tell(new Rested());
     }
 
-    private void OnAttach(AttachLink attach)
+    private void OnLinks(LinkTable links)
+    {
+        foreach (LinkChange change in links.ChangesSince(_links))
+        {
+            switch (change)
+            {
+                case LinkChange.Opened: OnAttach(change.Entry); break;
+                case LinkChange.Identified m when _neighbours.Mark(m.Entry.Peer, m.Capabilities) is { } link: _gossip.Begin(link); break;
+                case LinkChange.Closed: OnDetach(change.Entry); break;
+            }
+        }
+
+        _links = links;
+    }
+
+    private void OnAttach(LinkEntry attach)
     {
         ForgetSlot(_neighbours.Remove(attach.Peer));
-        _neighbours.Add(new(attach.Peer, attach.Link, _clock.Now) { IsSealed = attach.IsSealed });
+        _neighbours.Add(new(attach.Peer, attach.Actor, _clock.Now) { IsSealed = attach.IsSealed });
         while (_neighbours.Count > 0 && _waiting.TryTake(out (IPublication Command, IActorRef Asker) first))
             Publish(first.Command, first.Asker);
     }
 
-    private void OnDetach(DetachLink detach)
+    private void OnDetach(LinkEntry detach)
     {
         _broadcasts.Flush();
         ForgetSlot(_neighbours.Remove(detach.Peer));
@@ -223,12 +238,6 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             return;
         _gossip.Forget(gone.Slot);
         _beacons.Forget(gone.Slot);
-    }
-
-    private void OnIdentified(MarkOurs mark)
-    {
-        if (_neighbours.Mark(mark.Peer, mark.Capabilities) is { } link)
-            _gossip.Begin(link);
     }
 
     private void OnGraylist(ScoringProtocol.Silence silence)

@@ -70,14 +70,25 @@ public static class NetworkProtocol
     /// <summary>The network's DHT began, or began anew: it knows of no subscription.</summary>
     public sealed record RecordsBegun(NetworkName Network) : IEvent;
 
+    // The next three events are public output, so they carry the snapshot to the mesh instead of being replaced by it.
+
     /// <summary>A link opened.</summary>
-    public sealed record PeerJoined(NetworkName Network, PeerId Peer, ILink Link, bool IsOutgoing) : IEvent;
+    public sealed record PeerJoined(NetworkName Network, PeerId Peer, ILink Link, bool IsOutgoing) : IEvent
+    {
+        internal LinkTable? Links { get; init; }
+    }
 
     /// <summary>A link ended.</summary>
-    public sealed record PeerGone(NetworkName Network, PeerId Peer, string LinkKind, string Reason) : IEvent;
+    public sealed record PeerGone(NetworkName Network, PeerId Peer, string LinkKind, string Reason) : IEvent
+    {
+        internal LinkTable? Links { get; init; }
+    }
 
     /// <summary>A neighbour told what it is.</summary>
-    public sealed record PeerAgent(NetworkName Network, PeerId Peer, string Agent) : IEvent;
+    public sealed record PeerAgent(NetworkName Network, PeerId Peer, string Agent) : IEvent
+    {
+        internal LinkTable? Links { get; init; }
+    }
 
     /// <summary>A neighbour knows this peer by a key, and does not hear what it says without.</summary>
     public sealed record KeyMissed : IEvent;

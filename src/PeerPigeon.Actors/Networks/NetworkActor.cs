@@ -25,7 +25,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly Random _random;
     private readonly RemotePeers _peers;
     private readonly NetworkTopology _topology;
-    private readonly LinkNews _links;
+    private readonly LinkPublisher _links;
     private readonly LinkCounts _counts;
     private readonly Graylist _graylist;
     private readonly FailedHandshakes _failures;
@@ -56,13 +56,14 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
         var clock = new ActorClock(this, Context.System.Scheduler);
         TopologyRules rules = mesh.Settings.Topology with { OffersToJavaScript = mesh.LinkFor([]) is not null };
+        _topology = new(mesh.Self, rules, _random, clock);
+        _links = new(network, _topology, _router, _members, _dht);
         _peers = new(
             rules.KnownPeers,
             [Capabilities.Topology, Capabilities.Probe, .. mesh.Ports.Links.Select(link => MeshContext.LinkCapability(link.Kind))],
             Context,
-            peer => RemotePeerActor.Props(mesh, network, peer, _router, _streams));
-        _topology = new(mesh.Self, rules, _random, clock);
-        _links = new(_topology, _peers, _router, _members, _dht);
+            peer => RemotePeerActor.Props(mesh, network, peer, _router, _streams),
+            _links);
         _counts = new(_topology, _peers, mesh.Settings.TopologyTimes.Tick, clock);
         _graylist = new(mesh, network, _topology, _peers, _router, _log, clock);
         _failures = new(network, _topology, clock);
@@ -159,13 +160,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         {
             _members.Tell(new MembersProtocol.Subscribe(_dht));
             _members.Tell(new MembersProtocol.Subscribe(Self));
-            _links.TellMembers();
+            _members.Tell(_links.Table);
             return Directive.Restart;
         }
 
         if (!child.Equals(_dht))
             return Directive.Stop;
-        _links.TellDht();
+        _dht.Tell(_links.Table);
         _meshActor.Tell(new RecordsBegun(_network));
         return Directive.Restart;
     }
@@ -174,7 +175,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         if (_peers.FindByActor(actor) is not { } remote)
             return;
-        if (remote.IsLinked)
+        if (_links.Table.Contains(remote.Id))
             OnLinkClosed(new(remote.Id, "", LinkReasons.InternalFault, OnPurpose: false, LeftNetwork: false));
         _topology.Failed(remote.Id, LinkReasons.InternalFault, []);
         Retire(remote.Id);
@@ -184,13 +185,12 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         _topology.Opened(opened.Peer);
         RemotePeer remote = _peers.GetOrAdd(opened.Peer);
-        (remote.IsSealed, remote.IsProven) = (opened.Link.IsSealed, opened.Link.IsProven);
-        if (remote.IsProven)
+        if (opened.Link.IsProven)
             _mesh.ProvenLinks.Add(opened.Peer);
-        _links.Add(remote);
+        _links.Open(remote, opened, Context.System.Scheduler.Now);
         CloseImpostors();
         _graylist.OnLinked(opened.Peer);
-        _meshActor.Tell(new PeerJoined(_network, opened.Peer, opened.Link, opened.IsOutgoing));
+        _meshActor.Tell(new PeerJoined(_network, opened.Peer, opened.Link, opened.IsOutgoing) { Links = _links.Table });
         if (_isLeaving)
             remote.Actor.Tell(new RemotePeerProtocol.LeaveLink());
         _decisions.Decide();
@@ -202,17 +202,17 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         foreach (PeerId peer in _topology.State.Links.Keys)
         {
-            if (_peers.Find(peer) is { IsProven: false } remote && _mesh.IsKeyKnown(peer))
-                remote.Actor.Tell(new RemotePeerProtocol.CloseLink(MeshErrors.KeyMissing, Notify: true));
+            if (_links.Table.Find(peer) is { Link.IsProven: false } link && _mesh.IsKeyKnown(peer))
+                link.Actor.Tell(new RemotePeerProtocol.CloseLink(MeshErrors.KeyMissing, Notify: true));
         }
     }
 
     private void OnLinkClosed(RemotePeerProtocol.LinkClosed closed)
     {
         _graylist.OnUnlinked(closed.Peer);
-        _links.Remove(closed);
+        _links.Close(closed);
         _signals.OnLinkClosed(closed.Peer);
-        _meshActor.Tell(new PeerGone(_network, closed.Peer, closed.Kind, closed.Reason));
+        _meshActor.Tell(new PeerGone(_network, closed.Peer, closed.Kind, closed.Reason) { Links = _links.Table });
         _topology.Lost(closed.Peer, closed.OnPurpose);
         if (closed.LeftNetwork)
             _decisions.Perform(_topology.LeftNetwork(closed.Peer));
@@ -251,8 +251,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             if (!remote.IsNative)
                 remote.Actor.Tell(new RemotePeerProtocol.TellLinks(_topology.LinksToTell));
             (remote.Capabilities, remote.Agent) = (hello.Capabilities, hello.Agent);
-            _links.Identify(remote);
-            _meshActor.Tell(new PeerAgent(_network, hello.Peer, hello.Agent));
+            _links.Identify(remote, hello.Agent);
+            _meshActor.Tell(new PeerAgent(_network, hello.Peer, hello.Agent) { Links = _links.Table });
         }
 
         _topology.HeardLinks(hello.Peer, hello.Links, RemotePeer.IsPartial(hello.Capabilities));
@@ -340,7 +340,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         if (_topology.IsPassive)
             _router.Tell(new NetworkRouterProtocol.Rest(_carryTo));
         else
-            _links.TellMembers();
+            _members.Tell(new MembersProtocol.Resume());
     }
 
     private void CloseLinks()

@@ -18,15 +18,6 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
     /// <summary>What it calls itself; null: it has not said so.</summary>
     public string? Agent { get; set; }
 
-    /// <summary>Whether the rest of the mesh was told of its link, and not yet of the end.</summary>
-    public bool IsLinked { get; set; }
-
-    /// <summary>Whether its link carries only what is its own.</summary>
-    public bool IsSealed { get; set; }
-
-    /// <summary>Whether it proved its id when its link opened.</summary>
-    public bool IsProven { get; set; }
-
     /// <summary>Whether it is a native peer.</summary>
     public bool IsNative => Capabilities.Contains(Protocol.Capabilities.Topology);
 

@@ -9,7 +9,9 @@ namespace PeerPigeon.Actors;
 /// <param name="leastOfNative">What every native peer with our kinds of links understands.</param>
 /// <param name="context">Makes the actors, which are its children.</param>
 /// <param name="recipe">How an actor is made.</param>
-internal sealed class RemotePeers(int mostKnown, ImmutableArray<string> leastOfNative, IActorContext context, Func<PeerId, Props> recipe)
+/// <param name="links">The open links.</param>
+internal sealed class RemotePeers(
+    int mostKnown, ImmutableArray<string> leastOfNative, IActorContext context, Func<PeerId, Props> recipe, LinkPublisher links)
 {
     private readonly SortedDictionary<PeerId, RemotePeer> _peers = [];
     private readonly SortedDictionary<PeerId, ImmutableArray<string>> _introduced = [];
@@ -66,7 +68,7 @@ internal sealed class RemotePeers(int mostKnown, ImmutableArray<string> leastOfN
     /// </remarks>
     public void Retire(PeerId peer)
     {
-        if (Find(peer) is { IsLinked: false } remote && _peers.Remove(peer))
+        if (!links.Table.Contains(peer) && _peers.Remove(peer, out RemotePeer? remote))
             context.Unwatch(remote.Actor).Tell(PoisonPill.Instance);
     }
 }

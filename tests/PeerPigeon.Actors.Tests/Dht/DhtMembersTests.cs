@@ -6,13 +6,13 @@ namespace PeerPigeon.Actors.Tests;
 
 public sealed class DhtMembersTests
 {
-    private readonly DhtNeighbours _neighbours = new();
     private readonly DhtMembers _members;
     private readonly List<PeerId> _begun = [];
+    private LinkTable _links = LinkTable.Empty;
 
     public DhtMembersTests()
     {
-        _members = new(Peer(0xff), _neighbours);
+        _members = new(Peer(0xff), () => _links);
         _members.Begun += _begun.Add;
     }
 
@@ -20,11 +20,11 @@ public sealed class DhtMembersTests
     public void Who_is_linked_holds_records_even_if_the_membership_suspects_it()
     {
         _members.OnMembers([Member(1, isSuspected: true), Member(2, isSuspected: true), Member(3)]);
-        _neighbours.OnNativeLinked(Peer(1), [Capabilities.Dht]);
+        Apply(new DhtProtocol.NeighbourLinked(Peer(1), [Capabilities.Dht]));
 
         Assert.Equal([Peer(1), Peer(3)], _members.Holders.Others);
 
-        _neighbours.OnGone(Peer(1));
+        Apply(new DhtProtocol.NeighbourGone(Peer(1)));
 
         Assert.Equal([Peer(3)], _members.Holders.Others);
     }
@@ -41,14 +41,19 @@ public sealed class DhtMembersTests
     [Fact]
     public void A_legacy_neighbour_that_turns_out_to_be_native_is_gone_as_such()
     {
-        List<PeerId> gone = [];
-        _neighbours.LegacyGone += gone.Add;
-        _neighbours.OnLegacyLinked(Peer(1), new Listener());
-        _neighbours.OnNativeLinked(Peer(1), [Capabilities.Dht]);
-        _neighbours.OnLegacyLinked(Peer(1), new Listener());
+        Apply(new DhtProtocol.TabLinked(Peer(1), new Listener()));
+        Assert.Equal(Peer(1), Assert.Single(_links.Legacy).Peer);
 
-        Assert.Equal([Peer(1)], gone);
-        Assert.Empty(_neighbours.Legacy);
+        Apply(new DhtProtocol.NeighbourLinked(Peer(1), [Capabilities.Dht]));
+        Apply(new DhtProtocol.TabLinked(Peer(1), new Listener()));
+
+        Assert.Empty(_links.Legacy);
+    }
+
+    private void Apply(object message)
+    {
+        _links = _links.Apply(message);
+        _members.Reckon();
     }
 
     private static MemberFact Member(int number, bool isSuspected = false, long incarnation = 1) => new(

@@ -14,7 +14,7 @@ public sealed class DhtRequestsTests : IDisposable
 
     public DhtRequestsTests()
     {
-        var mail = new DhtMail(new(_actors.Self, new()), _actors.Mesh.Counters.Dht, _router, _clock);
+        var mail = new DhtMail(new(_actors.Self, () => LinkTable.Empty), _actors.Mesh.Counters.Dht, _router, _clock);
         _requests = new(_actors.Mesh, mail, _membership, new SeededRandom(1), _clock, new(_clock));
     }
 

@@ -11,9 +11,9 @@ public sealed class PeerTableTests
     private static readonly string[] KeyedByAddress =
     [
         // Neighbours and hub sessions.
-        "CheckBudget", "DhtNeighbours", "FailedHandshakes", "FallbackMemory", "Graylist", "HomeRoll", "LegacyRequests", "LinkedPeers",
+        "CheckBudget", "FailedHandshakes", "Graylist", "HomeRoll", "LegacyRequests", "LinkTable",
         "MemberNeighbours", "Newcomers", "PublisherAnswers", "Question", "RelayCredit", "RemotePeers", "RequestShares", "SignalWays",
-        "StorageMemory", "TopologyState", "Yield",
+        "TopologyState", "Yield",
         // Peers that this one chose to address; another spelling matches nothing and gets nothing.
         "ComparisonTurns", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "TransferQueue",
         // FormerIds, which HomeRoll compares by their bytes.

@@ -1,0 +1,37 @@
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The only writer of a network's <see cref="LinkTable"/>. It sends each snapshot to the child actors that the change affects.</summary>
+internal sealed class LinkPublisher(NetworkName network, NetworkTopology topology, IActorRef router, IActorRef members, IActorRef dht)
+{
+    public LinkTable Table { get; private set; } = LinkTable.Empty with { Network = network };
+
+    public void Open(RemotePeer remote, RemotePeerProtocol.LinkOpened opened, DateTimeOffset now)
+    {
+        router.Tell(Table = Table.Set(new(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now)));
+        // The DHT would treat a peer without capabilities as a legacy peer.
+        if (remote.IsNative)
+            Identify(remote, agent: null);
+        else
+            dht.Tell(Table);
+    }
+
+    public void Identify(RemotePeer remote, string? agent)
+    {
+        router.Tell(Table = Table.Identify(remote.Id, remote.Capabilities, agent));
+        dht.Tell(Table);
+        if (topology.IsLinked(remote.Id) && remote.Capabilities.Contains(Capabilities.Members))
+            members.Tell(Table);
+    }
+
+    public void Close(RemotePeerProtocol.LinkClosed closed)
+    {
+        bool isLost = !closed.OnPurpose && !closed.LeftNetwork && closed.Reason != LinkReasons.Replaced;
+        router.Tell(Table = Table.Close(new(closed.Peer, closed.Reason, isLost, MayBeGone: isLost || closed.LeftNetwork)));
+        dht.Tell(Table);
+        members.Tell(Table);
+    }
+}
