@@ -60,7 +60,7 @@ public sealed class MessageCipherTests
         Assert.Equal([1, 2, 3, 2, 3], saved);
         recipient.Dispose();
         recipient.KeyAt(Now.AddDays(22));
-        Assert.Equal(4, saved.Count);
+        Assert.Equal(5, saved.Count);
     }
 
     [Fact]

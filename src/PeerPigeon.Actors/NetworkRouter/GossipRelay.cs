@@ -168,8 +168,7 @@ internal sealed class GossipRelay
             return;
         }
 
-        // A slow link is not the better way, however short it is.
-        int hops = link.WasSlow(_clock.Now) ? Math.Max(frame.Hops, kept.Hops) + 1 : frame.Hops + 1;
+        int hops = IsAvoided(link, kept) ? Math.Max(frame.Hops, kept.Hops) + 1 : frame.Hops + 1;
         TreeMove move = _trees.CameAgain(kept.Origin, kept.Via, kept.Hops, link.Slot, hops);
         if (move.Prune != link.Slot && link.Slot != kept.Via)
             (kept.Via, kept.Hops) = (link.Slot, hops);
@@ -382,9 +381,12 @@ internal sealed class GossipRelay
         }
     }
 
+    // A slow link is not the better way, however short it is. That to the origin stays: only there can this peer pace the publisher.
+    private bool IsAvoided(Neighbour link, KeptFrame kept) => link.WasSlow(_clock.Now) && link.Peer != kept.Origin;
+
     private void TakeShorterWay(KeptFrame kept, int slot, int hops)
     {
-        if (_neighbours.InSlot(slot)?.WasSlow(_clock.Now) == true)
+        if (_neighbours.InSlot(slot) is { } link && IsAvoided(link, kept))
             return;
         TreeMove move = _trees.Offered(kept.Origin, kept.Via, kept.Hops, slot, hops);
         if (move.Graft == LinkSet.None)

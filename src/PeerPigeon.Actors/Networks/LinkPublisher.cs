@@ -14,7 +14,7 @@ internal sealed class LinkPublisher(NetworkName network, NetworkTopology topolog
         router.Tell(Table = Table.Set(new(remote.Id, remote.Actor, opened.Link, opened.IsOutgoing, now)));
         // The DHT would treat a peer without capabilities as a legacy peer.
         if (remote.IsNative)
-            Identify(remote, agent: null);
+            Identify(remote, remote.Agent);
         else
             dht.Tell(Table);
     }

@@ -211,7 +211,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return outcome;
     }
 
-    private SendOutcome WritePair(ILink link, byte[] header, ReadOnlyMemory<byte> bytes)
+    private static SendOutcome WritePair(ILink link, byte[] header, ReadOnlyMemory<byte> bytes)
     {
         SendOutcome outcome = link.TrySend(new(header, IsBinary: false));
         if (outcome != SendOutcome.Sent)
@@ -293,7 +293,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private bool TryWriteMessage(ILink link)
     {
-        if (!_messages.TryPeek(out Message message) || !HasRoom(link, BroadcastHeadroom) || Write(link, message, isControl: false) == SendOutcome.Full)
+        if (!_messages.TryPeek(out Message message) || !HasRoom(link, BroadcastHeadroom)
+            || Write(link, message, isControl: false) == SendOutcome.Full)
             return false;
         _messageBytes -= _messages.Dequeue().Cost;
         return true;

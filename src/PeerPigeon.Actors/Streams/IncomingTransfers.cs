@@ -61,7 +61,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         }
     }
 
-    public void OnReader(TransferProtocol.FromReader said) => _transfers.GetValueOrDefault((said.Peer, said.Frame.Id))?.OnReader(said.Frame, clock.Now);
+    public void OnReader(TransferProtocol.FromReader said) =>
+        _transfers.GetValueOrDefault((said.Peer, said.Frame.Id))?.OnReader(said.Frame, clock.Now);
 
     public void OnLinkEnded(IActorRef link, LinkEnding ending)
     {

@@ -85,8 +85,11 @@ public sealed class MeshStream
         try
         {
             _transfer?.Accept();
-            await foreach (InboundFrame chunk in _chunks.Reader.ReadAllAsync(cancellationToken))
+            // Not the channel's ReadAllAsync, which continues on the thread pool, also in a simulation.
+            while (await _chunks.Reader.WaitToReadAsync(cancellationToken))
             {
+                if (!_chunks.Reader.TryRead(out InboundFrame? chunk))
+                    continue;
                 Take(chunk);
                 yield return chunk.Payload;
             }

@@ -158,7 +158,8 @@ internal sealed class OutgoingTransfers(
     private void GiveUpStalled()
     {
         string reason = $"the receiver acknowledged nothing for {settings.ResumeTimeout.TotalSeconds} s (stream.resume-timeout)";
-        foreach (Outgoing transfer in _open.Values.Where(open => open.AwaitsReceiver && clock.Now - open.ChangedAt >= settings.ResumeTimeout).ToArray())
+        DateTimeOffset limit = clock.Now - settings.ResumeTimeout;
+        foreach (Outgoing transfer in _open.Values.Where(open => open.AwaitsReceiver && open.ChangedAt <= limit).ToArray())
         {
             output.Say(new LinkControl.TransferAbort(transfer.Id, reason));
             Update(transfer, transfer.Status with { Failure = reason });

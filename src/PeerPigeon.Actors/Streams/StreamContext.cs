@@ -30,12 +30,13 @@ internal sealed class StreamContext(MeshContext mesh, IScheduler scheduler, ILog
         return $"stream-{Convert.ToHexStringLower(bytes)}";
     }
 
-    public Task DelayAsync(TimeSpan delay, CancellationToken stop)
+    public async Task DelayAsync(TimeSpan delay, CancellationToken stop)
     {
         if (delay <= TimeSpan.Zero)
-            return Task.CompletedTask;
+            return;
         var due = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        scheduler.Advanced.ScheduleOnce(delay, due.SetResult);
-        return due.Task.WaitAsync(stop);
+        scheduler.Advanced.ScheduleOnce(delay, () => due.TrySetResult());
+        await using CancellationTokenRegistration cancelled = stop.UnsafeRegister(_ => due.TrySetCanceled(stop), null);
+        await due.Task;
     }
 }

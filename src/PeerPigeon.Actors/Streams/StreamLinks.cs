@@ -144,7 +144,8 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         if (refusal is not null)
         {
             mesh.Counters.Drop(DropReason.StreamRefused);
-            Signal(from, SignalKind.Answer, StreamLinkSignals.Wrap(new LinkRefusal(refusal, []).ToAnswer(offer), byOpener: false), throughMesh: false);
+            RawJson answer = new LinkRefusal(refusal, []).ToAnswer(offer);
+            Signal(from, SignalKind.Answer, StreamLinkSignals.Wrap(answer, byOpener: false), throughMesh: false);
             return;
         }
 

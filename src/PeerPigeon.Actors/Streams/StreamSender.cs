@@ -32,8 +32,8 @@ internal sealed class StreamSender(StreamContext context, PeerId to, StreamTaken
                     break;
                 if (_ahead.Count >= ChunksAhead)
                     await SettleAsync();
-                _ahead.Enqueue(
-                    (taken.Peer.Ask<object>(new SendChunk(taken.StreamId, index++, chunk), Timeout.InfiniteTimeSpan, cancellationToken), chunk.Length));
+                var command = new SendChunk(taken.StreamId, index++, chunk);
+                _ahead.Enqueue((taken.Peer.Ask<object>(command, Timeout.InfiniteTimeSpan, cancellationToken), chunk.Length));
                 if (chunk.Length < source.ChunkBytes)
                     break;
             }

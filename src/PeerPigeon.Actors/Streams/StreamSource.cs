@@ -40,7 +40,7 @@ internal sealed class StreamSource
         if (_throttles.Length > 0)
             await _context.DelayAsync(_throttles.Max(throttle => throttle.Take(read, _context.Now)), stop);
         // The block is kept until the receiver has read it, and only its content counts against the window.
-        return read < most / 2 ? block[..read] : block.AsMemory(0, read);
+        return read < most / 2 ? block.AsSpan(0, read).ToArray() : block.AsMemory(0, read);
     }
 
     /// <summary>Goes back to the beginning.</summary>

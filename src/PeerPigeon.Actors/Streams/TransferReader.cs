@@ -46,7 +46,8 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
         partial.Position = 0;
         long length = await Checksums.AppendAsync(_hash, partial, partial.Length, () => Interlocked.Increment(ref _activity), stop);
         tell(new LinkControl.TransferAccept(open.Id, length, Checksums.Of(_hash)));
-        long? start = await _start.Task.WaitAsync(stop);
+        long? start = await _start.Task;      // cancelling aborts the stream, which ends this wait
+        stop.ThrowIfCancellationRequested();
         if (start != length)
             _hash.GetHashAndReset();
         return start;

@@ -179,7 +179,7 @@ internal sealed class TransferSender(
         string reason = $"the link ended ({lost.Reason})";
         if (lost.LeftNetwork && !CanRestart)
             throw Failed(reason);
-        TimeSpan timeout = _hasAnswered || context.Settings.ResumeTimeout < FirstContactTimeout ? context.Settings.ResumeTimeout : FirstContactTimeout;
+        TimeSpan longest = context.Settings.ResumeTimeout, timeout = _hasAnswered || longest < FirstContactTimeout ? longest : FirstContactTimeout;
         for (DateTimeOffset deadline = context.Now + timeout; context.Now < deadline;)
         {
             await context.DelayAsync(RetryInterval, stop);

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using PeerPigeon.Actors;
-using PeerPigeon.AspNetCore;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Protocol;
 

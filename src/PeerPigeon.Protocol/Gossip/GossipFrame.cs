@@ -93,7 +93,8 @@ public sealed class GossipFrame
 
     /// <summary>The number of a broadcast among those of its origin; null if it has none. The signature does not cover it.</summary>
     internal long? Sequence =>
-        _layout.Sequence.Kind == RawJsonKind.Number && JsonNumber.TryInteger(_layout.Sequence.Of(Utf8.Span), 0, JsonNumber.MaxSafeInteger, out long number)
+        _layout.Sequence.Kind == RawJsonKind.Number
+        && JsonNumber.TryInteger(_layout.Sequence.Of(Utf8.Span), 0, JsonNumber.MaxSafeInteger, out long number)
             ? number
             : null;
 

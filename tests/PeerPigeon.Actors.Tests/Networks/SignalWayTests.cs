@@ -12,8 +12,8 @@ public sealed class SignalWayTests
         using var bench = new MeshBench();
         using EcdsaPeerKey ben = ImpersonationTests.KeyBelowOurs();
         bench.Connect();
-        bench.Discover(ben.Id);
         FakeLink link = bench.LinkWith(ben.Id, isSealed: true);
+        bench.Discover(ben.Id);
         Assert.True(RawJson.TryParse(
             Encoding.UTF8.GetBytes("""{"type":"ice-candidate","data":{"candidate":""}}"""), ProtocolLimits.Default, out RawJson candidate, out _));
         bench.Say(link, Frames.Signed(ben, Subtypes.Dht, new RecordMessage.Signal(candidate).Encode(), bench.Actors.Self, "one"));

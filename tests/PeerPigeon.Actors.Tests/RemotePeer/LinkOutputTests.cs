@@ -18,8 +18,9 @@ public sealed class LinkOutputTests
     {
         Link.Room = 1;
 
-        Assert.Equal(SendOutcome.Full, Output.SendBinary("{}"u8.ToArray(), new byte[3], leavesRoom: false));
-        Assert.Contains("between a binary header and its frame", Assert.Single(_bench.Ends).Reason, StringComparison.Ordinal);
+        Assert.Equal(SendOutcome.Closed, Output.SendBinary("{}"u8.ToArray(), new byte[3]));
+
+        Assert.Contains("between a binary header and its frame", Link.Closed, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -29,8 +30,23 @@ public sealed class LinkOutputTests
         Send("1");
         Link.Room = int.MaxValue;
 
-        Assert.Equal(SendOutcome.Full, Output.SendBinary("{}"u8.ToArray(), new byte[3], leavesRoom: false));
+        Assert.Equal(SendOutcome.Full, Output.SendBinary("{}"u8.ToArray(), new byte[3]));
         Assert.Empty(Link.Sent);
+    }
+
+    [Fact]
+    public void Control_frames_overtake_messages_and_messages_overtake_streams()
+    {
+        Link.Room = 0;
+        Output.Writable += () => Output.SendChunk("chunk"u8.ToArray(), new byte[3]);
+        Output.SendChunk("chunk"u8.ToArray(), new byte[3]);
+        Output.SendBroadcast("broadcast"u8.ToArray());
+        Output.Send("control"u8.ToArray(), isControl: true);
+
+        Link.Room = int.MaxValue;
+        _bench.Clock.Advance(_bench.Mesh.Settings.Link.DrainInterval);
+
+        Assert.Equal(["control", "broadcast", "chunk"], Link.Texts);
     }
 
     [Fact]

@@ -111,7 +111,8 @@ public sealed class FileReceiverTests : IDisposable
 
     private string[] Kept() => [.. Directory.EnumerateFiles(_directory).Select(file => Path.GetFileName(file)!).Order(StringComparer.Ordinal)];
 
-    private static Task<bool> TakeAsync(FileReceiver files, string name, int chunks) => files.TakeAsync(new(Sender, name, Size: null, Chunks(chunks)));
+    private static Task<bool> TakeAsync(FileReceiver files, string name, int chunks) =>
+        files.TakeAsync(new(Sender, name, Size: null, Chunks(chunks)));
 
     private static async IAsyncEnumerable<ReadOnlyMemory<byte>> Chunks(int count)
     {

@@ -16,7 +16,7 @@ public class JoinCompletionTests
     [InlineData("/d", "/dht /disconnect /dm")]
     [InlineData("/dm b", "bbbb0000")]
     [InlineData("/dm ", "bbbb0000 cccc0000")]
-    [InlineData("/file ", "bbbb0000")]
+    [InlineData("/file ", "bbbb0000 cccc0000")]
     [InlineData("/network w", "work")]
     [InlineData("/fallback ", "off on")]
     [InlineData("/dht g", "get")]

@@ -147,6 +147,7 @@ public sealed class PrivateNetworkTests : IDisposable
 
         TestPeer[] peers = [.. files.Select(file => Member(file))];
         _world.WaitUntil(() => peers[1].Mesh.GetPeers().Count == 2);
+        _world.Advance(Second);
 
         // The first and the last have no key in common.
         Assert.Equal((1, 1), (peers[0].Mesh.GetPeers().Count, peers[2].Mesh.GetPeers().Count));

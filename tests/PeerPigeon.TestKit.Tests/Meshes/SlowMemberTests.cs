@@ -1,0 +1,108 @@
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.TestKit.Tests.Meshes;
+
+/// <summary>Broadcasts in a network in which one member's line cannot carry them.</summary>
+public sealed class SlowMemberTests : IDisposable
+{
+    private const int Count = 1000, SlowRate = 60_000;      // a message is about 1.4 kB, and 100 are sent a second
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+    private static readonly string Filler = new('x', 1000);
+
+    private readonly Dictionary<TestPeer, int> _received = [];
+    private readonly Dictionary<TestPeer, long> _missed = [];
+    private readonly List<PeerUnlinked> _unlinked = [];
+    private TestWorld _world = null!;
+
+    public void Dispose() => _world.Dispose();
+
+    [Fact]
+    public void A_slow_member_delays_nobody_and_catches_up_from_the_backlog()
+    {
+        TestPeer[] peers = Start(4, "");
+        _world.Links.LimitBandwidth(peers[3].Id, SlowRate, SlowRate);
+
+        TimeSpan took = Publish(peers[0]);
+        _world.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.InRange(took, TimeSpan.Zero, Count * Interval * 1.05);
+        Assert.Equal((Count, Count), (_received[peers[1]], _received[peers[2]]));
+        Assert.InRange(_received[peers[3]], 1, Count / 2);
+        _world.Advance(TimeSpan.FromSeconds(60));
+        Assert.Equal((Count, 0), (_received[peers[3]], _missed[peers[3]]));
+        Assert.Empty(_unlinked);
+    }
+
+    [Fact]
+    public void A_member_behind_a_relay_is_told_of_every_message_that_it_skips()
+    {
+        TestPeer[] peers = Start(3, "link.backlog-bytes = 64 KiB", isChain: true);
+        _world.Links.LimitBandwidth(peers[2].Id, SlowRate, SlowRate);
+
+        Publish(peers[0]);
+        _world.Advance(TimeSpan.FromSeconds(60));
+
+        Assert.Equal((Count, 0), (_received[peers[1]], _missed[peers[1]]));
+        Assert.InRange(_missed[peers[2]], 1, Count - 1);
+        Assert.Equal(Count, _received[peers[2]] + _missed[peers[2]]);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("link.pace-publishers = off", false)]
+    [InlineData("link.min-rate = 1 MiB", false)]
+    public void A_neighbour_whose_backlog_is_full_paces_the_publisher_or_skips(string settings, bool paces)
+    {
+        TestPeer[] peers = Start(3, $"link.backlog-bytes = 64 KiB\n{settings}");
+        _world.Links.LimitBandwidth(peers[2].Id, SlowRate, SlowRate);
+
+        Publish(peers[0], 2 * Count);
+        _world.Advance(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(2 * Count, _received[peers[2]] + _missed[peers[2]]);
+        Assert.Equal(paces, _missed[peers[2]] == 0);
+    }
+
+    [Fact]
+    public void A_neighbour_that_takes_nothing_is_disconnected()
+    {
+        TestPeer[] peers = Start(2, "link.stall-timeout = 20 s");
+        _world.Links.LimitBandwidth(peers[1].Id, upBytesPerSecond: null, downBytesPerSecond: 1);
+
+        Publish(peers[0], 200);
+        _world.Advance(TimeSpan.FromSeconds(25));
+
+        Assert.Contains(_unlinked, link => link.PeerId == peers[1].Id);
+    }
+
+    private TimeSpan Publish(TestPeer sender, int count = Count)
+    {
+        DateTimeOffset start = _world.Time.GetUtcNow();
+        for (var i = 0; i < count; i++)
+        {
+            _world.Run(() => sender.Mesh.SendMessageAsync($"{i} {Filler}"));
+            _world.Advance(Interval);
+        }
+
+        return _world.Time.GetUtcNow() - start;
+    }
+
+    private TestPeer[] Start(int count, string settings, bool isChain = false)
+    {
+        _world = new(seed: 48, $"peerpigeon {{\n{settings}\n}}");
+        TestPeer[] peers =
+            [.. Enumerable.Range(0, count).Select(_ => _world.AddPeer(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback) = ("team", false)))];
+        if (isChain)
+            _world.Links.ForbidLink(peers[0].Id, peers[2].Id);
+        _world.Advance(TimeSpan.FromSeconds(40));
+        foreach (TestPeer peer in peers)
+        {
+            (_received[peer], _missed[peer]) = (0, 0);
+            peer.Mesh.MessageReceived += (_, _) => _received[peer]++;
+            peer.Mesh.MessagesMissed += (_, missed) => _missed[peer] += missed.Count;
+            peer.Mesh.PeerDisconnected += (_, link) => _unlinked.Add(link);
+        }
+
+        return peers;
+    }
+}

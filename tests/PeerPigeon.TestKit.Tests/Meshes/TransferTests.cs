@@ -1,0 +1,166 @@
+using System.Security.Cryptography;
+using PeerPigeon.Actors;
+
+namespace PeerPigeon.TestKit.Tests.Meshes;
+
+/// <summary>Streams between native peers.</summary>
+public sealed class TransferTests : IDisposable
+{
+    private const int Rate = 500_000;
+    private static readonly StreamOptions Confirmed = new() { Confirm = true };
+
+    private readonly TestWorld _world = new(seed: 48);
+    private readonly byte[] _content = new byte[6_000_000];
+    private readonly List<MeshStream> _streams = [];
+
+    public TransferTests() => new Random(1).NextBytes(_content);
+
+    public void Dispose() => _world.Dispose();
+
+    [Fact]
+    public void A_stream_reaches_a_member_that_is_no_neighbour_over_a_link_that_nobody_counts()
+    {
+        TestPeer[] peers = Start(10);
+        TestPeer sender = peers[0], receiver = peers.Skip(1).First(peer => sender.Mesh.GetPeers().All(link => link.PeerId != peer.Id));
+        int links = sender.Mesh.GetStatus().ConnectedCount;
+
+        Task<SentStream> sending = Send(sender, receiver);
+        byte[] received = Finish(Receive());
+
+        Assert.True(_content.AsSpan().SequenceEqual(received));
+        Assert.Equal((true, Convert.ToHexStringLower(SHA256.HashData(_content))), (Finish(sending).IsConfirmed, Finish(sending).Sha256));
+        Assert.Equal(links, sender.Mesh.GetStatus().ConnectedCount);
+        Assert.DoesNotContain(receiver.Mesh.GetPeers(), link => link.PeerId == sender.Id);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_stream_resumes_after_an_outage(bool confirm)
+    {
+        TestPeer[] peers = Start(2);
+        _world.Links.LimitBandwidth(peers[0].Id, Rate, Rate);
+        Task<SentStream> sending = Send(peers[0], peers[1], new() { Confirm = confirm });
+        Task<byte[]> receiving = Receive();
+        _world.Advance(TimeSpan.FromSeconds(4));
+
+        using (_world.Partition(peers[0]))
+        {
+            _world.Advance(TimeSpan.FromSeconds(30));
+            Assert.Equal(0, peers[0].Mesh.GetStatus().ConnectedCount);
+        }
+
+        Assert.True(_content.AsSpan().SequenceEqual(Finish(receiving)));
+        Assert.Equal(_content.Length, Finish(sending).Bytes);
+        Assert.Single(_streams);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_part_from_an_earlier_stream_is_skipped_only_if_it_has_the_same_content(bool isSame)
+    {
+        TestPeer[] peers = Start(2);
+        using MemoryStream part = new();
+        part.Write(isSame ? _content.AsSpan(0, 1_000_000) : new byte[1_000_000]);
+        Task<SentStream> sending = Send(peers[0], peers[1]);
+        _world.WaitUntil(() => _streams.Count == 1);
+
+        long kept = _world.Run(() => _streams[0].ResumeAsync(part));
+        _world.Run(() => _streams[0].CopyToAsync(part));
+
+        Assert.Equal((isSame ? 1_000_000 : 0, _content.Length - kept), (kept, _streams[0].BytesReceived));
+        Assert.True(_content.AsSpan().SequenceEqual(part.ToArray()));
+        Assert.True(Finish(sending).IsConfirmed);
+    }
+
+    [Fact]
+    public void The_sender_hears_that_the_receiver_did_not_keep_what_it_read()
+    {
+        TestPeer[] peers = Start(2);
+        peers[1].Mesh.StreamReceived += (_, stream) => stream.ConfirmsManually = true;
+        Task<SentStream> sending = Send(peers[0], peers[1]);
+        Finish(Receive());
+        _world.Advance(TimeSpan.FromSeconds(5));
+        Assert.False(sending.IsCompleted);
+
+        _streams[0].Abort("the disk is full");
+
+        Assert.Contains("the disk is full", Assert.Throws<MeshException>(() => Finish(sending)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_stream_fails_when_its_receiver_stays_away()
+    {
+        TestPeer[] peers = Start(2);
+        _world.Links.LimitBandwidth(peers[0].Id, Rate, Rate);
+        Task<SentStream> sending = Send(peers[0], peers[1]);
+        _ = Receive();
+        _world.Advance(TimeSpan.FromSeconds(2));
+
+        peers[1].Crash();
+
+        Assert.Equal(MeshErrors.StreamAborted, Assert.Throws<MeshException>(() => Finish(sending)).Code);
+    }
+
+    [Fact]
+    public void A_message_overtakes_a_stream_on_a_slow_line()
+    {
+        TestPeer[] peers = Start(2);
+        _world.Links.LimitBandwidth(peers[0].Id, 250_000, 250_000);
+        _ = Send(peers[0], peers[1]);
+        _ = Receive();
+        _world.Advance(TimeSpan.FromSeconds(3));
+        DateTimeOffset start = _world.Time.GetUtcNow();
+
+        _world.Run(() => peers[0].Mesh.SendDirectMessageAsync(peers[1].Id, "hello"));
+
+        Assert.InRange(_world.Time.GetUtcNow() - start, TimeSpan.Zero, TimeSpan.FromMilliseconds(300));
+        Assert.InRange(_streams[0].BytesReceived, 600_000, 900_000);
+    }
+
+    [Fact]
+    public void A_rate_limit_holds()
+    {
+        TestPeer[] peers = Start(2);
+        _ = Send(peers[0], peers[1], new() { BytesPerSecond = 100_000 });
+        _ = Receive();
+
+        _world.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.InRange(_streams[0].BytesReceived, 900_000, 1_100_000);
+    }
+
+    private TestPeer[] Start(int count)
+    {
+        TestPeer[] peers =
+            [.. Enumerable.Range(0, count).Select(_ => _world.AddPeer(mesh => (mesh.NetworkName, mesh.AllowGlobalFallback) = ("team", false)))];
+        foreach (TestPeer peer in peers)
+            peer.Mesh.StreamReceived += (_, stream) => _streams.Add(stream);
+        _world.Advance(TimeSpan.FromSeconds(60));
+        return peers;
+    }
+
+    private Task<SentStream> Send(TestPeer from, TestPeer to, StreamOptions? options = null) => Begin(async () =>
+    {
+        using MemoryStream content = new(_content);
+        return await from.Mesh.SendStreamAsync(to.Id, content, options ?? Confirmed);
+    });
+
+    private Task<byte[]> Receive()
+    {
+        _world.WaitUntil(() => _streams.Count > 0);
+        return Begin(async () =>
+        {
+            using MemoryStream copy = new();
+            await _streams[0].CopyToAsync(copy);
+            return copy.ToArray();
+        });
+    }
+
+    private Task<T> Begin<T>(Func<Task<T>> work)
+    {
+        Task<T>? begun = null;
+        _ = _world.Begin(() => begun = work());
+        _world.WaitUntil(() => begun is not null);
+        return begun!;
+    }
+
+    private T Finish<T>(Task<T> task) => _world.Run(() => task, TimeSpan.FromMinutes(10));
+}
