@@ -73,8 +73,9 @@ internal sealed class DirectMessages
             return;
         }
 
-        FrameId message = _frames.NewId();
-        GossipFrame? frame = Make(command, message, isFirst: true);
+        // The first frame has the message's id, because it may go to a legacy neighbour under that id and must keep its signature.
+        FrameId salt = _frames.NewId(), message = NumberCommitment.IdOf(command.Content, salt);
+        GossipFrame? frame = Make(command, message, salt);
         if ((RefuseLength(command) ?? (frame is null ? null : OwnFrames.RefuseSize(frame))) is { } tooLarge)
         {
             asker.Tell(tooLarge);
@@ -85,7 +86,7 @@ internal sealed class DirectMessages
             _clock.Every("direct", Tick, Check);
         _mesh.Counters.CountPublished();
         DateTimeOffset now = _clock.Now;
-        var awaited = new Awaited(message, command, asker, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To) };
+        var awaited = new Awaited(message, command, asker, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To), Salt = salt };
         _awaited.Add(message, awaited);
         Count(RoutingEvent.DirectSent);
         if (frame is not null)
@@ -168,7 +169,7 @@ internal sealed class DirectMessages
     }
 
     // Whoever opens encrypted messages gets no other; null: its key is yet to come.
-    private GossipFrame? Make(PublishDirect command, FrameId message, bool isFirst)
+    private GossipFrame? Make(PublishDirect command, FrameId message, FrameId? salt)
     {
         bool isEncrypted = command.Options.RequireEncryption || _secrecy.IsWanted(command.To);
         RawJson? sealedContent = isEncrypted
@@ -176,7 +177,7 @@ internal sealed class DirectMessages
                 ?? (command.Options.AllowLegacyEncryption ? _secrecy.SealForLegacy(command.To, command.Content) : null)
             : _secrecy.SealForMembers(message, command.To, command.Content);
         return sealedContent is { } content
-            ? _frames.Make(Subtypes.DirectMessage, content, command.To, message, given: isFirst ? message : null)
+            ? _frames.Make(Subtypes.DirectMessage, content, command.To, message, given: salt)
             : null;
     }
 
@@ -194,7 +195,7 @@ internal sealed class DirectMessages
 
     private void Attempt(Awaited awaited, GossipFrame? frame, PeerId? first, DateTimeOffset now)
     {
-        if ((frame ?? Make(awaited.Command, awaited.Message, isFirst: awaited.Attempts == 0)) is not { } next)
+        if ((frame ?? Make(awaited.Command, awaited.Message, awaited.Attempts == 0 ? awaited.Salt : null)) is not { } next)
         {
             awaited.NextAt = now + _settings.RetryAfter;
             return;
@@ -213,7 +214,7 @@ internal sealed class DirectMessages
             Count(RoutingEvent.DirectRetried);
         // A copy that is handed to a neighbour may end the waiting.
         for (var copy = 0; copy < copies && _awaited.ContainsKey(awaited.Message); copy++)
-            _routed.Send(copy == 0 ? next : Make(awaited.Command, awaited.Message, isFirst: false) ?? next, awaited.Way++, first);
+            _routed.Send(copy == 0 ? next : Make(awaited.Command, awaited.Message, salt: null) ?? next, awaited.Way++, first);
     }
 
     private void Search(Awaited awaited, DateTimeOffset now)
@@ -334,6 +335,9 @@ internal sealed class DirectMessages
 
     private sealed class Awaited(FrameId message, PublishDirect command, IActorRef asker, DateTimeOffset until)
     {
+        /// <summary>What the id of the first frame is derived from.</summary>
+        public FrameId Salt { get; init; }
+
         public FrameId Message => message;
 
         public PublishDirect Command => command;
