@@ -1,72 +1,96 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// How many bytes may be in flight. Counts acknowledged bytes and judges once a round trip, by loss and delay together:
-/// <list type="bullet">
-/// <item>slow start doubles until a queue shows (the round's least delay rises by a quarter, at least 5 ms) or loss does;</item>
-/// <item>then a sixteenth more each round while the window is used, a packet more once a queue shows;</item>
-/// <item>× 0.7 when a queue shows and more than a tenth of <see cref="SctpOptions.LossTolerance"/> is lost;</item>
-/// <item>less by the share that was lost, at least × 0.7, when that share exceeds the tolerance without any queue;</item>
-/// <item>× 0.85 when delay alone says so (twice the least, and 15 ms);</item>
-/// <item>four packets after a timeout, then slow start to half of what was.</item>
+/// How many bytes may be in flight: CUBIC (RFC 9438) that ignores random loss and keeps the queue short unless another flow fills it.
+/// It decides once a round trip, by the first rule that applies:
+/// <list type="number">
+/// <item>Congestion loss (<see cref="LossClassifier"/>) after slow start: × 0.7, then growth along the curve of <see cref="Cubic"/>.</item>
+/// <item>Loss above <see cref="SctpOptions.LossTolerance"/>: less by the share that was lost, at least × 0.7.</item>
+/// <item>A queue above its target (<see cref="QueueMonitor"/>): less by the share that is queued, at least × 0.3. This rule is off in
+/// competitive mode (<see cref="CompetitionDetector"/>).</item>
+/// <item>Slow start doubles the window until the delay rises.</item>
+/// <item>Without recent congestion or a competitor: a sixteenth more, or one packet more once a queue is visible.</item>
 /// </list>
 /// </summary>
 /// <remarks>
-/// Loss without delay is what radio and crowded sockets do; halving for it, as RFC 9260 does, leaves 0.7 MB/s at 1 % and
-/// 20 ms. Every 10 s without the least delay seen again, two rounds at half the window let queues drain and show it.
-/// Never more than <see cref="SctpOptions.CongestionCap"/>.
+/// Radio links and crowded sockets lose packets without congestion; halving the window for that, as RFC 9260 does, leaves 0.7 MB/s at
+/// 1 % and 20 ms. The window never exceeds <see cref="SctpOptions.CongestionCap"/>.
 /// </remarks>
 internal sealed class CongestionWindow
 {
-    private const long QueueMicros = 5_000;
-    private const long StandingQueueMicros = 15_000;
-    private const long LeastDelayLife = 10_000_000;
+    // A probe keeps this share of what the path holds in flight, for long enough to overlap with the probes of other connections.
+    private const double ProbeGain = 0.6;
+    private const long ProbeTime = 200_000;
+    private const int StaleTimeouts = 16;
+    private const double Unlimited = double.MaxValue;
 
     private readonly SctpOptions _options;
     private readonly int _floor;
+    private readonly int _drainFloor;
     private readonly int _initial;
-    private int _window;
-    private int _slowStartEnd = int.MaxValue;
-    private long _roundEnd;
-    private long _roundDelay = long.MaxValue;
-    private long _leastDelayAt;
-    private bool _used;
-    private int _drainRounds;
-    private int _ceiling = int.MaxValue;
+    private readonly QueueMonitor _queue;
+    private readonly LossClassifier _losses;
+    private readonly CompetitionDetector _competition;
+    private readonly Cubic _cubic = new();
+    private double _window;
 
-    // Of this round, and of those before with half the weight each.
-    private long _delivered;
-    private long _lost;
+    // Below it the window doubles each round: Unlimited in slow start, otherwise the window to return to after a timeout, pause or probe.
+    private double _threshold = Unlimited;
+
+    // Above the threshold, what each acknowledged byte adds. Growing in one step would send a burst into the buffer.
+    private double _growth;
+    private long _slowStartQueue;
+    private int _ceiling = int.MaxValue;
+    private long _probeUntil;
+    private bool _probeSawEmpty;
+
+    // Packet numbers.
+    private long _roundEnd;
+    private long _recoveryEnd;
+
+    private long _roundBegan;
+    private long _roundBytes;
+    private bool _used;
+    private bool _isFirstRound;
+    private bool _isConserving;
 
     public CongestionWindow(SctpOptions options)
     {
         _options = options;
         _floor = Math.Min(4 * options.MaxPacketBytes, options.CongestionCap);
         _initial = Math.Min(options.InitialWindowPackets * options.MaxPacketBytes, options.CongestionCap);
+
+        // Two packets, since the last packet may exceed the window.
+        _drainFloor = Math.Min(3 * options.MaxPacketBytes / 2, options.CongestionCap);
         _window = _initial;
+        _queue = new(2 * options.MaxPacketBytes);
+        _losses = new(options);
+        _competition = new(options.MaxPacketBytes);
     }
 
     /// <summary>Bytes that may be in flight now.</summary>
-    public int Bytes => Math.Min(_ceiling, _drainRounds > 0 ? Math.Max(_floor, _window / 2) : _window);
+    public int Bytes => Math.Min(_ceiling, (int)_window);
 
     /// <summary>Microseconds, the least round trip of late; 0 while unknown.</summary>
-    public long LeastDelay { get; private set; }
+    public long LeastDelay => _queue.BaseDelay;
 
-    public void OnRoundTrip(long now, long rtt)
+    private bool IsSlowStart => _threshold == Unlimited;
+
+    private bool IsProbing => _probeUntil != 0;
+
+    public void OnRoundTrip(long rtt) => _queue.OnRoundTrip(rtt);
+
+    /// <summary>A chunk of <paramref name="packet"/> was lost. Packets from before the last reduction do not count again.</summary>
+    public void OnLost(int bytes, long packet)
     {
-        _roundDelay = Math.Min(_roundDelay, rtt);
-        if (LeastDelay != 0 && rtt > LeastDelay + (LeastDelay / 8))
-            return;
-        LeastDelay = LeastDelay == 0 ? rtt : Math.Min(rtt, LeastDelay);
-        _leastDelayAt = now;
+        if (packet >= _recoveryEnd)
+            _losses.OnLost(bytes, _queue.IsDelayHigh);
     }
-
-    public void OnLost(int bytes) => _lost += bytes;
 
     /// <summary>
     /// Losses were seen: until the round ends no more goes out than arrives, or what was lost would be poured into a full queue again.
     /// </summary>
-    public void Conserve(int inFlight) => _ceiling = Math.Max(_floor, Math.Min(_ceiling, inFlight));
+    public void Conserve(int inFlight) => (_ceiling, _isConserving) = (Math.Max(_floor, Math.Min(_ceiling, inFlight)), true);
 
     /// <summary>An acknowledgement came.</summary>
     /// <param name="now">Microseconds.</param>
@@ -76,75 +100,154 @@ internal sealed class CongestionWindow
     /// <param name="nextPacket">The packet that will be sent next: when it has arrived, a round is over.</param>
     public void OnAcked(long now, int bytes, int inFlight, long packet, long nextPacket)
     {
-        _delivered += bytes;
+        _roundBytes += bytes;
+        if (packet >= _recoveryEnd)
+            _losses.OnDelivered(bytes, _queue.IsDelayHigh);
         bool used = 2L * inFlight >= Bytes;
         _used |= used;
-        if (used && _window < _slowStartEnd)
-            Grow(bytes);
-        if (packet < _roundEnd)
-            return;
-        EndRound(now);
-        _roundEnd = nextPacket;
+        if (used && !IsProbing)
+            _window = Math.Min(_options.CongestionCap, _window < _threshold ? Math.Min(_threshold, _window + bytes) : _window + (bytes * _growth));
+
+        // The ceiling is lifted as in slow start, without a burst (RFC 6937).
+        if (!_isConserving)
+            _ceiling = _ceiling < _window ? _ceiling + bytes : int.MaxValue;
+        if (packet >= _roundEnd)
+        {
+            _roundEnd = nextPacket;
+            EndRound(now);
+        }
+
+        if (!IsSlowStart && _competition.TakeProbe(now))
+            BeginProbe(now, nextPacket);
     }
 
     public void OnTimeout()
     {
-        _slowStartEnd = Math.Max(_window / 2, _floor);
-        _window = _floor;
-        _ceiling = int.MaxValue;
-        _delivered = 0;
-        _lost = 0;
+        _threshold = Math.Max((IsProbing ? _threshold : _window) / 2, _floor);
+        (_window, _ceiling, _probeUntil) = (_floor, int.MaxValue, 0);
+        _cubic.Restart(_competition.IsCompeting || _cubic.IsRecent ? _threshold : 0);
+        _losses.OnReduced();
     }
 
-    /// <summary>Nothing was in flight for <paramref name="timeouts"/> timeouts: what was known of the path halves with each.</summary>
-    public void OnIdle(long timeouts)
+    /// <summary>Sending resumes with nothing in flight, after <paramref name="timeouts"/> timeouts: the window halves with each.</summary>
+    public void OnResumed(long now, long timeouts)
     {
-        _slowStartEnd = Math.Max(_slowStartEnd, _window);
-        _window = Math.Max(Math.Min(_initial, _window), _window >> (int)Math.Min(16, timeouts));
+        (_roundBegan, _roundBytes, _isFirstRound) = (now, 0, true);
+        _queue.RestartRound();
+        if (timeouts == 0)
+            return;
+        _threshold = Math.Max(_threshold, _window);
+        _window = Math.Max(Math.Min(_initial, _window), (int)_window >> (int)Math.Min(StaleTimeouts, timeouts));
+
+        // Nothing is known of the path any more. A threshold that a few small messages left behind would slow the next large one.
+        if (timeouts >= StaleTimeouts)
+            _threshold = Unlimited;
     }
 
     private void EndRound(long now)
     {
-        bool queue = _roundDelay != long.MaxValue && _roundDelay > LeastDelay + Math.Max(LeastDelay / 4, QueueMicros);
-        bool standing = queue && _roundDelay > (2 * LeastDelay) + StandingQueueMicros;
-        double share = _lost / (double)Math.Max(1, _lost + _delivered);
-        bool lossy = _lost > 3L * _options.MaxPacketBytes && share > (queue ? _options.LossTolerance / 10 : _options.LossTolerance);
-        if (lossy)
-            Shrink(queue ? 0.7 : Math.Max(0.7, 1 - share));
-        else if (standing)
-            Shrink(0.85);
-        else if (_window < _slowStartEnd && queue)
-            _slowStartEnd = _window;
-        else if (_window >= _slowStartEnd && _used)
-            Grow(queue ? _options.MaxPacketBytes : Math.Max(_window / 16, _options.MaxPacketBytes));
-        Drain(now);
-        _delivered /= 2;
-        _lost /= 2;
-        _roundDelay = long.MaxValue;
-        _used = false;
-        _ceiling = int.MaxValue;
+        long duration = Math.Max(1, now - _roundBegan);
+        bool isMeasured = _queue.EndRound(now, _roundBytes / (double)duration);
+        _competition.EndRound(_queue);
+        _growth = 0;
+
+        // The first packet after a pause can only have waited behind the packets of another flow.
+        if (_isFirstRound && isMeasured && !_competition.IsCompeting && _queue.Standing > 1.5 * QueueMonitor.Target)
+            Compete(now);
+        else if (IsProbing)
+            ContinueProbe(now, duration);
+        else if (_losses.IsCongested && !IsSlowStart)
+            Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, isLineFull: !_queue.WasIdle);
+        else if (_losses.IsExcessive)
+            Reduce(Math.Max(Cubic.Beta, 1 - _losses.Rate), isLineFull: false);
+        else if (_queue.IsAboveTarget && !_competition.IsCompeting)
+            BackOff(now);
+        else if (IsSlowStart)
+            CheckSlowStart();
+        else if (_used && _window >= _threshold)
+            _growth = Math.Clamp(Increase(duration) / _window, 0, 0.5);
+
+        _losses.EndRound();
+        (_roundBegan, _roundBytes, _used, _isConserving) = (now, 0, false, false);
+        _isFirstRound &= !isMeasured;
     }
 
-    private void Drain(long now)
+    private double Increase(long duration)
     {
-        if (_drainRounds == 0)
+        double cubic = _cubic.NextRound(duration) - _window;
+        if (_competition.IsCompeting)
+            return cubic;
+        if (_cubic.IsRecent && !_losses.IsLossyPath)
+            return Math.Min(cubic, Math.Max(_options.MaxPacketBytes, _window / 16));
+        return Math.Max(_options.MaxPacketBytes, _queue.IsVisible ? 0 : _window / 16);
+    }
+
+    private void Reduce(double factor, bool isLineFull)
+    {
+        double before = IsSlowStart ? _window : Math.Max(_window, _threshold);
+        _threshold = Math.Max(_floor, before * factor);
+        _window = Math.Min(_window, _threshold);
+        _recoveryEnd = _roundEnd;
+        _losses.OnReduced();
+
+        // A burst can overflow a small buffer on a line that is mostly idle. The plateau of CUBIC would then be far below the line's rate.
+        if (isLineFull || _cubic.IsRecent || _competition.IsCompeting)
+            _cubic.OnCongestion(before, _threshold);
+    }
+
+    // Aims a little below what the path holds, so that the queue empties and every flow sees the base delay.
+    private void BackOff(long now)
+    {
+        if (_competition.CountBackoff(now, _window, _queue))
+            Compete(now);
+        else
+            _threshold = _window = Math.Max(_drainFloor, _window * Math.Max(0.3, 0.95 * _queue.UnqueuedShare));
+    }
+
+    // Slow start takes back what the backoffs gave away.
+    private void Compete(long now)
+    {
+        _competition.Begin(now);
+        (_threshold, _slowStartQueue) = (Unlimited, _queue.Standing);
+    }
+
+    private void CheckSlowStart()
+    {
+        if (_competition.IsCompeting && _queue.Standing < QueueMonitor.Target / 4)
+            _competition.End();
+        if (!_used)
+            return;
+        if (!_competition.IsCompeting)
         {
-            _drainRounds = now - _leastDelayAt > LeastDelayLife ? 2 : 0;
+            if (_queue.IsVisible)
+                _threshold = _window;
         }
-        else if (--_drainRounds == 0 && _roundDelay != long.MaxValue)
+        else if (_window >= _competition.YieldedFrom && _queue.Standing - _slowStartQueue > (LeastDelay + _slowStartQueue) / 4)
         {
-            LeastDelay = _roundDelay;
-            _leastDelayAt = now;
+            _threshold = _window;
+            _cubic.Restart(_window);
         }
     }
 
-    private void Grow(int bytes) => _window = (int)Math.Min(_options.CongestionCap, (long)_window + bytes);
-
-    private void Shrink(double factor)
+    // Takes our own packets out of the queue, like ProbeRTT of BBR. Whatever remains there belongs to another flow.
+    private void BeginProbe(long now, long nextPacket)
     {
-        _window = Math.Max(_floor, (int)(_window * factor));
-        _slowStartEnd = _window;
-        _delivered = 0;
-        _lost = 0;
+        _threshold = Math.Max(_threshold, _window);
+        _window = Math.Max(_drainFloor, ProbeGain * _queue.UnqueuedShare * _window);
+        (_probeUntil, _probeSawEmpty, _roundEnd) = (now + LeastDelay + _queue.Standing + ProbeTime, false, nextPacket);
+    }
+
+    private void ContinueProbe(long now, long duration)
+    {
+        _cubic.NextRound(duration);
+        _probeSawEmpty |= _queue.IsNearlyEmpty;
+        if (now < _probeUntil)
+            return;
+        _probeUntil = 0;
+        if (!_probeSawEmpty)
+            return;
+        _competition.End();
+        _cubic.Reset();
+        _threshold = Math.Min(_threshold, _window / ProbeGain);
     }
 }

@@ -26,8 +26,8 @@ internal sealed class DataWriter(
     {
         if (sent.Lost.Count == 0 && queue.IsEmpty && !isProbe)
             return false;
-        if (sent.InFlight.Count == 0 && _lastSentAt != 0 && now - _lastSentAt > path.RoundTrip.Timeout)
-            path.Congestion.OnIdle((now - _lastSentAt) / path.RoundTrip.Timeout);
+        if (sent.Chunks.Count == 0)
+            path.Congestion.OnResumed(now, _lastSentAt == 0 ? 0 : (now - _lastSentAt) / path.RoundTrip.Timeout);
         if (isProbe || sent.PacketsInFlight < PacketsCap)
         {
             int window = path.Congestion.Bytes;

@@ -61,7 +61,7 @@ internal sealed class LossDetection(OutstandingData sent, SctpPath path)
                 return;
             }
 
-            path.Congestion.OnLost(chunk.Cost);
+            path.Congestion.OnLost(chunk.Cost, chunk.Packet);
             sent.Lose(tsn, ref chunk);
             path.Congestion.Conserve(sent.BytesInFlight + arrived);
         }

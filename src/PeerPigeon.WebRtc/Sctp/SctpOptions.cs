@@ -63,7 +63,7 @@ internal sealed record SctpOptions
     /// <summary>Packets that may be in flight before anything is known about the path. Default 10 (RFC 6928).</summary>
     public int InitialWindowPackets { get; init; } = 10;
 
-    /// <summary>Share of lost bytes up to which loss alone is taken for noise. Default 0.05; see <see cref="CongestionWindow"/>.</summary>
+    /// <summary>The highest share of lost bytes that may count as random loss. Default 0.05; see <see cref="LossClassifier"/>.</summary>
     public double LossTolerance { get; init; } = 0.05;
 
     /// <summary>Microseconds before the first retransmission while nothing is known of the path. Default 300 ms.</summary>

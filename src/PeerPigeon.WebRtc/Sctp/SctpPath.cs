@@ -14,7 +14,7 @@ internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics)
     public void Measured(long now, long rtt)
     {
         RoundTrip.Measured(rtt);
-        Congestion.OnRoundTrip(now, Math.Max(1, rtt));
+        Congestion.OnRoundTrip(Math.Max(1, rtt));
         statistics.SmoothedRoundTrip = RoundTrip.Smoothed;
         statistics.CongestionWindow = Congestion.Bytes;
     }

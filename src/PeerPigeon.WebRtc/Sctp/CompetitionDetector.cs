@@ -1,0 +1,70 @@
+namespace PeerPigeon.WebRtc;
+
+/// <summary>
+/// Detects a flow that fills the buffer whatever the delay, as most TCP does. As in Copa, the sign is a queue that our backoffs do not
+/// empty. Times are microseconds, windows bytes.
+/// </summary>
+internal sealed class CompetitionDetector(int packetBytes)
+{
+    // Rounds in a row above the target, for long enough that other delay-sensitive flows have backed off too.
+    private const int FutileRounds = 4;
+    private const long FutileTime = 500_000;
+
+    // Returns above the target without an empty queue in between. A backoff from a smaller window is too coarse to tell.
+    private const int FutileCycles = 3;
+    private const int LeastCyclePackets = 10;
+
+    private const long ProbeInterval = 10_000_000;
+
+    private int _rounds;
+    private int _cycles;
+    private long _cycleBegan;
+    private long _probeAt;
+
+    /// <summary>Whether another flow keeps the queue, so that only loss may reduce the window.</summary>
+    public bool IsCompeting { get; private set; }
+
+    /// <summary>The largest window at a backoff since the queue was last nearly empty.</summary>
+    public double YieldedFrom { get; private set; }
+
+    public void EndRound(QueueMonitor queue)
+    {
+        if (queue.IsNearlyEmpty)
+            (YieldedFrom, _cycles) = (0, 0);
+        if (!queue.IsAboveTarget)
+            _rounds = 0;
+    }
+
+    /// <summary>Counts a round with the queue above its target.</summary>
+    /// <returns>Whether backing off is futile: the queue stays, or the other flow takes whatever is given up.</returns>
+    public bool CountBackoff(long now, double window, QueueMonitor queue)
+    {
+        if (++_rounds > 1)
+            return _rounds >= FutileRounds && now - _cycleBegan > FutileTime;
+        _cycleBegan = now;
+
+        // What exceeded the target, as at the end of slow start, was not ours to keep.
+        YieldedFrom = Math.Max(YieldedFrom, window * (queue.BaseDelay + QueueMonitor.Target) / (queue.BaseDelay + queue.Standing));
+        return ++_cycles >= FutileCycles && YieldedFrom > LeastCyclePackets * packetBytes;
+    }
+
+    public void Begin(long now)
+    {
+        IsCompeting = true;
+        ScheduleProbe(now);
+    }
+
+    public void End() => (IsCompeting, YieldedFrom, _rounds, _cycles) = (false, 0, 0, 0);
+
+    /// <summary>Whether it is time to test if the other flow is still there. True once for each test.</summary>
+    public bool TakeProbe(long now)
+    {
+        if (!IsCompeting || now < _probeAt)
+            return false;
+        ScheduleProbe(now);
+        return true;
+    }
+
+    // The connections of an endpoint share its clock. They probe together, or each would take the others for competitors for ever.
+    private void ScheduleProbe(long now) => _probeAt = ((now / ProbeInterval) + 1) * ProbeInterval;
+}
