@@ -157,9 +157,9 @@ internal sealed class CongestionWindow
         else if (IsProbing)
             ContinueProbe(now, duration);
         else if (_losses.IsCongested && !IsSlowStart)
-            Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, isLineFull: !_queue.WasIdle);
+            Reduce(_losses.IsLossyPath ? Math.Clamp(_queue.UnqueuedShare, Cubic.Beta, 0.85) : Cubic.Beta, _queue.IsBusyBelowTarget);
         else if (_losses.IsExcessive)
-            Reduce(Math.Max(Cubic.Beta, 1 - _losses.Rate), isLineFull: false);
+            Reduce(Math.Max(Cubic.Beta, 1 - _losses.Rate), isSmallBufferFull: false);
         else if (_queue.IsAboveTarget && !_competition.IsCompeting)
             BackOff(now);
         else if (IsSlowStart)
@@ -182,7 +182,7 @@ internal sealed class CongestionWindow
         return Math.Max(_options.MaxPacketBytes, _queue.IsVisible ? 0 : _window / 16);
     }
 
-    private void Reduce(double factor, bool isLineFull)
+    private void Reduce(double factor, bool isSmallBufferFull)
     {
         double before = IsSlowStart ? _window : Math.Max(_window, _threshold);
         _threshold = Math.Max(_floor, before * factor);
@@ -190,8 +190,8 @@ internal sealed class CongestionWindow
         _recoveryEnd = _roundEnd;
         _losses.OnReduced();
 
-        // A burst can overflow a small buffer on a line that is mostly idle. The plateau of CUBIC would then be far below the line's rate.
-        if (isLineFull || _cubic.IsRecent || _competition.IsCompeting)
+        // Otherwise a burst overflowed the buffer, as after a stall of either host. CUBIC would leave the line half empty for seconds.
+        if (isSmallBufferFull || _cubic.IsRecent || _competition.IsCompeting)
             _cubic.OnCongestion(before, _threshold);
     }
 

@@ -18,6 +18,8 @@ internal sealed class QueueMonitor(int minWindow)
     private double _bestRate;
 
     private long _roundLeast = long.MaxValue;
+    private long _roundPeak;
+    private long _peak;
     private long _previous;
     private double _meanQueue;
 
@@ -30,8 +32,11 @@ internal sealed class QueueMonitor(int minWindow)
     /// <summary>Whether the latest packets waited about as long as packets usually do, or longer: the buffer may have been full.</summary>
     public bool IsDelayHigh { get; private set; }
 
-    /// <summary>Whether the line was idle at some time in the last round.</summary>
-    public bool WasIdle => Standing < Noise;
+    /// <summary>
+    /// Whether the line was busy for the whole last round, and the queue still never reached the target. If the buffer overflowed
+    /// then, it is so small that delay cannot warn of congestion.
+    /// </summary>
+    public bool IsBusyBelowTarget => Standing >= Noise && _peak <= Target;
 
     /// <summary>Whether the standing queue shows that the line is full.</summary>
     public bool IsVisible => Standing > Math.Clamp(BaseDelay / 4, LeastVisible, Target / 2);
@@ -53,6 +58,7 @@ internal sealed class QueueMonitor(int minWindow)
         BaseDelay = BaseDelay == 0 ? rtt : Math.Min(BaseDelay, rtt);
         long queue = Math.Max(rtt, _previous) - BaseDelay;
         _previous = rtt;
+        _roundPeak = Math.Max(_roundPeak, queue);
         _meanQueue += (queue - _meanQueue) / 512;
         IsDelayHigh = queue > Math.Max(Noise, 0.75 * _meanQueue);
     }
@@ -74,8 +80,8 @@ internal sealed class QueueMonitor(int minWindow)
             (_periodLeast, _periodRate, _periodEnd) = (long.MaxValue, 0, now + Period);
         }
 
-        Standing = _roundLeast - BaseDelay;
-        _roundLeast = long.MaxValue;
+        (Standing, _peak) = (_roundLeast - BaseDelay, _roundPeak);
+        (_roundLeast, _roundPeak) = (long.MaxValue, 0);
         return true;
     }
 }

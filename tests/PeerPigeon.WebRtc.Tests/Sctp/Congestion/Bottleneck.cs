@@ -60,6 +60,9 @@ internal sealed class Bottleneck(int seed, double mbit, int rttMs, int bufferMs)
     /// <summary>When an acknowledgement that is sent now arrives. The return path is never full.</summary>
     public long ReturnTime() => _lastReturn = Math.Max(_lastReturn, Now + (RoundTrip / 2) + Random.Next((int)Jitter));
 
+    /// <summary>Holds acknowledgements back and then delivers them together, as a busy host does.</summary>
+    public void Stall(int milliseconds) => _lastReturn = Math.Max(_lastReturn, Now + (RoundTrip / 2) + (milliseconds * 1_000L));
+
     public void Run(double seconds)
     {
         long end = Now + (long)(seconds * Second);

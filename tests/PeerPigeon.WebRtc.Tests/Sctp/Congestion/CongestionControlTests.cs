@@ -115,6 +115,23 @@ public sealed class CongestionControlTests
     }
 
     [Fact]
+    public void A_transfer_recovers_quickly_from_the_burst_after_a_stall()
+    {
+        static double Rate(int seed)
+        {
+            var line = new Bottleneck(seed, 20, 80, 80);
+            SctpFlow flow = Connect(line);
+            flow.Start();
+            for (var i = 0; i < 10; i++)
+                line.At(line.Now + line.Random.Next(15_000_000), () => line.Stall(75 + line.Random.Next(150)));
+            line.Run(3);
+            return line.Measure(12, flow)[0];
+        }
+
+        Assert.InRange(Enumerable.Range(1, 8).Average(Rate), 0.8, 1);
+    }
+
+    [Fact]
     public void Loss_above_the_tolerance_reduces_the_window()
     {
         static double Rate(double tolerance) => RateAlone(new(8, 20, 20, 50) { Loss = 0.12 }, new() { LossTolerance = tolerance });
