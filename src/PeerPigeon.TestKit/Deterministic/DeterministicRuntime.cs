@@ -223,7 +223,8 @@ public sealed class DeterministicRuntime
     {
         if (_system is not ExtendedActorSystem { Provider.TerminationTask.IsCompleted: true } system)
             return false;
-        if (!system.WhenTerminated.Wait(LongestRest))
+        // Not Wait(): Akka.NET returns null for WhenTerminated during the instant in which it starts the termination callbacks.
+        if (!SpinWait.SpinUntil(() => system.WhenTerminated is { IsCompleted: true }, LongestRest))
             throw new TimeoutException($"the actor system {system.Name} has no actors left and had not ended after {LongestRest.TotalSeconds:0} s; something that was registered for its end does not return");
         return true;
     }
