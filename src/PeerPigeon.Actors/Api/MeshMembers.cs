@@ -29,7 +29,7 @@ public sealed record MemberJoined(MeshMember Member);
 public sealed record MemberLeft(PeerId PeerId, NetworkName NetworkName);
 
 /// <summary>Broadcasts of one member that this peer did not get, because it or a link on the way was too slow or cut off.</summary>
-/// <remarks>Reported about ten seconds after the gap showed. Rarely some of them still arrive later. No signature covers the count.</remarks>
+/// <remarks>Reported about ten seconds after the gap showed. Some of them may still arrive later. No signature covers the count.</remarks>
 /// <param name="Origin">Who sent them.</param>
 /// <param name="NetworkName">In which network.</param>
 /// <param name="Count">How many. If the origin is not of this version, some of them may have come another way.</param>

@@ -11,14 +11,19 @@ namespace PeerPigeon.Actors;
 /// <param name="counts">What is counted.</param>
 /// <param name="clock">When to ask.</param>
 /// <param name="network">The network's actor, which hears of broken promises.</param>
-internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, GossipCounters counts, IActorClock clock, IActorRef network)
+/// <param name="resync">Asks all neighbours to name again what this peer lacks.</param>
+internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, GossipCounters counts, IActorClock clock, IActorRef network, Action resync)
 {
     private static readonly TimeSpan Together = TimeSpan.FromMilliseconds(50);
 
     // Lateness is forgotten as time passes too, a second of it in so many: once a rush is over, few frames come to show that.
     private const int SecondsToForget = 4;
 
+    private static readonly TimeSpan Leniency = TimeSpan.FromMinutes(1);
+
     private readonly MissingFrames _missing = new(rules);
+    private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now);
+    private DateTimeOffset _lenientUntil;
     private TimeSpan _lateness;      // of full frames whose ids were here before them
     private DateTimeOffset _learnedAt;
     private DateTimeOffset _looksAt = DateTimeOffset.MaxValue;
@@ -36,9 +41,13 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     public void Miss(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan patience, DateTimeOffset now)
     {
         patience = Patience(patience);
+        if (now - acceptedAt >= rules.HistoryAge / 2 && neighbours.InSlot(slot) is { } link)
+            link.BusyAt = now;      // so old a frame may leave its history before it is requested
         long overflows = _missing.Overflows;
         _missing.Heard(id, slot, hops, acceptedAt, patience, now);
         counts.CountOverflows(_missing.Overflows - overflows);
+        if (_missing.Overflows > overflows)
+            ResyncLater(now);
         LookAt(now + patience, now);
     }
 
@@ -50,6 +59,10 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         // Announcements are seconds old on idle links too: their ids wait for a round.
         if (!missed.From.IsEmpty && !missed.WasPulled && !IdNotices.CanWait(frame.Subtype))
             Learn(now - missed.AcceptedAt, now);
+        // Requested frames do arrive, but late: this peer reads slowly, which is no fault of its neighbours.
+        if (!IdNotices.CanWait(frame.Subtype)
+            && (missed.From.IsEmpty ? _requested.Contains(frame.Id) : missed.WasPulled && now - missed.AcceptedAt >= rules.LateAfter / 2))
+            _lenientUntil = now + Leniency;
         return missed;
     }
 
@@ -82,13 +95,42 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         clock.Once("missing", _looksAt - now, Look);
     }
 
-    // One slow link may be the neighbour's line. If a second neighbour could not get through either, it is ours.
+    // A slow link may be the neighbour's line. If no neighbour that can say so got through, it is ours.
     private bool IsOwnLineFull(DateTimeOffset now)
     {
-        (int slow, int lately) = (0, 0);
         foreach (Neighbour link in neighbours.All)
-            (slow, lately) = (slow + (link.IsSlow(now) ? 1 : 0), lately + (link.WasSlow(now) ? 1 : 0));
-        return slow > 0 && lately > 1;
+        {
+            if (link.Takes(Capabilities.Backlog) && !link.WasSlow(now))
+                return false;
+        }
+
+        return IsAnySlow(now);
+    }
+
+    private bool IsAnySlow(DateTimeOffset now)
+    {
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (link.IsSlow(now))
+                return true;
+        }
+
+        return false;
+    }
+
+    // A frame that was not requested may be in no backlog at all. It is named again once the backlogs have drained, or it has left the history.
+    private void ResyncLater(DateTimeOffset since)
+    {
+        if (clock.IsRunning("resync"))
+            return;
+        clock.Every("resync", rules.Heartbeat, () =>
+        {
+            DateTimeOffset now = clock.Now;
+            if (now - since < rules.HistoryAge && (_missing.Count > 0 || IsAnySlow(now)))
+                return;
+            clock.Cancel("resync");
+            resync();
+        });
     }
 
     private void Look()
@@ -102,10 +144,15 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         {
             // The frame waits in a backlog. Another copy would only add to it.
             if (isSaturated || neighbours.InSlot(pull.Slot)?.IsSlow(now) == true)
+            {
+                ResyncLater(now);
                 continue;
+            }
+
             if (!wanted.TryGetValue((pull.Slot, pull.Grafts), out ImmutableArray<FrameId>.Builder? ids))
                 wanted.Add((pull.Slot, pull.Grafts), ids = ImmutableArray.CreateBuilder<FrameId>());
             ids.Add(pull.Id);
+            _requested.Add(pull.Id, now);
         }
 
         foreach (((int slot, bool grafts), ImmutableArray<FrameId>.Builder ids) in wanted)
@@ -118,7 +165,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         foreach (int slot in isSaturated ? [] : broken)
         {
             counts.CountBrokenPromise();
-            if (neighbours.InSlot(slot) is { } promised && now - promised.BusyAt > PromiseLife)
+            if (neighbours.InSlot(slot) is { } promised && now - promised.BusyAt > PromiseLife && now >= _lenientUntil)
                 network.Tell(new ScoringProtocol.Misbehaved(promised.Peer, Misbehaviour.BrokenPromise));
         }
 

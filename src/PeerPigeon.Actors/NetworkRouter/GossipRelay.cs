@@ -65,7 +65,7 @@ internal sealed class GossipRelay
         _trees = new(_rules.Origins);
         _kept = new(_rules, _counts);
         _ids = new(_rules, _saysAll, neighbours, _kept, _counts, clock);
-        _pulls = new(_rules, neighbours, _counts, clock, network);
+        _pulls = new(_rules, neighbours, _counts, clock, network, _ids.Resync);
     }
 
     /// <summary>Whether frames of this kind go this way; the others are routed, or beacons.</summary>
@@ -205,9 +205,7 @@ internal sealed class GossipRelay
                 break;
             case LinkControl.Sync sync when link.MaySync(_clock.Now):
                 _ids.OnSync(link, sync);
-                if (!link.IsToldOfLatest)
-                    _missed.TellLatest(link);
-                link.IsToldOfLatest = true;
+                _missed.TellLatest(link);
                 break;
             case LinkControl.Behind:
                 link.BusyAt = link.BehindAt = _clock.Now;

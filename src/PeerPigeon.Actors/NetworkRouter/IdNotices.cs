@@ -15,6 +15,9 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
     // Notices can be lost.
     private const int SyncTimes = 3;
 
+    // Frames that one neighbour is reminded of at a time. One that lacks more is behind, and reminders would fill its line.
+    private const int MaxReminders = 64;
+
     private bool _isInRound;
 
     /// <summary>Since when we are in this network without interruption; nothing said before is wanted.</summary>
@@ -32,6 +35,18 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
         link.Syncs = SyncTimes;
         Sync(link);
         StartHeart();
+    }
+
+    /// <summary>Asks every neighbour once more for what we missed.</summary>
+    public void Resync()
+    {
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (link.Slot == LinkSet.None)
+                continue;
+            link.Syncs++;
+            Sync(link);
+        }
     }
 
     /// <summary>A frame was kept: whoever says nothing of it will be told again.</summary>
@@ -152,6 +167,8 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
                 if (!Lacks(link, frame))
                     continue;
                 any = true;
+                if (!canWait && link.Pending >= MaxReminders)
+                    continue;
                 counts.CountRepeated(1);
                 Add(link, frame);
             }

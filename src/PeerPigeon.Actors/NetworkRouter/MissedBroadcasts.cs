@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Finds out which broadcasts this peer did not get, whatever the cause, and reports them.</summary>
 /// <remarks>
-/// A later sequence number of the same origin shows a gap. The loss of an origin's last broadcasts shows only in what neighbours say:
+/// A later sequence number of the same origin shows a gap. The loss of an origin's first or last broadcasts shows only in what neighbours say:
 /// when they skip some, when a link opens, and when they have missed some themselves.
 /// </remarks>
 /// <param name="mesh">Who we are.</param>
@@ -22,6 +22,9 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
     // Nobody knows more exactly when a neighbour joined.
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
+    // A new neighbour repeats its question, in case that it was lost.
+    private static readonly TimeSpan RepeatedWithin = TimeSpan.FromSeconds(3);
+
     private readonly Dictionary<(PeerIdentity Origin, long? Run), Source> _sources = [];
     private DateTimeOffset _memberSince = clock.Now;
     private bool _isWatching;
@@ -36,7 +39,11 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         Source source = GetOrAdd(frame.From, number);
         source.Gaps.Add(number, clock.Now);
         if (number == source.Gaps.Highest)
+        {
             (source.Latest, source.LatestAt) = (number, acceptedAt);
+            source.First ??= (number, acceptedAt);
+        }
+
         Watch(source);
     }
 
@@ -54,13 +61,19 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         }
     }
 
-    /// <summary>A new neighbour has said since when it is a member. It hears of each origin's latest broadcast since then.</summary>
-    public void TellLatest(Neighbour neighbour) => Tell(
-        neighbour,
-        _sources.Values
-            .Where(source => source.LatestAt >= neighbour.Since + Margin)
-            .OrderByDescending(source => source.LatestAt)
-            .Select(source => new BroadcastRange(source.Origin, 1, source.Latest)));
+    /// <summary>A neighbour has asked what it missed. It is told of each origin's broadcasts since it became a member.</summary>
+    public void TellLatest(Neighbour neighbour)
+    {
+        if (clock.Now - neighbour.ToldOfLatestAt < RepeatedWithin)
+            return;
+        neighbour.ToldOfLatestAt = clock.Now;
+        DateTimeOffset since = neighbour.Since + Margin;
+        Tell(neighbour, _sources.Values.Where(source => source.LatestAt >= since).OrderByDescending(source => source.LatestAt).Select(RangeOf));
+
+        BroadcastRange RangeOf(Source source) => source.First is { } first && first.At >= since
+            ? new(source.Origin, source.Latest - first.Number + 1, first.Number)
+            : new(source.Origin, 1, source.Latest);
+    }
 
     /// <summary>This peer is a member again. What was sent meanwhile was not for it.</summary>
     public void Reset()
@@ -104,22 +117,26 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
 
     private void Report(DateTimeOffset since)
     {
-        List<BroadcastRange> tails = [];
+        List<(BroadcastRange Range, DateTimeOffset SentAfter)> lost = [];
         foreach (Source source in _sources.Values.Where(source => !source.IsComplete))
         {
+            long? first = source.Gaps.FirstMissing;
             long numbered = source.Gaps.GiveUp(since), count = numbered + source.Unnumbered;
             source.Unnumbered = 0;
             if (count > 0)
                 application.Tell(new NetworkRouterProtocol.Missed(new(source.Origin, network, count)));
-            if (numbered > 0 && source.Gaps.IsComplete && source.Gaps.Highest > source.Latest)
-                tails.Add(new(source.Origin, 1, source.Gaps.Highest));
+            if (numbered > 0 && first is { } from && source.Gaps.IsComplete)
+            {
+                DateTimeOffset sentAfter = source.First is { } earlier && earlier.Number < from ? earlier.At - Margin : _memberSince + Margin;
+                lost.Add((new(source.Origin, source.Gaps.Highest - from + 1, from), sentAfter));
+            }
         }
 
         // Members behind this peer may have no other way to learn of them. They concern none that joined after they were sent.
         foreach (Neighbour neighbour in neighbours.All)
         {
-            if (neighbour.Since <= _memberSince + Margin || clock.Now - neighbour.Since > mesh.Settings.Router.SeenWindow)
-                Tell(neighbour, tails);
+            bool isLongHere = clock.Now - neighbour.Since > mesh.Settings.Router.SeenWindow;
+            Tell(neighbour, lost.Where(gap => isLongHere || neighbour.Since <= gap.SentAfter).Select(gap => gap.Range));
         }
 
         if (_sources.Values.All(source => source.IsComplete))
@@ -137,6 +154,9 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
 
         /// <summary>Skipped broadcasts of an origin that does not number them.</summary>
         public long Unnumbered { get; set; }
+
+        /// <summary>The first broadcast that arrived, and when it was sent.</summary>
+        public (long Number, DateTimeOffset At)? First { get; set; }
 
         /// <summary>The highest number that arrived.</summary>
         public long Latest { get; set; }

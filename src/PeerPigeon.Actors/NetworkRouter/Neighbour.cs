@@ -80,8 +80,8 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>Broadcasts that wait here for the neighbour.</summary>
     public NeighbourBacklog Backlog { get; } = new();
 
-    /// <summary>Whether it was told of the latest broadcast of each origin.</summary>
-    public bool IsToldOfLatest { get; set; }
+    /// <summary>When it was last told of the latest broadcast of each origin.</summary>
+    public DateTimeOffset ToldOfLatestAt { get; set; } = DateTimeOffset.MinValue;
 
     /// <summary>Whether broadcasts wait at the neighbour for us now.</summary>
     public bool IsSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromSeconds(3);

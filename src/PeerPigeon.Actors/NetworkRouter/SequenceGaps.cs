@@ -16,6 +16,8 @@ internal sealed class SequenceGaps
     /// <summary>The highest number that is known to exist.</summary>
     public long Highest { get; private set; } = -1;
 
+    public long? FirstMissing => _gaps.Count > 0 ? _gaps[0].First : null;
+
     public bool IsComplete => _gaps.Count == 0 && _givenUp == 0;
 
     /// <summary>A broadcast arrived for the first time.</summary>

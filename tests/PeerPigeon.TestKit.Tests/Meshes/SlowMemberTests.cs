@@ -6,6 +6,7 @@ namespace PeerPigeon.TestKit.Tests.Meshes;
 public sealed class SlowMemberTests : IDisposable
 {
     private const int Count = 1000, SlowRate = 60_000;      // a message is about 1.4 kB, and 100 are sent a second
+    private const string SmallBacklog = "link.backlog-bytes = 64 KiB, gossip.history-frames = 32";      // as by default, the history is the smaller
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly string Filler = new('x', 1000);
 
@@ -36,7 +37,7 @@ public sealed class SlowMemberTests : IDisposable
     [Fact]
     public void A_member_behind_a_relay_is_told_of_every_message_that_it_skips()
     {
-        TestPeer[] peers = Start(3, "link.backlog-bytes = 64 KiB", isChain: true);
+        TestPeer[] peers = Start(3, SmallBacklog, isChain: true);
         _world.Links.LimitBandwidth(peers[2].Id, SlowRate, SlowRate);
 
         Publish(peers[0]);
@@ -53,7 +54,7 @@ public sealed class SlowMemberTests : IDisposable
     [InlineData("link.min-rate = 1 MiB", false)]
     public void A_neighbour_whose_backlog_is_full_paces_the_publisher_or_skips(string settings, bool paces)
     {
-        TestPeer[] peers = Start(3, $"link.backlog-bytes = 64 KiB\n{settings}");
+        TestPeer[] peers = Start(3, $"{SmallBacklog}\n{settings}");
         _world.Links.LimitBandwidth(peers[2].Id, SlowRate, SlowRate);
 
         Publish(peers[0], 2 * Count);
@@ -73,6 +74,18 @@ public sealed class SlowMemberTests : IDisposable
         _world.Advance(TimeSpan.FromSeconds(25));
 
         Assert.Contains(_unlinked, link => link.PeerId == peers[1].Id);
+    }
+
+    [Fact]
+    public void A_stranger_does_not_pace_a_peer_in_fallback()
+    {
+        _world = new(seed: 48, "peerpigeon.link.backlog-bytes = 64 KiB");
+        TestPeer alone = _world.AddPeer("team"), stranger = _world.AddPeer("global");
+        _world.WaitUntil(() => alone.Mesh.IsUsingGlobalFallback);
+        _world.Advance(TimeSpan.FromSeconds(10));
+        _world.Links.LimitBandwidth(stranger.Id, SlowRate, SlowRate);
+
+        Assert.InRange(Publish(alone), TimeSpan.Zero, Count * Interval * 1.05);
     }
 
     private TimeSpan Publish(TestPeer sender, int count = Count)
