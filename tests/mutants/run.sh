@@ -23,6 +23,7 @@ scenarios() {
     count-own-former-id) echo former-id soak ;;
     no-damping | no-dwell) echo flapping soak ;;
     renewal-is-a-write) echo cut-off soak ;;
+    misses-are-not-reported | slowest-sets-the-pace) echo slow ;;
     private-in-clear) echo private ;;
     any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
     own-documents-are-not-loaded | later-write-undoes-deletion | documents-are-not-compared | told-is-taken | owner-is-not-checked) echo storage ;;

@@ -53,7 +53,7 @@ internal static class SimCommand
         "--max-peers", 1, 50, "links", $"Links that a peer keeps at most, 1 to 50 [default: {DefaultMaxPeers}]");
     private static readonly Option<string?> Plan = new("--plan")
     {
-        Description = "Of a scenario with several plans (attack), the one to play [default: all]", HelpName = "PLAN"
+        Description = "Of a scenario with several plans (attack, slow), the one to play [default: all]", HelpName = "PLAN"
     };
     private static readonly Option<bool> Trace = new("--trace") { Description = "Also everything that the peers saw, as JSON Lines" };
     private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines; the same arguments give the same bytes" };

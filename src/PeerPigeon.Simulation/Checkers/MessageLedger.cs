@@ -47,7 +47,10 @@ internal sealed class MessageLedger(SimulatedWorld world)
     public IReadOnlyList<Utterance> All => _all;
 
     /// <summary>Lets a participant say something now. The world must be idle, so that nothing changes between the look and the word.</summary>
-    public Utterance Say(Participant sender, bool carry = false)
+    /// <param name="sender">The sender.</param>
+    /// <param name="carry">Whether the message may be carried over to another network.</param>
+    /// <param name="padding">Spaces that a native peer appends, to load the links.</param>
+    public Utterance Say(Participant sender, bool carry = false, int padding = 0)
     {
         world.Settle();
         var said = new Utterance(_all.Count, sender, sender.Active, carry && sender is SimulatedPeer, world.Now);
@@ -57,7 +60,7 @@ internal sealed class MessageLedger(SimulatedWorld world)
             peer.Host.Begin(() =>
             {
                 said.Active = peer.Mesh.NetworkName;
-                return said.Answer = peer.Mesh.SendMessageAsync(said.Text, new SendOptions(said.Carry));
+                return said.Answer = peer.Mesh.SendMessageAsync(said.Text + new string(' ', padding), new SendOptions(said.Carry));
             });
             world.Settle();
         }

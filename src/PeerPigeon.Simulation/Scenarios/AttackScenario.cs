@@ -27,18 +27,7 @@ internal static class AttackScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace, Config? config)
     {
         ImmutableArray<Attack> attacks = [.. Attack.All.Where(attack => arguments.Plan is null || arguments.Plan == attack.Name)];
-        ScenarioResult[] results = [.. attacks.Select(attack => Play(attack, arguments, trace, config))];
-        return results[^1] with
-        {
-            Violations = [.. results.SelectMany(result => result.Violations)],
-            Messages = results.Sum(result => result.Messages),
-            SimulatedSeconds = results.Sum(result => result.SimulatedSeconds),
-            Steps = results.Sum(result => result.Steps),
-            Measures = [.. results.SelectMany(result => result.Measures)],
-            Fallbacks = results.Sum(result => result.Fallbacks),
-            Returns = results.Sum(result => result.Returns),
-            Before = results.FirstOrDefault(result => result.Violations.Length > 0)?.Before ?? [],
-        };
+        return ScenarioResults.Combine([.. attacks.Select(attack => Play(attack, arguments, trace, config))]);
     }
 
     private static ScenarioResult Play(Attack attack, ScenarioArguments arguments, SimulationTrace trace, Config? config)

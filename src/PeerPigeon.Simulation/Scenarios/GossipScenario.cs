@@ -19,20 +19,8 @@ internal static class GossipScenario
     // A dead neighbour is noticed after 15 s; then links are found anew, and what was missed is asked for.
     private static readonly TimeSpan Repair = TimeSpan.FromSeconds(75);
 
-    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
-    {
-        ScenarioResult ours = RunOurs(arguments, trace), mixed = RunMixed(arguments, trace);
-        return ours with
-        {
-            Violations = [.. ours.Violations, .. mixed.Violations],
-            Messages = ours.Messages + mixed.Messages,
-            SimulatedSeconds = ours.SimulatedSeconds + mixed.SimulatedSeconds,
-            Steps = ours.Steps + mixed.Steps,
-            Digest = mixed.Digest,
-            Measures = [.. ours.Measures, .. mixed.Measures],
-            Before = ours.Before.IsEmpty ? mixed.Before : ours.Before,
-        };
-    }
+    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
+        ScenarioResults.Combine(RunOurs(arguments, trace), RunMixed(arguments, trace));
 
     private static ScenarioResult RunOurs(ScenarioArguments arguments, SimulationTrace trace)
     {

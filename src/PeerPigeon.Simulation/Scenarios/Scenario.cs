@@ -93,6 +93,12 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             200,
             GossipScenario.Run),
         new(
+            "slow", "some members have a slow line, read slowly or stop reading; the others are not delayed, and every loss is reported", 12,
+            SlowMemberScenario.Run)
+        {
+            Plans = SlowMemberScenario.Plans,
+        },
+        new(
             "members", "members come, are cut in two halves, crash, vanish and leave; in the end everybody knows who is here", 30,
             MembersScenario.Run),
         new("churn", "members of many networks come and go for ten minutes (an hour, from 1,000 peers on)", 100, ChurnScenario.Run),

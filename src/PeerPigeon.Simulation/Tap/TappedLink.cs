@@ -30,6 +30,8 @@ internal sealed class TappedLink(SimulatedWorld world, Participant owner, Partic
 
     public long PendingBytes => link.PendingBytes;
 
+    public long UnsentBytes => link.UnsentBytes;
+
     public long SendLimit => link.SendLimit;
 
     public int MaxFrameBytes => link.MaxFrameBytes;
@@ -61,10 +63,21 @@ internal sealed class TappedLink(SimulatedWorld world, Participant owner, Partic
     public void OnFrame(InboundFrame frame)
     {
         world.Observers.LinkArrived(new(remote, owner, Network, frame.Payload, frame.IsBinary));
-        _receiver!.OnFrame(frame);
+        if (owner.Reader is { } reader)
+            reader.Add(this, frame.Payload.Length, () => _receiver!.OnFrame(frame));
+        else
+            _receiver!.OnFrame(frame);
     }
 
     public void OnClosed(string reason)
+    {
+        if (owner.Reader is { } reader)
+            reader.Add(this, bytes: 0, () => ReadEnd(reason));
+        else
+            ReadEnd(reason);
+    }
+
+    private void ReadEnd(string reason)
     {
         owner.LinkClosed(this);
         _receiver!.OnClosed(reason);

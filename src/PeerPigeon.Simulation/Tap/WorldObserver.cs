@@ -52,6 +52,11 @@ internal abstract class WorldObserver
     {
     }
 
+    /// <summary>A mesh reported to its application that it missed broadcasts.</summary>
+    public virtual void Missed(SimulatedPeer peer, MessagesMissed missed)
+    {
+    }
+
     /// <summary>A peer has a document, or the mark of its deletion, and begins to write it to its disk.</summary>
     public virtual void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
@@ -103,6 +108,8 @@ internal sealed class Observers
     public void Delivered(Participant peer, string text, int hops = 0) => _all.ForEach(observer => observer.Delivered(peer, text, hops));
 
     public void Heard(SimulatedPeer peer, MeshMessage message) => _all.ForEach(observer => observer.Heard(peer, message));
+
+    public void Missed(SimulatedPeer peer, MessagesMissed missed) => _all.ForEach(observer => observer.Missed(peer, missed));
 
     public void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept) =>
         _all.ForEach(observer => observer.DocumentKept(peer, network, kept));

@@ -68,6 +68,17 @@ public abstract class Participant
     /// <summary>Whether it never falls back.</summary>
     internal virtual bool IsStrict => true;
 
+    /// <summary>Slows down the reading of its links; null: it reads at once.</summary>
+    internal ThrottledReader? Reader { get; private set; }
+
+    /// <summary>Limits how fast it reads its links.</summary>
+    /// <param name="bytesPerSecond">0: it stops reading; null: no limit.</param>
+    internal void LimitReading(long? bytesPerSecond)
+    {
+        Reader?.Flush();
+        Reader = bytesPerSecond is { } rate ? new(World, rate) : null;
+    }
+
     internal bool HasLink(NetworkName network)
     {
         foreach (TappedLink link in _links)

@@ -221,6 +221,11 @@ public sealed class SimulatedPeer : Participant
             World.Observers.Delivered(this, text, e.Hops);
             World.Observers.Heard(this, e);
         });
+        mesh.MessagesMissed += (_, e) => Host.Tell(() =>
+        {
+            trace.Add(World.Now, "messages-missed", IdText, ("origin", e.Origin.ToString()), ("networkName", e.NetworkName.Value), ("count", e.Count));
+            World.Observers.Missed(this, e);
+        });
         MeshStatus? told = null;
         mesh.StatusChanged += (_, e) =>
         {

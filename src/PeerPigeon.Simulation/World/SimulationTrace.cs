@@ -53,6 +53,9 @@ public sealed class SimulationTrace : IDisposable
                 case int number:
                     line.Append(number);
                     break;
+                case long count:
+                    line.Append(count);
+                    break;
                 case bool flag:
                     line.Append(flag ? "true" : "false");
                     break;

@@ -1,0 +1,37 @@
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Simulation;
+
+/// <summary>Every member receives every broadcast, or is told how many of each origin it missed.</summary>
+internal sealed class DeliveredOrReported(SimulatedWorld world, Findings findings) : Checker(world, findings)
+{
+    private readonly Dictionary<(PeerId Member, PeerId Origin), long> _reported = [];
+
+    /// <summary>Broadcasts that were reported as missed, over all members.</summary>
+    public long Reported => _reported.Values.Sum();
+
+    public override void Missed(SimulatedPeer peer, MessagesMissed missed) =>
+        _reported[(peer.Id, missed.Origin)] = _reported.GetValueOrDefault((peer.Id, missed.Origin)) + missed.Count;
+
+    /// <summary>Checks the accounts once all backlogs have drained.</summary>
+    /// <returns>How many deliveries did not happen.</returns>
+    public long Check(IEnumerable<Utterance> sent, IReadOnlyList<SimulatedPeer> members)
+    {
+        long total = 0;
+        foreach (IGrouping<Participant, Utterance> ofOrigin in sent.GroupBy(message => message.Sender))
+        {
+            PeerId origin = ofOrigin.Key.Id;
+            foreach (SimulatedPeer member in members.Where(member => member.Id != origin))
+            {
+                int lost = ofOrigin.Count(message => !message.Reached.Contains(member.Id));
+                long reported = _reported.GetValueOrDefault((member.Id, origin));
+                if (reported < lost)
+                    Report($"{member.Id} {origin}", $"{member.Id} did not receive {lost} broadcasts of {origin}, and was told of {reported}");
+                total += lost;
+            }
+        }
+
+        return total;
+    }
+}

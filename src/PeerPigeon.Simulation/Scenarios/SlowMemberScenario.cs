@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using PeerPigeon.Hocon;
+
+namespace PeerPigeon.Simulation;
+
+/// <summary>Two members broadcast more than the lines or the readers of some others can take.</summary>
+internal static class SlowMemberScenario
+{
+    private const int Padding = 1_000;
+    private const int PerSecond = 100;
+    private const int SlowRate = 50_000;      // about a third of what is sent
+
+    // Lets a short burst outlast the history, as a long one does with the defaults.
+    private const string ShortHistory = "gossip.history-frames = 256";
+
+    private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Burst = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan UsualDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(120);
+
+    private static readonly ImmutableArray<Plan> All =
+    [
+        new("line", member => member.World.Links.LimitBandwidth(member.Id, SlowRate, SlowRate)),
+        new("reader", member => member.LimitReading(SlowRate)),
+        new("overflow", member => member.World.Links.LimitBandwidth(member.Id, SlowRate, SlowRate))
+        {
+            Settings = $"link {{ backlog-bytes = 64 KiB, pace-publishers = off }}, {ShortHistory}",
+            MayLose = true,
+        },
+        new("stopped", member => member.LimitReading(bytesPerSecond: 0)) { Settings = ShortHistory, MayLose = true },
+    ];
+
+    public static ImmutableArray<string> Plans { get; } = [.. All.Select(plan => plan.Name)];
+
+    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
+        ScenarioResults.Combine([.. All.Where(plan => (arguments.Plan ?? plan.Name) == plan.Name).Select(plan => Play(plan, arguments, trace))]);
+
+    private static ScenarioResult Play(Plan plan, ScenarioArguments arguments, SimulationTrace trace)
+    {
+        using var story = new Story(arguments, trace, HoconConfig.Parse($"peerpigeon {{ {plan.Settings} }}"));
+        var accounts = new DeliveredOrReported(story.World, story.Findings);
+        var delays = new FastMembersNotDelayed(story.World, story.Findings, story.Ledger);
+        story.World.Observers.Add(accounts);
+        story.World.Observers.Add(delays);
+        SimulatedPeer[] members = [.. Enumerable.Range(0, Math.Max(3, arguments.Nodes)).Select(_ => story.Peer("gaming", JoinWithin, strict: true))];
+        story.Pass(JoinWithin + Story.Settle);
+
+        story.Chance.Shuffle(members);
+        int slowCount = Math.Max(1, members.Length / 6);
+        SimulatedPeer[] slow = members[..slowCount], fast = members[slowCount..];
+        // A member can count what it misses of an origin once it has received one of its broadcasts.
+        List<Utterance> sent = [story.Ledger.Say(fast[0]), story.Ledger.Say(fast[1])];
+        story.Pass(TimeSpan.FromSeconds(1));
+        Array.ForEach(slow, plan.SlowDown);
+        for (var i = 0; i < PerSecond * Burst.TotalSeconds; i++)
+        {
+            sent.Add(story.Ledger.Say(fast[i % 2], padding: Padding));
+            delays.Watch(sent[^1], fast);
+            story.Pass(TimeSpan.FromSeconds(1.0 / PerSecond));
+        }
+
+        long behind = slow.Sum(member => sent.Count(message => !message.Reached.Contains(member.Id)));
+        story.Expect("Totals", behind >= slowCount * sent.Count / 4, $"the slow members were only {behind} broadcasts behind");
+        story.Pass(Drain);
+        foreach (SimulatedPeer member in slow)
+        {
+            member.LimitReading(bytesPerSecond: null);
+            story.World.Links.LimitBandwidth(member.Id, upBytesPerSecond: null, downBytesPerSecond: null);
+        }
+
+        story.Pass(Story.Settle);
+        story.Calm();
+        long lost = accounts.Check(sent, members);
+        story.Expect(nameof(DeliveredOrReported), plan.MayLose || lost == 0, $"{lost} deliveries are missing although the backlog had room");
+        TimeSpan[] sorted = [.. delays.Delays.DefaultIfEmpty().Order()];
+        TimeSpan median = sorted[sorted.Length / 2];
+        story.Expect(nameof(FastMembersNotDelayed), median <= UsualDelay, $"fast members waited {(int)median.TotalMilliseconds} ms at the median");
+        return story.Result(
+            ($"{plan.Name}.behind", behind),
+            ($"{plan.Name}.lost", lost),
+            ($"{plan.Name}.reported", accounts.Reported),
+            ($"{plan.Name}.fastMedianMs", median.TotalMilliseconds),
+            ($"{plan.Name}.fastMaxMs", sorted[^1].TotalMilliseconds));
+    }
+
+    private sealed record Plan(string Name, Action<SimulatedPeer> SlowDown)
+    {
+        public string Settings { get; init; } = "";
+
+        /// <summary>Whether slow members may miss broadcasts, as long as they are told.</summary>
+        public bool MayLose { get; init; }
+    }
+}
