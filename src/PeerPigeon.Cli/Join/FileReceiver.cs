@@ -85,7 +85,8 @@ internal sealed class FileReceiver : IDisposable
             if (!stays)
                 PartialFiles.TryDelete(part);
             string rest = stays ? "; it goes on from there if it is sent again within a day" : "";
-            _show(_paint.Fault($"! {file.Name} from {file.Sender.ToShortString()} is not kept: {Printable.Of(fault.Message)}{rest}"));
+            if (!file.IsSuperseded)
+                _show(_paint.Fault($"! {file.Name} from {file.Sender.ToShortString()} is not kept: {Printable.Of(fault.Message)}{rest}"));
             return false;
         }
     }
@@ -104,7 +105,7 @@ internal sealed class FileReceiver : IDisposable
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         // Only a proven sender learns anything about a part.
         string? part = stream is { IsProven: true, TotalSize: { } size } ? _parts.PathOf(stream.From, file.Name, size) : null;
-        if (part is not null && !await TryClaimAsync(part, new(stream, done.Task)))
+        if (part is not null && !await TryClaimAsync(part, new(stream, file, done.Task)))
             part = null;
         SweepHourly();
         bool isKept = await TakeAsync(file, part);
@@ -126,6 +127,7 @@ internal sealed class FileReceiver : IDisposable
             await Task.WhenAny(earlier.Done, Task.Delay(StandstillTime, _transfers.Time));
             if (earlier.Stream.BytesReceived == before && before < earlier.Stream.TotalSize)
             {
+                earlier.File.IsSuperseded = true;
                 earlier.Stream.Abort("the sender has begun it again");
                 await earlier.Done;
             }
@@ -208,7 +210,7 @@ internal sealed class FileReceiver : IDisposable
         }
     }
 
-    private sealed record Claim(MeshStream Stream, Task Done);
+    private sealed record Claim(MeshStream Stream, IncomingFile File, Task Done);
 }
 
 /// <summary>A file that a member sends.</summary>
@@ -220,4 +222,7 @@ internal sealed record IncomingFile(PeerId Sender, string Name, long? Size, IAsy
 {
     /// <summary>As <see cref="MeshStream.ResumeAsync"/>.</summary>
     public Func<Stream, Task<long>> ResumeAsync { get; init; } = static _ => Task.FromResult(0L);
+
+    /// <summary>Whether a newer stream continues it, so that its end is not a failure.</summary>
+    public bool IsSuperseded { get; set; }
 }

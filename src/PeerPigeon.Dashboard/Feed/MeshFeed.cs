@@ -131,6 +131,7 @@ internal sealed class MeshFeed : IDisposable
         Mesh.PeerDisconnected += OnDisconnected;
         Mesh.MemberJoined += OnMemberJoined;
         Mesh.MemberLeft += OnMemberLeft;
+        Mesh.MessagesMissed += OnMissed;
     }
 
     private void Detach()
@@ -142,6 +143,7 @@ internal sealed class MeshFeed : IDisposable
         Mesh.PeerDisconnected -= OnDisconnected;
         Mesh.MemberJoined -= OnMemberJoined;
         Mesh.MemberLeft -= OnMemberLeft;
+        Mesh.MessagesMissed -= OnMissed;
     }
 
     private void Second() => Samples.Add(new(Mesh.GetStatus().ConnectedCount, Interlocked.Exchange(ref _messages, 0)));
@@ -177,6 +179,9 @@ internal sealed class MeshFeed : IDisposable
             LogKind.Message,
             $"{(message.Direct ? "direct message" : "message")} from {message.From.ToShortString()} in {message.NetworkName}: {text}");
     }
+
+    private void OnMissed(object? sender, MessagesMissed missed) =>
+        Note(LogKind.Error, $"broadcasts from {missed.Origin.ToShortString()} in {missed.NetworkName} were missed: {missed.Count}");
 
     private void OnBinary(object? sender, MeshBinary binary) =>
         Note(LogKind.Message, $"{binary.Data.Length} bytes from {binary.From.ToShortString()} in {binary.NetworkName}");

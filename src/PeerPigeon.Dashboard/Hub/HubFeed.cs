@@ -102,7 +102,7 @@ internal sealed class HubFeed : IDisposable
 
     private void Detach()
     {
-        if (_listener is not null && !_system.WhenTerminated.IsCompleted)
+        if (_listener is not null && _system.WhenTerminated is { IsCompleted: false })
             _system.Stop(_listener);
         _listener = null;
     }

@@ -77,6 +77,22 @@ public sealed class LinkPaceTests
         Assert.Equal([true, false], _told);
     }
 
+    [Fact]
+    public void A_path_that_became_longer_is_not_taken_for_a_queue_for_ever()
+    {
+        _pace.OnSent(PingBytes);
+        AnswerAfter(milliseconds: 2);
+        for (var i = 0; i < 200; i++)
+        {
+            if (i == 150)
+                _told.Clear();
+            _pace.OnSent(PingBytes);
+            AnswerAfter(milliseconds: 200);
+        }
+
+        Assert.Empty(_told);
+    }
+
     private void AnswerAfter(int milliseconds)
     {
         _clock.Advance(TimeSpan.FromMilliseconds(milliseconds));

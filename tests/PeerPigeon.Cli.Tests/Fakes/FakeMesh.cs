@@ -39,6 +39,8 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
 
     public event EventHandler<MemberLeft>? MemberLeft;
 
+    public event EventHandler<MessagesMissed>? MessagesMissed;
+
     public MeshMembers Members { get; set; } = new(NetworkName.Global, [], Estimate: 1);
 
     public PeerId PeerId { get; }
@@ -81,6 +83,8 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
     public void Link(PeerLinked linked) => PeerConnected?.Invoke(this, linked);
 
     public void Join(MemberJoined joined) => MemberJoined?.Invoke(this, joined);
+
+    public void Miss(MessagesMissed missed) => MessagesMissed?.Invoke(this, missed);
 
     public void Part(MemberLeft left) => MemberLeft?.Invoke(this, left);
 
@@ -153,8 +157,12 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
     {
         byte[] hash = await SHA256.HashDataAsync(content, cancellationToken);
         Calls.Add($"stream {to.ToShortString()} {options?.FileName} {Convert.ToHexStringLower(hash)}");
+        await StreamsEnd.WaitAsync(cancellationToken);
         return new("stream-1", content.Length);
     }
+
+    /// <summary>Outgoing streams are complete when this is.</summary>
+    public Task StreamsEnd { get; set; } = Task.CompletedTask;
 
     /// <summary>What its DHT holds.</summary>
     public SortedDictionary<string, JToken> Records { get; } = new(StringComparer.Ordinal);

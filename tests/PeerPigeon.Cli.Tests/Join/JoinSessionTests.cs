@@ -1,5 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Tests.Fakes;
@@ -126,6 +127,59 @@ public sealed class JoinSessionTests : IDisposable
                 ((string?)Screen.Parse(told)["event"], (string?)Screen.Parse(told)["code"], (string?)Screen.Parse(told)["message"]));
         await _stop.CancelAsync();
         await session.WaitAsync(Hang);
+    }
+
+    [Fact]
+    public async Task Missed_broadcasts_are_an_event()
+    {
+        Task<bool> session = Start(json: true);
+
+        _mesh.Miss(new(Other, NetworkName.Parse("gaming"), 17));
+
+        JObject missed = await _screen.EventAsync("messages-missed");
+        Assert.Equal((Other.ToString(), "gaming", 17), ((string?)missed["origin"], (string?)missed["networkName"], (int)missed["count"]!));
+        await _stop.CancelAsync();
+        await session.WaitAsync(Hang);
+    }
+
+    [Fact]
+    public async Task Quit_waits_for_a_file_that_is_under_way()
+    {
+        TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _mesh.StreamsEnd = arrived.Task;
+        Task<bool> session = Start(json: false);
+
+        await _keyboard.TypeAsync($"/file {Other} {typeof(JoinSessionTests).Assembly.Location}");
+        await _keyboard.TypeAsync("/quit");
+        await _screen.LineAsync(line => line.StartsWith("waiting for 1 file", StringComparison.Ordinal));
+        Assert.DoesNotContain("disconnect", _mesh.Calls);
+        arrived.SetResult();
+
+        Assert.True(await session.WaitAsync(Hang));
+        Assert.Contains(_screen.Lines, line => line.StartsWith("→ bbbb0000", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Piped_lines_wait_for_a_slow_network_and_none_is_dropped()
+    {
+        const int Lines = 2 * JsonCommandLoop.MaxRunning;
+        TaskCompletionSource<SentMessage> sent = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource full = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var count = 0;
+        _mesh.OnSend = (_, _) =>
+        {
+            if (++count == JsonCommandLoop.MaxRunning)
+                full.SetResult();
+            return sent.Task;
+        };
+        Task<bool> session = Start(json: false);
+
+        await _keyboard.TypeAsync(string.Join('\n', Enumerable.Range(0, Lines)) + "\n/quit");
+        await full.Task.WaitAsync(Hang);
+        sent.SetResult(new("id", _mesh.NetworkName));
+
+        Assert.True(await session.WaitAsync(Hang));
+        Assert.Equal(Lines, count);
     }
 
     private static MeshMessage Message(string text) =>

@@ -9,7 +9,7 @@ public sealed class TransferTests : IDisposable
     private const int Rate = 500_000;
     private static readonly StreamOptions Confirmed = new() { Confirm = true };
 
-    private readonly TestWorld _world = new(seed: 48);
+    private readonly TestWorld _world = new(seed: 48, "peerpigeon.stream.links = 1");
     private readonly byte[] _content = new byte[6_000_000];
     private readonly List<MeshStream> _streams = [];
 
@@ -21,7 +21,7 @@ public sealed class TransferTests : IDisposable
     public void A_stream_reaches_a_member_that_is_no_neighbour_over_a_link_that_nobody_counts()
     {
         TestPeer[] peers = Start(10);
-        TestPeer sender = peers[0], receiver = peers.Skip(1).First(peer => sender.Mesh.GetPeers().All(link => link.PeerId != peer.Id));
+        TestPeer sender = peers[0], receiver = peers.First(peer => AreApart(sender, peer));
         int links = sender.Mesh.GetStatus().ConnectedCount;
 
         Task<SentStream> sending = Send(sender, receiver);
@@ -31,6 +31,49 @@ public sealed class TransferTests : IDisposable
         Assert.Equal((true, Convert.ToHexStringLower(SHA256.HashData(_content))), (Finish(sending).IsConfirmed, Finish(sending).Sha256));
         Assert.Equal(links, sender.Mesh.GetStatus().ConnectedCount);
         Assert.DoesNotContain(receiver.Mesh.GetPeers(), link => link.PeerId == sender.Id);
+    }
+
+    [Fact]
+    public void Links_for_streams_are_limited_on_both_sides_and_an_idle_one_makes_way()
+    {
+        TestPeer[] peers = Start(10);
+        TestPeer sender = peers[0];
+        TestPeer[] distant = [.. peers.Where(peer => AreApart(sender, peer))];
+        TestPeer receiver = distant[0], rival = distant.First(peer => AreApart(receiver, peer));
+        _world.Links.LimitBandwidth(sender.Id, Rate, Rate);
+        Task<SentStream> first = Send(sender, receiver);
+        _ = Receive();
+
+        Assert.Equal(MeshErrors.Busy, Assert.Throws<MeshException>(() => Finish(Send(sender, rival))).Code);
+        Assert.Contains("stream.links", Assert.Throws<MeshException>(() => Finish(Send(rival, receiver))).Message, StringComparison.Ordinal);
+        Assert.True(Finish(first).IsConfirmed);
+
+        _streams.Clear();
+        Task<SentStream> second = Send(sender, rival);
+        _ = Receive();
+        Assert.True(Finish(second).IsConfirmed);
+    }
+
+    [Fact]
+    public void A_link_for_streams_is_reused_and_closes_when_idle()
+    {
+        TestPeer[] peers = Start(10);
+        TestPeer sender = peers[0], receiver = peers.First(peer => AreApart(sender, peer));
+        bool SendOne()
+        {
+            _streams.Clear();
+            Task<SentStream> sending = Send(sender, receiver);
+            _ = Receive();
+            return Finish(sending).IsConfirmed;
+        }
+
+        Assert.True(SendOne());
+        _world.Links.ForbidLink(sender.Id, receiver.Id);      // stops new links only
+        _world.Advance(TimeSpan.FromSeconds(20));
+        Assert.True(SendOne());
+        _world.Advance(TimeSpan.FromSeconds(45));
+
+        Assert.Equal(MeshErrors.PeerUnreachable, Assert.Throws<MeshException>(() => Finish(Send(sender, receiver))).Code);
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -126,6 +169,8 @@ public sealed class TransferTests : IDisposable
 
         Assert.InRange(_streams[0].BytesReceived, 900_000, 1_100_000);
     }
+
+    private static bool AreApart(TestPeer one, TestPeer other) => one != other && one.Mesh.GetPeers().All(link => link.PeerId != other.Id);
 
     private TestPeer[] Start(int count)
     {

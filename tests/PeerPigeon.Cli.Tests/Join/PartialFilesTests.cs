@@ -1,0 +1,39 @@
+using PeerPigeon.Cli.Join;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Cli.Tests.Join;
+
+public sealed class PartialFilesTests : IDisposable
+{
+    private static readonly PeerId Sender = PeerId.Parse(new string('b', 40)), Other = PeerId.Parse(new string('c', 40));
+    private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-parts-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Fact]
+    public void Only_the_same_file_of_the_same_sender_finds_its_part_after_a_restart()
+    {
+        string part = Start().PathOf(Sender, "a.iso", 100);
+
+        Assert.Equal(part, Start().PathOf(Sender, "a.iso", 100));
+        Assert.NotEqual(part, Start().PathOf(Other, "a.iso", 100));
+        Assert.NotEqual(part, Start().PathOf(Sender, "a.iso", 101));
+    }
+
+    [Fact]
+    public void A_sweep_removes_old_parts_and_nothing_else()
+    {
+        PartialFiles parts = Start();
+        string old = parts.PathOf(Sender, "old.iso", 100), recent = parts.NewPath("recent.iso"), foreign = Path.Combine(_directory, ".notes.part");
+        foreach (string path in new[] { old, recent, foreign })
+        {
+            File.WriteAllText(path, "abc");
+            File.SetLastWriteTimeUtc(path, DateTime.UtcNow - (PartialFiles.Lifetime * (path == recent ? 0.5 : 2)));
+        }
+
+        Assert.Equal([("old.iso", 3, true), ("recent.iso", 3, false)], parts.Sweep().OrderBy(part => part.Name, StringComparer.Ordinal));
+        Assert.Equal((false, true, true), (File.Exists(old), File.Exists(recent), File.Exists(foreign)));
+    }
+
+    private PartialFiles Start() => new(_directory, TimeProvider.System);
+}
