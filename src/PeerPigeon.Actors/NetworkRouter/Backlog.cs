@@ -51,6 +51,7 @@ internal sealed class Backlog(
         if (neighbours.Find(blocked.Peer) is not { } neighbour)
             return;
         bool wasBlocked = neighbour.Backlog.IsBlocked;
+        neighbour.Backlog.Sample(clock.Now);
         (neighbour.Backlog.IsBlocked, neighbour.Backlog.BytesPerSecond) = (true, blocked.BytesPerSecond);
         answers.Release();
         Trim();

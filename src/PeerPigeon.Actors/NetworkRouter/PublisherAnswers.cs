@@ -84,5 +84,5 @@ internal sealed class PublisherAnswers(MeshSettings settings, Neighbours neighbo
 
     // A backlog is also full when its frames would expire before their turn.
     private long LimitOf(NeighbourBacklog backlog) =>
-        (long)Math.Min(settings.Link.BacklogBytes, (backlog.BytesPerSecond ?? long.MaxValue) * settings.Router.SeenWindow.TotalSeconds * 0.75);
+        (long)Math.Min(settings.Link.BacklogBytes, (backlog.DrainRate ?? long.MaxValue) * settings.Router.SeenWindow.TotalSeconds * 0.75);
 }
