@@ -223,7 +223,8 @@ public sealed class SimulatedPeer : Participant
         });
         mesh.MessagesMissed += (_, e) => Host.Tell(() =>
         {
-            trace.Add(World.Now, "messages-missed", IdText, ("origin", e.Origin.ToString()), ("networkName", e.NetworkName.Value), ("count", e.Count));
+            trace.Add(
+                World.Now, "messages-missed", IdText, ("origin", e.Origin.ToString()), ("networkName", e.NetworkName.Value), ("count", e.Count));
             World.Observers.Missed(this, e);
         });
         MeshStatus? told = null;
