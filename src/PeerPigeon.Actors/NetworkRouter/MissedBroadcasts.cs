@@ -136,7 +136,12 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         foreach (Neighbour neighbour in neighbours.All)
         {
             bool isLongHere = clock.Now - neighbour.Since > mesh.Settings.Router.SeenWindow;
-            Tell(neighbour, lost.Where(gap => isLongHere || neighbour.Since <= gap.SentAfter).Select(gap => gap.Range));
+            // The gap of a long outage may begin before the neighbour joined, so only its end is certain to concern it.
+            Tell(
+                neighbour,
+                lost.Where(gap => isLongHere || neighbour.Since <= gap.SentAfter).Select(gap => neighbour.Since <= gap.SentAfter
+                    ? gap.Range
+                    : new(gap.Range.Origin, 1, gap.Range.First + gap.Range.Count - 1)));
         }
 
         if (_sources.Values.All(source => source.IsComplete))
