@@ -112,6 +112,7 @@ public sealed class BrowserPeerTests(Chromium chromium)
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("hello from a tab");
         await look.Page.Keyboard.PressAsync("Enter");
         Assert.Equal("hello from a tab", await heard.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        await Look.SaysAsync(look.Page.Locator(".line footer"), "sent to 1 neighbour");
         await stage.Mesh.SendMessageAsync("hello, tab");
         await Look.SaysAsync(look.Page.GetByRole(AriaRole.Log), "hello, tab");
 

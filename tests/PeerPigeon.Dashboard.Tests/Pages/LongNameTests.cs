@@ -54,7 +54,7 @@ public sealed class LongNameTests(Chromium chromium)
         await using (Look peer = await chromium.OpenAsync($"{stage.Url}/peer", 390))
         {
             await peer.Button("Connect").ClickAsync();
-            await Look.SaysAsync(peer.Page.Locator("#state"), $"In {Long}");
+            await Look.SaysAsync(peer.Page.Locator("#state"), $"Waiting for a peer in {Long}");
             wide.AddRange(await TooWideAsync("peer", peer.Page));
         }
 

@@ -44,6 +44,6 @@ public sealed class UnderPathTests(Chromium chromium)
         await using Look look = await chromium.OpenAsync($"{stage.HubUrl}{UnderPath.Path}/dashboard/peer");
         await Look.SaysAsync(look.Page.Locator("#hub"), $"ws{stage.HubUrl[4..]}{UnderPath.Path}/");
         await look.Button("Connect").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("#state"), "In global");
+        await Look.SaysAsync(look.Page.Locator("#state"), "Waiting for a peer in global");
     }
 }

@@ -68,12 +68,17 @@ const mark = (article, text, failed) => {
   footer.textContent = text;
 };
 
+// The package counts a peer as connected before its data channel is open, and drops what is sent in between.
+const openLinks = () => [...mesh?.connectionManager?.peers.values() ?? []].filter(peer => peer.dataChannel?.readyState === 'open').length;
+
+const send = async ({ text, article }) => {
+  const id = await mesh.sendMessage(text).catch(() => null);
+  const links = id ? openLinks() : 0;
+  mark(article, links > 0 ? `sent to ${links} ${links === 1 ? 'neighbour' : 'neighbours'}` : 'not sent', links === 0);
+};
+
 const sendHeld = () => {
-  while (held.length > 0 && mesh?.getConnectedPeerIds().length > 0) {
-    const { text, article } = held.shift();
-    const links = mesh.sendMessage(text);
-    mark(article, links > 0 ? `sent to ${links} ${links === 1 ? 'neighbour' : 'neighbours'}` : 'not sent', !(links > 0));
-  }
+  if (openLinks() > 0) held.splice(0).forEach(send);
 };
 
 const refresh = () => {
@@ -186,6 +191,7 @@ if (document.body.dataset.private) {
     element('hub').textContent = hub;
     element('page').hidden = false;
     refresh();
+    setInterval(sendHeld, 500);      // the package has no event for a data channel that opens late
     list();
   } catch (error) {
     fail(error.message);
