@@ -18,10 +18,8 @@ public sealed class HubClusterServerTests
         await UntilMembersAsync(second, 2);
 
         using CertificateFolder trustsBoth = new(foreign.Sign("stranger"), foreign, authority);
-        Task<string> reason = NextLogAsync(first.System, "Refused the certificate");
-        await RefusesAsync(first, trustsBoth.Secure(At(ports[2], ports[0])));
-        Assert.Contains("(CN=stranger): it was signed by", await reason, StringComparison.Ordinal);
-        await RefusesAsync(first, At(ports[3], ports[0]));
+        await RefusesAsync(first, trustsBoth.Secure(At(ports[2], ports[0])), "(CN=stranger): it was signed by");
+        await RefusesAsync(first, At(ports[3], ports[0]), "TLS handshake failed");
     }
 
     [Fact]
@@ -54,9 +52,10 @@ public sealed class HubClusterServerTests
         Assert.Contains(told, refused.Message, StringComparison.Ordinal);
     }
 
-    private static async Task RefusesAsync(HubServer member, HubClusterOptions cluster)
+    // The stranger runs until the expected reason is logged: on a busy machine its first handshake may fail for another one.
+    private static async Task RefusesAsync(HubServer member, HubClusterOptions cluster, string reason)
     {
-        Task refused = NextLogAsync(member.System, "TLS handshake failed");
+        Task refused = NextLogAsync(member.System, reason);
         await using HubServer stranger = await StartAsync(cluster);
         await refused;
 

@@ -19,7 +19,7 @@ public sealed class SingleFileTests : IDisposable
         string program = Path.Combine(_root, "published", "pigeon"), state = Path.Combine(_root, "state");
         await Feed.DotnetAsync(
             Repository.Root, "publish", "src/PeerPigeon.Cli", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained",
-            "false", "-p:PublishSingleFile=true",
+            "false", "-p:PublishSingleFile=true", "-p:RunAnalyzers=false",      // they ran in the build, and take most of its time
             "--artifacts-path", Path.Combine(_root, "artifacts"), "-o", Path.GetDirectoryName(program)!, "-v", "quiet");
         Assert.Equal([program], Directory.EnumerateFileSystemEntries(Path.GetDirectoryName(program)!));
 

@@ -1,3 +1,4 @@
+using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
@@ -6,12 +7,13 @@ namespace PeerPigeon.Simulation;
 internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
     /// <summary>An application was told that it has written a version.</summary>
-    public void Acknowledge(SimulatedPeer peer, DhtKey key, string version) =>
-        Acknowledge(peer, key, version, static (kept, written) => kept.Fingerprint == written.Fingerprint || DocumentLedger.Wins(kept, written));
+    public void Acknowledge(SimulatedPeer peer, DhtKey key, Document written) => Acknowledge(
+        peer, key, written.Version,
+        (kept, told) => told is null ? CameMeanwhile(kept, written) : kept.Fingerprint == told.Fingerprint || DocumentLedger.Wins(kept, told));
 
     /// <summary>An application was told that it has deleted a document, which was in this version or a later one.</summary>
     public void AcknowledgeDeletion(SimulatedPeer peer, DhtKey key, string before) =>
-        Acknowledge(peer, key, before, static (kept, deleted) => kept.IsDeleted || kept.Life > deleted.Life);
+        Acknowledge(peer, key, before, static (kept, deleted) => deleted is not null && (kept.IsDeleted || kept.Life > deleted.Life));
 
     /// <summary>Once all are together again: every member has each document in the last version, or a later one.</summary>
     public void Check(IEnumerable<SimulatedPeer> members)
@@ -26,10 +28,14 @@ internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, Doc
         }
     }
 
-    private void Acknowledge(SimulatedPeer peer, DhtKey key, string version, Func<DocumentEntry, DocumentEntry, bool> holds)
+    // A write that loses to another member's while it waits for the disk is never on any disk.
+    private static bool CameMeanwhile(DocumentEntry kept, Document written) =>
+        !kept.Writer.SameBytes(written.Writer) && !written.History.Contains(new(kept.Writer, kept.Time));
+
+    private void Acknowledge(SimulatedPeer peer, DhtKey key, string version, Func<DocumentEntry, DocumentEntry?, bool> holds)
     {
         DocumentEntry? told = ledger.Find(key, version);
-        if (!ledger.Acknowledge(peer, key, out DocumentEntry? kept) || told is null || !holds(kept, told))
+        if (!ledger.Acknowledge(peer, key, out DocumentEntry? kept) || !holds(kept, told))
             Report(
                 $"disk {key}",
                 $"{peer.Id} acknowledges a write of '{key}' that is not on its disk: version {version}, life {told?.Life} at {told?.Time}; there is "

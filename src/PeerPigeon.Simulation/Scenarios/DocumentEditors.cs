@@ -135,7 +135,7 @@ internal sealed class DocumentEditors
         if (document is null)
             return;
         _checks.Readers.Written(document);
-        _checks.Writes.Acknowledge(peer, KeyOf(peer, document.Name), document.Version);
+        _checks.Writes.Acknowledge(peer, KeyOf(peer, document.Name), document);
     }
 
     private async Task ReadAsync(SimulatedPeer peer, string name)

@@ -79,11 +79,11 @@ public sealed class DocumentCheckerTests : CheckerBench
         Document first = Store(_one, "list", DocumentSpace.Shared);
         DocumentEntry old = _one.Disk.Find(KeyOf(first).Stored)!;
         Document second = Store(_one, "list", DocumentSpace.Shared);
-        _checks.Writes.Acknowledge(_one, KeyOf(first), first.Version);
+        _checks.Writes.Acknowledge(_one, KeyOf(first), first);
         AssertClean();
 
         Plant(_one, old);
-        _checks.Writes.Acknowledge(_one, KeyOf(second), second.Version);
+        _checks.Writes.Acknowledge(_one, KeyOf(second), second);
 
         AssertFound(nameof(WritesSurvive), "that is not on its disk");
     }
@@ -253,7 +253,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         string value = space == DocumentSpace.Private ? $"{OnlyReadersRead.Private}, {peer.Id}" : $"at {World.Now:O}";
         Document document = World.Runtime.Run(() => peer.Mesh.Storage.StoreAsync(name, new JValue(value), new() { Space = space }), Answer);
         _checks.Readers.Written(document);
-        _checks.Writes.Acknowledge(peer, KeyOf(document), document.Version);
+        _checks.Writes.Acknowledge(peer, KeyOf(document), document);
         return document;
     }
 
