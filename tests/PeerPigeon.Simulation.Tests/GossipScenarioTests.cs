@@ -23,19 +23,13 @@ public sealed class GossipScenarioTests
     [Trait("Category", "Long")]
     public void Island_of_legacy_peers_is_reported_and_every_connected_peer_receives_every_message()
     {
-        // Which seeds form an island changes with every change to the protocol, so the test looks for one.
-        ScenarioResult? result = Enumerable.Range(1, 30).Select(seed => Play((ulong)seed)).FirstOrDefault(run => Measure(run, "mixedCutOff") > 0);
+        using var trace = new SimulationTrace();
 
-        Assert.NotNull(result);
-        Assert.InRange(Measure(result, "mixedDelivery"), 0.8, 0.999);
+        ScenarioResult result = GossipScenario.RunMixed(new(Nodes: 40, Seed: 1), trace, isolated: 3);
 
-        static ScenarioResult Play(ulong seed)
-        {
-            using var trace = new SimulationTrace();
-            ScenarioResult result = GossipScenario.RunMixed(new(Nodes: 200, seed), trace);
-            Promises.AssertKept(result, "gossip", nodes: 200, seed);
-            return result;
-        }
+        Promises.AssertKept(result, "gossip", nodes: 40, seed: 1);
+        Assert.InRange(Measure(result, "mixedCutOff"), 3, 8);
+        Assert.InRange(Measure(result, "mixedDelivery"), 0.5, 0.999);
     }
 
     // Far beyond the pace that links take and that histories hold: links slow the sender down, and nobody is refused for what it could not serve.

@@ -98,7 +98,10 @@ internal static class GossipScenario
     }
 
     /// <summary>The last part, in which half of the members are legacy peers.</summary>
-    internal static ScenarioResult RunMixed(ScenarioArguments arguments, SimulationTrace trace)
+    /// <param name="arguments">Size and seed.</param>
+    /// <param name="trace">Records the run.</param>
+    /// <param name="isolated">How many legacy peers are made an island. By themselves they form one in few seeds.</param>
+    internal static ScenarioResult RunMixed(ScenarioArguments arguments, SimulationTrace trace, int isolated = 0)
     {
         using var story = new Story(arguments, trace);
         var meter = new GossipMeter(story.Ledger);
@@ -107,6 +110,7 @@ internal static class GossipScenario
             story.Peer("gaming", JoinWithin);
         for (var i = arguments.Nodes / 2; i < arguments.Nodes; i++)
             story.Tab("gaming", JoinWithin);
+        using IDisposable? island = isolated > 0 ? story.World.Partition([.. story.World.Everybody.TakeLast(isolated)]) : null;
         story.Pass(JoinWithin);
         story.Calm();
 
