@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -5,83 +6,202 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Storage;
 
 /// <summary>The file of documents and its SQL. Used by one thread at a time.</summary>
-/// <remarks>
-/// <code>
-/// documents(network, number, pending, written, proof, signer, entry)   primary key (network, number); number = the slot's place in the hash tree,
-/// written = whether a sum of a counter was added up here
-/// </code>
-/// </remarks>
 internal sealed class DocumentFile : IDisposable
 {
-    private static readonly SqliteLayout Layout = new(
-        ApplicationId: 0x50504443,      // "PPDC"
-        Version: 1,
-        "documents",
-        "CREATE TABLE documents (network TEXT NOT NULL, number INTEGER NOT NULL, pending INTEGER NOT NULL, written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, "
-        + "entry BLOB NOT NULL, PRIMARY KEY (network, number)) WITHOUT ROWID");
+    private const string SelectEntries = "SELECT number, pending, written, proof, signer, checksum, entry FROM entries WHERE network = $network";
+    private const int RowsPerCheck = 256;
 
     private readonly SqliteConnection _connection;
+    private readonly DiskReserve _reserve;
+    private readonly long _maxPages;
+    private readonly SqliteCommand _read;
 
-    private DocumentFile(SqliteConnection connection) => _connection = connection;
+    private DocumentFile(SqliteConnection connection, string file, SqliteRecordOptions options)
+    {
+        (_connection, _reserve, _maxPages) = (connection, new($"{file}.reserve"), options.MaxFileBytes / SqliteFileOpener.PageBytes);
+        _read = Command($"{SelectEntries} AND number = $number", transaction: null, "$network", "$number");
+    }
+
+    /// <summary>The part of its limit that the file uses, from 0.</summary>
+    public double Fill => (double)(Pragma("page_count") - Pragma("freelist_count")) / _maxPages;
 
     /// <inheritdoc cref="SqliteFileOpener.Open" />
     public static DocumentFile Open(string file, SqliteRecordOptions options, out string? warning) =>
-        new(SqliteFileOpener.Open(file, Layout, options, out warning));
+        new(SqliteFileOpener.Open(file, DocumentLayout.Current, options, out warning), file, options);
 
-    /// <summary>Writes all changes or, when it throws, none. What goes is first, so that what comes finds its room.</summary>
+    /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    {
+        bool isDeletion = changes.All(change => change.IsDeletion);
+        try
+        {
+            Commit(network, changes);
+            if (!isDeletion)
+                _reserve.Hold();
+        }
+        catch (SqliteException error) when (isDeletion && SqliteFaults.IsOutOfSpace(error))
+        {
+            _reserve.Release();
+            Pragma("max_page_count", Pragma("page_count") + (DiskReserve.Bytes / SqliteFileOpener.PageBytes));
+            try
+            {
+                Commit(network, changes);
+                TryCheckpoint();
+            }
+            finally
+            {
+                Pragma("max_page_count", _maxPages);
+            }
+        }
+    }
+
+    /// <summary>What is there of a network; a row that is damaged is left out and counted.</summary>
+    public IReadOnlyList<StoredEntry> Load(NetworkName network, out int damaged)
+    {
+        using SqliteCommand command = Command($"{SelectEntries} ORDER BY number", transaction: null, "$network");
+        command.Parameters[0].Value = network.WireName;
+        List<StoredEntry?> entries = [];
+        using SqliteDataReader rows = command.ExecuteReader();
+        while (rows.Read())
+            entries.Add(EntryOf(rows));
+        damaged = entries.Count(entry => entry is null);
+        return [.. entries.OfType<StoredEntry>()];
+    }
+
+    /// <inheritdoc cref="IIndexedDocumentStorage.LoadIndexAsync" />
+    public IReadOnlyList<IndexedRow> LoadIndex(NetworkName network)
+    {
+        // The plus keeps SQLite from using the index, and so from jumping about in the table.
+        using SqliteCommand command = Command(
+            "SELECT number, pending, head, head_checksum FROM entries WHERE +network = $network", transaction: null, "$network");
+        command.Parameters[0].Value = network.WireName;
+        List<IndexedRow> found = [];
+        using SqliteDataReader rows = command.ExecuteReader();
+        while (rows.Read())
+        {
+            long number = rows.GetInt64(0);
+            byte[] head = rows.GetValue(2) as byte[] ?? [];
+            found.Add(new(unchecked((ulong)number), DocumentLayout.ChecksumOf(number, head) == rows.GetInt64(3) ? head : [], rows.GetInt64(1) != 0));
+        }
+
+        return found;
+    }
+
+    /// <summary>Reads one row; null if it is missing or damaged. A damaged one is removed.</summary>
+    public StoredEntry? Read(NetworkName network, ulong number, out bool isDamaged)
+    {
+        (_read.Parameters[0].Value, _read.Parameters[1].Value) = (network.WireName, unchecked((long)number));
+        StoredEntry? entry;
+        using (SqliteDataReader rows = _read.ExecuteReader())
+        {
+            bool isThere = rows.Read();
+            entry = isThere ? EntryOf(rows) : null;
+            isDamaged = isThere && entry is null;
+        }
+
+        if (isDamaged)
+        {
+            using SqliteCommand delete = Delete(transaction: null);
+            (delete.Parameters[0].Value, delete.Parameters[1].Value) = (network.WireName, unchecked((long)number));
+            delete.ExecuteNonQuery();
+        }
+
+        return entry;
+    }
+
+    /// <summary>Checks some rows from a number on.</summary>
+    /// <returns>The number to go on with; null at the end.</returns>
+    public long? Check(NetworkName network, long from, List<ulong> damaged)
+    {
+        using SqliteCommand command = Command($"{SelectEntries} AND number >= $number ORDER BY number", transaction: null, "$network", "$number");
+        (command.Parameters[0].Value, command.Parameters[1].Value) = (network.WireName, from);
+        using SqliteDataReader rows = command.ExecuteReader();
+        for (var count = 0; rows.Read(); count++)
+        {
+            if (count == RowsPerCheck)
+                return rows.GetInt64(0);
+            if (ContentOf(rows) is null)
+                damaged.Add(unchecked((ulong)rows.GetInt64(0)));
+        }
+
+        return null;
+    }
+
+    public void Dispose()
+    {
+        _read.Dispose();
+        _connection.Dispose();
+    }
+
+    // What goes is first, so that what comes finds its room.
+    private void Commit(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         using SqliteTransaction transaction = _connection.BeginTransaction(deferred: false);
         using SqliteCommand put = Command(
-            "INSERT OR REPLACE INTO documents VALUES ($network, $number, $pending, $written, $proof, $signer, $entry)",
-            transaction, "$network", "$number", "$pending", "$written", "$proof", "$signer", "$entry");
-        using SqliteCommand delete = Command("DELETE FROM documents WHERE network = $network AND number = $number", transaction, "$network", "$number");
+            "INSERT OR REPLACE INTO entries VALUES ($network, $number, $pending, $head, $headSum, $written, $proof, $signer, $sum, $entry)",
+            transaction, "$network", "$number", "$pending", "$head", "$headSum", "$written", "$proof", "$signer", "$sum", "$entry");
+        using SqliteCommand delete = Delete(transaction);
         foreach (StoredEntry change in changes.OrderBy(change => change.Entry is not null))
         {
+            long number = unchecked((long)DocumentStore.NumberOf(change.Slot));
+            object[] values = change.Entry is null ? [network.WireName, number] : [network.WireName, number, .. ColumnsOf(number, change)];
             SqliteCommand command = change.Entry is null ? delete : put;
-            command.Parameters[0].Value = network.WireName;
-            command.Parameters[1].Value = unchecked((long)DocumentStore.NumberOf(change.Slot));
-            if (change.Entry is { } held)
-            {
-                command.Parameters[2].Value = change.IsPending ? 1 : 0;
-                command.Parameters[3].Value = change.IsWrittenHere ? 1 : 0;
-                command.Parameters[4].Value = (int)held.Proof.Level;
-                command.Parameters[5].Value = held.Proof.Signer?.ToString() ?? (object)DBNull.Value;
-                command.Parameters[6].Value = held.Entry.Encode().Utf8.ToArray();
-            }
-
+            for (var i = 0; i < values.Length; i++)
+                command.Parameters[i].Value = values[i];
             command.ExecuteNonQuery();
         }
 
         transaction.Commit();
     }
 
-    /// <summary>What is there of a network; an entry that cannot be read is left out and counted.</summary>
-    public IReadOnlyList<StoredEntry> Load(NetworkName network, out int unreadable)
+    private static object[] ColumnsOf(long number, StoredEntry change)
     {
-        using SqliteCommand command = Command(
-            "SELECT pending, written, proof, signer, entry FROM documents WHERE network = $network ORDER BY number", transaction: null, "$network");
-        command.Parameters[0].Value = network.WireName;
-        var entries = new List<StoredEntry>();
-        unreadable = 0;
-        using SqliteDataReader rows = command.ExecuteReader();
-        while (rows.Read())
-        {
-            PeerId? signer = !rows.IsDBNull(3) && PeerId.TryParse(rows.GetString(3), out PeerId id) ? id : null;
-            if (RawJson.TryParse(rows.GetFieldValue<byte[]>(4), ProtocolLimits.Default, out RawJson json, out _)
-                && DocumentEntry.TryRead(json, out DocumentEntry? entry, out _))
-                entries.Add(new(entry.Slot, new(entry, new((ProofLevel)rows.GetInt32(2), signer)), rows.GetInt32(0) != 0)
-                {
-                    IsWrittenHere = rows.GetInt32(1) != 0,
-                });
-            else
-                unreadable++;
-        }
-
-        return entries;
+        (long proof, string? signer) = ((long)change.Entry!.Proof.Level, change.Entry.Proof.Signer?.ToString());
+        byte[] entry = change.Entry.Entry.Encode().Utf8.ToArray();
+        return
+        [
+            change.IsPending ? 1 : 0, change.Index, DocumentLayout.ChecksumOf(number, change.Index), change.IsWrittenHere ? 1 : 0, proof,
+            signer ?? (object)DBNull.Value, DocumentLayout.ChecksumOf(number, proof, signer, entry), entry,
+        ];
     }
 
-    public void Dispose() => _connection.Dispose();
+    private static byte[]? ContentOf(SqliteDataReader row) =>
+        row.GetValue(6) is byte[] entry && DocumentLayout.ChecksumOf(row.GetInt64(0), row.GetInt64(3), row.GetValue(4) as string, entry) == row.GetInt64(5)
+            ? entry
+            : null;
+
+    private static StoredEntry? EntryOf(SqliteDataReader row)
+    {
+        if (ContentOf(row) is not { } content || !RawJson.TryParse(content, ProtocolLimits.Default, out RawJson json, out _)
+            || !DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
+            || DocumentStore.NumberOf(entry.Slot) != unchecked((ulong)row.GetInt64(0)))
+            return null;
+        PeerId? signer = row.GetValue(4) is string text && PeerId.TryParse(text, out PeerId id) ? id : null;
+        return new(entry.Slot, new(entry, new((ProofLevel)row.GetInt32(3), signer)), row.GetInt64(1) != 0) { IsWrittenHere = row.GetInt64(2) != 0 };
+    }
+
+    // Lets the next commits reuse the log instead of growing it.
+    private void TryCheckpoint()
+    {
+        try
+        {
+            Pragma("wal_checkpoint(RESTART)");
+        }
+        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
+        {
+            // The commit is durable in the log.
+        }
+    }
+
+    private long Pragma(string name, long? value = null)
+    {
+        using SqliteCommand command = Command(
+            value is null ? $"PRAGMA {name}" : string.Create(CultureInfo.InvariantCulture, $"PRAGMA {name} = {value}"), transaction: null);
+        return command.ExecuteScalar() is long result ? result : 0;
+    }
+
+    private SqliteCommand Delete(SqliteTransaction? transaction) =>
+        Command("DELETE FROM entries WHERE network = $network AND number = $number", transaction, "$network", "$number");
 
     private SqliteCommand Command(string text, SqliteTransaction? transaction, params ReadOnlySpan<string> parameters)
     {

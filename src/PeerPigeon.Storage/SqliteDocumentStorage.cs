@@ -1,3 +1,4 @@
+using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
@@ -5,24 +6,33 @@ namespace PeerPigeon.Storage;
 
 /// <summary>The documents of a mesh in one SQLite file with a write-ahead log: <c>documents.db</c> of its state directory.</summary>
 /// <remarks>One process at a time; the state directory's lock sees to that. The file is opened when documents are first used.</remarks>
-public sealed class SqliteDocumentStorage : IDocumentStorage
+public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage
 {
     /// <summary>The file's name in a state directory.</summary>
     public const string FileName = "documents.db";
 
+    private const double NearlyFull = 0.8;
+    private const long LittleSpace = 64 << 20;
+    private const int CommitsPerSpaceCheck = 64;
+
     private readonly SemaphoreSlim _gate = new(1);
+    private readonly Lock _fileLock = new();
     private readonly string _path;
     private readonly SqliteRecordOptions _options;
     private readonly Action<string> _warn;
     private DocumentFile? _file;
-    private bool _isClosed;
-    private volatile string? _fault;
+    private bool _isClosed, _hasWarnedOfDamage;
+    private int _commits;
+    private volatile string? _fault, _shortage;
 
     private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn) =>
         (_path, _options, _warn) = (path, options, warn);
 
     /// <summary>Why the last transaction failed, the disk being full for example; null: it did not.</summary>
     public string? Fault => _fault;
+
+    /// <summary>Says that the file or its disk is nearly full; null: neither is.</summary>
+    internal string? Shortage => _shortage;
 
     /// <summary>Names the file; it is opened later.</summary>
     /// <param name="file">Its path; the directory must be there.</param>
@@ -38,19 +48,47 @@ public sealed class SqliteDocumentStorage : IDocumentStorage
 
     /// <inheritdoc />
     /// <exception cref="RecordStorageException">The file cannot be used: rights, room, another program's, or of a later version.</exception>
-    public async ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => await UseAsync(file =>
+    public async ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => await UseAsync(file => Reading(() =>
     {
+        IReadOnlyList<StoredEntry> found = file.Load(network, out int damaged);
+        OnDamaged(damaged);
+        return found;
+    }));
+
+    async ValueTask<IReadOnlyList<IndexedRow>> IIndexedDocumentStorage.LoadIndexAsync(NetworkName network) => await UseAsync(file => Reading(() =>
+    {
+        _shortage = FindShortage(file);
+        return file.LoadIndex(network);
+    }));
+
+    StoredEntry? IIndexedDocumentStorage.Read(NetworkName network, ulong number)
+    {
+        // Only the file's own lock: the gate may be held by a task that waits for the thread of this caller.
         try
         {
-            IReadOnlyList<StoredEntry> found = file.Load(network, out int unreadable);
-            StorageMetrics.CountUnreadable(unreadable);
-            return found;
+            lock (_fileLock)
+            {
+                return Reading(() =>
+                {
+                    StoredEntry? found = Open().Read(network, number, out bool isDamaged);
+                    OnDamaged(isDamaged ? 1 : 0);
+                    return found;
+                });
+            }
         }
-        catch (Exception error) when (error is not RecordStorageException)
+        catch (RecordStorageException error)
         {
-            throw SqliteFaults.Unusable(_path, error);
+            throw new IOException(_fault = error.Message, error);
         }
-    });
+    }
+
+    async ValueTask<IReadOnlyList<ulong>> IIndexedDocumentStorage.FindDamagedAsync(NetworkName network)
+    {
+        List<ulong> damaged = [];
+        for (long? next = long.MinValue; next is { } from;)
+            next = await UseAsync(file => Reading(() => file.Check(network, from, damaged)));
+        return damaged;
+    }
 
     /// <inheritdoc />
     public async ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes)
@@ -61,6 +99,8 @@ public sealed class SqliteDocumentStorage : IDocumentStorage
             return _fault = await UseAsync(file =>
             {
                 file.Write(network, changes);
+                if (_shortage is not null || ++_commits % CommitsPerSpaceCheck == 0 || changes.Count > CommitsPerSpaceCheck)
+                    _shortage = FindShortage(file);
                 return (string?)null;
             });
         }
@@ -81,9 +121,12 @@ public sealed class SqliteDocumentStorage : IDocumentStorage
         await _gate.WaitAsync();
         try
         {
-            _isClosed = true;
-            _file?.Dispose();
-            _file = null;
+            lock (_fileLock)
+            {
+                _isClosed = true;
+                _file?.Dispose();
+                _file = null;
+            }
         }
         finally
         {
@@ -97,11 +140,50 @@ public sealed class SqliteDocumentStorage : IDocumentStorage
         await _gate.WaitAsync();
         try
         {
-            return await Task.Run(() => use(Open()));
+            return await Task.Run(() =>
+            {
+                lock (_fileLock)
+                    return use(Open());
+            });
         }
         finally
         {
             _gate.Release();
+        }
+    }
+
+    private T Reading<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception error) when (error is not RecordStorageException)
+        {
+            throw SqliteFaults.Unusable(_path, error);
+        }
+    }
+
+    private void OnDamaged(int rows)
+    {
+        StorageMetrics.CountUnreadable(rows);
+        if (rows > 0 && !_hasWarnedOfDamage)
+            _warn($"'{_path}' has damaged rows, which are dropped and fetched again from other members; check the disk");
+        _hasWarnedOfDamage |= rows > 0;
+    }
+
+    private string? FindShortage(DocumentFile file)
+    {
+        try
+        {
+            return file.Fill >= NearlyFull ? $"'{_path}' has nearly reached its limit; delete documents, or raise dht.store.file-bytes"
+                : new DriveInfo(Path.GetDirectoryName(_path)!).AvailableFreeSpace < LittleSpace
+                    ? $"the disk of '{_path}' has less than 64 MiB free; free some space"
+                : null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or SqliteException)
+        {
+            return null;      // a network share, for example, does not say
         }
     }
 

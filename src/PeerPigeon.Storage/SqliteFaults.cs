@@ -11,6 +11,9 @@ internal static class SqliteFaults
 
     public static bool IsDamage(SqliteException error) => error.SqliteErrorCode is Corrupt or NotADatabase;
 
+    // Some systems report a full disk, or an exceeded quota, as a failed write.
+    public static bool IsOutOfSpace(SqliteException error) => error.SqliteErrorCode is Full or InputOutput;
+
     public static RecordStorageException Unusable(string file, Exception error) => new($"'{file}' cannot be used: {Reason(error)}", error);
 
     public static string NotWritten(string file, Exception error) =>
@@ -18,7 +21,7 @@ internal static class SqliteFaults
 
     private static string Reason(Exception error) => (error as SqliteException)?.SqliteErrorCode switch
     {
-        Full => $"there is no room ({error.Message}); free some on the disk, or raise max-file-bytes",
+        Full => $"there is no room ({error.Message}); free some on the disk, or raise dht.store.file-bytes",
         ReadOnly or CannotOpen => $"this user may not write it, or its directory ({error.Message}); change the rights, or name another directory",
         Busy or Locked => $"another process has it open ({error.Message}); end that one",
         Corrupt or NotADatabase => $"it is damaged ({error.Message}); it is set aside at the next start",

@@ -7,7 +7,8 @@ namespace PeerPigeon.Storage;
 /// <remarks><c>application_id</c> marks the file as ours, <c>user_version</c> is the version of its layout.</remarks>
 internal static class SqliteFileOpener
 {
-    private const int PageBytes = 4096;
+    public const int PageBytes = 4096;
+
     private const int BusySeconds = 1;
     private const int LogBytes = 4 << 20;
 
@@ -60,8 +61,8 @@ internal static class SqliteFileOpener
             Run(connection, "PRAGMA journal_mode = WAL");
             Run(connection, $"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
             Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA journal_size_limit = {LogBytes}"));
+            MakeSchema(connection, layout);      // before the limit: a migration needs room for both layouts
             Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {options.MaxFileBytes / PageBytes}"));
-            MakeSchema(connection, layout);
             return connection;
         }
         catch
@@ -105,14 +106,30 @@ internal static class SqliteFileOpener
 
     private static void MakeSchema(SqliteConnection connection, SqliteLayout layout)
     {
-        if (Number(connection, "PRAGMA user_version") == layout.Version)
+        long version = Number(connection, "PRAGMA user_version");
+        if (version == layout.Version)
             return;
+        string? migration = version > 0 ? layout.Migrate?.Invoke(connection) : null;
         using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
-        foreach (string statement in layout.Statements)
+        foreach (string statement in migration is null ? layout.Statements : layout.Statements.Append(migration))
             Run(connection, statement, transaction);
         Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA application_id = {layout.ApplicationId}"), transaction);
         Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA user_version = {layout.Version}"), transaction);
         transaction.Commit();
+        if (migration is not null)
+            TryShrink(connection);
+    }
+
+    private static void TryShrink(SqliteConnection connection)
+    {
+        try
+        {
+            Run(connection, "VACUUM");
+        }
+        catch (SqliteException error) when (!SqliteFaults.IsDamage(error))
+        {
+            // There is no room for a copy; later writes reuse the free pages.
+        }
     }
 
     // With its log, under names by which SQLite still finds the two together.
@@ -166,4 +183,8 @@ internal static class SqliteFileOpener
 /// <param name="Version">Of the layout.</param>
 /// <param name="Content">In a word, for people.</param>
 /// <param name="Statements">Make the tables.</param>
-internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements);
+internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements)
+{
+    /// <summary>Returns the statements that move the rows of the earlier layout into the new tables, in the same transaction.</summary>
+    public Func<SqliteConnection, string>? Migrate { get; init; }
+}

@@ -22,6 +22,22 @@ public interface IMeshStorage
     /// <summary>Changes made here that no other member is known to have yet.</summary>
     int PendingCount { get; }
 
+    /// <summary>Whether this peer has the documents that its network has. Readiness checks wait for that.</summary>
+    CatchUpState CatchUp => CatchUpState.Alone;
+
+    /// <summary>Waits until <see cref="CatchUp"/> is no longer pending.</summary>
+    /// <param name="timeout">At most a day.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The state then; <see cref="CatchUpState.Pending"/> if the timeout came first.</returns>
+    Task<CatchUpState> WaitUntilCaughtUpAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => Task.FromResult(CatchUp);
+
+    /// <summary>Waits until every write and deletion that has completed at this peer is on the disks of other members.</summary>
+    /// <param name="members">How many, from 1. Only members with a state directory count.</param>
+    /// <param name="timeout">At most a day.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotAcknowledged"/>: the timeout came first. The writes stay, and still spread.</exception>
+    Task WaitForCopiesAsync(int members, TimeSpan timeout, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     /// <summary>Writes a document. Completes when it is here: on the disk, if the mesh has a state directory.</summary>
     /// <remarks>Others get it at once, or when there are any.</remarks>
     /// <exception cref="MeshException">
@@ -46,11 +62,12 @@ public interface IMeshStorage
 
     /// <summary>Reads a document, changes it, and writes it if nobody was faster, as far as this peer has heard.</summary>
     /// <remarks>
-    /// Of two peers that write at the same moment the later one wins. Where both changes are to stay, use a map, a set or a counter.
+    /// Of two concurrent writes the later one wins, and the other is in <see cref="Document.Conflicts"/>. Where both changes are to stay, use a map,
+    /// a set or a counter.
     /// </remarks>
     /// <param name="name">The document; it need not be there.</param>
     /// <param name="change">Gets the value, or null, and gives the new one; null: nothing is written.</param>
-    /// <param name="options">How it is written, if it is not there yet.</param>
+    /// <param name="options">Its time to live, and its space if it is not there yet.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The document as it is now. With <see cref="DocumentUpdate.IsConflict"/> somebody else wrote it meanwhile: update that.</returns>
     /// <exception cref="MeshException">As <see cref="StoreAsync"/>, conflicts apart.</exception>
@@ -90,4 +107,26 @@ public interface IMeshStorage
     /// <param name="prefix">What the names begin with; empty: all documents. As in <see cref="DocumentQuery.Prefix"/>.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     IAsyncEnumerable<DocumentChange> SubscribeAsync(string prefix = "", CancellationToken cancellationToken = default);
+
+    /// <summary>Tells of every document that is there, and then of changes as <see cref="SubscribeAsync"/> does. It may tell a version twice.</summary>
+    /// <inheritdoc cref="SubscribeAsync" path="/param" />
+    IAsyncEnumerable<DocumentChange> WatchAsync(string prefix = "", CancellationToken cancellationToken = default) =>
+        Watches.Documents(this, prefix, SubscribeAsync(prefix, cancellationToken), cancellationToken);
+
+    /// <summary>Says what fills the store, and names all maps, sets and counters.</summary>
+    Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Drops all documents of an owner from this peer, and takes none of them again. Other members keep theirs.</summary>
+    /// <returns>How many were dropped.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadPeerId"/>: it is this peer; <see cref="MeshErrors.StoreFull"/>.</exception>
+    Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Takes an owner's documents again, as far as other members still have them.</summary>
+    Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Encrypts everything that this peer may write with the newest network key, and lists what is left.</summary>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.Conflict"/>: the newest key is not in use yet; <see cref="MeshErrors.StoreFull"/>.
+    /// </exception>
+    Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

@@ -11,7 +11,8 @@ public interface ISharedValue<T>
     string Name { get; }
 
     /// <summary>What it is now; empty if nobody has written it.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the name is none.</exception>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the name is none;
+    /// <see cref="MeshErrors.NotReadable"/>: an item is encrypted with a network key that this peer lacks.</exception>
     Task<T> GetAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Removes everything that is here. What others add at the same time stays.</summary>
@@ -20,6 +21,10 @@ public interface ISharedValue<T>
 
     /// <summary>What it is after each change from now on; of several quick ones after the last.</summary>
     IAsyncEnumerable<T> SubscribeAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>What it is now, and then as <see cref="SubscribeAsync"/>.</summary>
+    IAsyncEnumerable<T> WatchAsync(CancellationToken cancellationToken = default) =>
+        Watches.Value(this, SubscribeAsync(cancellationToken), cancellationToken);
 }
 
 /// <summary>A map whose fields merge: the last write of each field wins, and what is removed stays removed.</summary>
@@ -36,9 +41,14 @@ public interface ISharedMap : ISharedValue<ImmutableSortedDictionary<string, JTo
     /// <returns>Whether it was there.</returns>
     /// <exception cref="MeshException">As <see cref="SetAsync"/>.</exception>
     Task<bool> RemoveAsync(string field, CancellationToken cancellationToken = default);
+
+    /// <summary>Other values of a field that were written without knowing of the one that is read. Its next write replaces them all.</summary>
+    /// <exception cref="MeshException">As <see cref="ISharedValue{T}.GetAsync"/>.</exception>
+    Task<ImmutableArray<JToken>> GetConflictsAsync(string field, CancellationToken cancellationToken = default) =>
+        Task.FromResult(ImmutableArray<JToken>.Empty);
 }
 
-/// <summary>A set of JSON values.</summary>
+/// <summary>A set of JSON values. A removal removes the additions that it has seen, so a concurrent addition stays.</summary>
 public interface ISharedSet : ISharedValue<ImmutableArray<JToken>>
 {
     /// <summary>Adds an element.</summary>

@@ -33,7 +33,18 @@ public sealed record StoreOptions
     /// <summary>
     /// Write only if this version is there (<see cref="Document.Version"/>); empty: only if there is none. Null: whatever is there.
     /// </summary>
+    /// <remarks>It is checked against what this peer has. See <see cref="Document.IsProvisional"/> for a peer that has not caught up.</remarks>
     public string? IfVersion { get; init; }
+
+    /// <summary>After so long the document is deleted, unless it is written again; null: never. Each write sets it again.</summary>
+    /// <value>More than zero, and at most 100 years.</value>
+    public TimeSpan? TimeToLive
+    {
+        get;
+        init => field = value is null || (value > TimeSpan.Zero && value <= TimeSpan.FromDays(36_500))
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "a time to live must be more than zero, and at most 100 years");
+    }
 }
 
 /// <summary>Which document is meant.</summary>
@@ -74,6 +85,17 @@ public sealed record Document(
 
     /// <summary>Of a private document: who can read it.</summary>
     public ImmutableArray<PeerId> Readers { get; init; } = [];
+
+    /// <summary>Other values that were written without knowing of this one, and lose to it. The next write replaces them all.</summary>
+    public ImmutableArray<Document> Conflicts { get; init; } = [];
+
+    /// <summary>When its time to live ends, in milliseconds since 1970; null: never.</summary>
+    public long? Expires { get; init; }
+
+    /// <summary>
+    /// Whether it was created on condition that there is none, before its writer had compared with a member. It loses to any that exists elsewhere.
+    /// </summary>
+    public bool IsProvisional { get; init; }
 
     /// <summary>The value as a type of your own, read by Newtonsoft.Json.</summary>
     /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
@@ -122,7 +144,11 @@ public sealed record DocumentInfo(
 /// <summary>A page of a list.</summary>
 /// <param name="Documents">By name, owners left out.</param>
 /// <param name="Next">What the next query says as <see cref="DocumentQuery.After"/>; null: this was the last page.</param>
-public sealed record DocumentPage(ImmutableArray<DocumentInfo> Documents, string? Next);
+public sealed record DocumentPage(ImmutableArray<DocumentInfo> Documents, string? Next)
+{
+    /// <summary>Documents that no list has, because their names are encrypted with a network key that this peer lacks.</summary>
+    public int Unreadable { get; init; }
+}
 
 /// <summary>A document has changed.</summary>
 /// <param name="Name">The name in full.</param>

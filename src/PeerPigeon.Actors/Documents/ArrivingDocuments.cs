@@ -1,6 +1,3 @@
-using PeerPigeon.Core;
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
 /// <summary>
@@ -8,48 +5,40 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class ArrivingDocuments
 {
-    // Whoever writes a large document faster than it travels makes others wait for the last versions, and for the first one: somebody may have that
-    // whole.
+    // If a large document is written faster than it travels, the last versions are awaited, and the first: somebody may have that whole.
     private const int MostVersions = 64;
 
     // As long as a comparison with another member may take to come round.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(2);
 
-    private readonly Dictionary<string, Versions> _documents = new(StringComparer.Ordinal);      // by stored key
+    private readonly Dictionary<ulong, Versions> _documents = [];      // by place
 
     /// <summary>What the entries take, without their parts.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The last version that is on its way; null: none is.</summary>
-    public ProvenEntry? Find(string storedKey) => _documents.GetValueOrDefault(storedKey)?.Entries[0];
+    /// <summary>The versions that are on their way, the last one first.</summary>
+    public IReadOnlyList<EntryHead> At(ulong place) => _documents.GetValueOrDefault(place)?.Heads ?? (IReadOnlyList<EntryHead>)[];
+
+    /// <summary>The places that have any.</summary>
+    public IReadOnlyList<ulong> Places => [.. _documents.Keys];
 
     /// <summary>Whether a version is on its way, and something of it came a short while ago.</summary>
-    public bool IsComing(string storedKey, DateTimeOffset now) =>
-        _documents.GetValueOrDefault(storedKey) is { } versions && now - versions.LastCame < Patience;
-
-    /// <summary>Whether this version is on its way.</summary>
-    public bool Contains(DocumentEntry entry) => entry.Kind == DocumentKind.Document
-        && _documents.GetValueOrDefault(entry.Key.Stored)?.Entries.Exists(known => known.Entry.Fingerprint == entry.Fingerprint) == true;
-
-    /// <summary>The version to which a part belongs; null: none that is on its way.</summary>
-    public ProvenEntry? FindByPart(DocumentEntry part) =>
-        _documents.GetValueOrDefault(part.Key.Stored)?.Entries.Find(version => DocumentParts.Belongs(part, version.Entry));
+    public bool IsComing(ulong place, DateTimeOffset now) => _documents.GetValueOrDefault(place) is { } versions && now - versions.LastCame < StalledAfter;
 
     /// <summary>A version begins to arrive.</summary>
     /// <returns>False: there are too many already, and others are more likely to come.</returns>
-    public bool Add(ProvenEntry entry, DateTimeOffset now)
+    public bool Add(EntryHead head, DateTimeOffset now)
     {
-        if (!_documents.TryGetValue(entry.Entry.Key.Stored, out Versions? versions))
-            _documents[entry.Entry.Key.Stored] = versions = new();
-        versions.Entries.Add(entry);
-        versions.Entries.Sort(static (left, right) => DocumentOrder.Compare(right.Entry, left.Entry));
-        Bytes += DocumentStore.SizeOf(entry.Entry);
-        if (versions.Entries.Count > MostVersions)
+        if (!_documents.TryGetValue(head.Place, out Versions? versions))
+            _documents[head.Place] = versions = new();
+        versions.Heads.Add(head);
+        versions.Heads.Sort(static (left, right) => VersionRules.CompareConcurrent(right, left));
+        Bytes += head.Size;
+        if (versions.Heads.Count > MostVersions)
         {
-            ProvenEntry dropped = versions.Entries[^2];
-            versions.Entries.Remove(dropped);
-            Bytes -= DocumentStore.SizeOf(dropped.Entry);
-            if (ReferenceEquals(dropped, entry))
+            EntryHead dropped = versions.Heads[^2];
+            Remove(head.Place, version => version == dropped);
+            if (dropped == head)
                 return false;
         }
 
@@ -58,29 +47,30 @@ internal sealed class ArrivingDocuments
     }
 
     /// <summary>A part of a document came.</summary>
-    public void OnPart(string storedKey, DateTimeOffset now)
+    public void OnPart(ulong place, DateTimeOffset now)
     {
-        if (_documents.TryGetValue(storedKey, out Versions? versions))
+        if (_documents.TryGetValue(place, out Versions? versions))
             versions.LastCame = now;
     }
 
-    /// <summary>A version is here: whatever loses against it need not come any more.</summary>
-    public void Settle(DocumentEntry kept)
+    /// <summary>Stops waiting for some versions.</summary>
+    public void Remove(ulong place, Func<EntryHead, bool> isSettled)
     {
-        if (!_documents.TryGetValue(kept.Key.Stored, out Versions? versions))
+        if (!_documents.TryGetValue(place, out Versions? versions))
             return;
-        Bytes -= versions.Entries.Where(version => IsSettled(version)).Sum(version => DocumentStore.SizeOf(version.Entry));
-        versions.Entries.RemoveAll(IsSettled);
-        if (versions.Entries.Count == 0)
-            _documents.Remove(kept.Key.Stored);
+        foreach (EntryHead settled in versions.Heads.Where(isSettled).ToArray())
+        {
+            versions.Heads.Remove(settled);
+            Bytes -= settled.Size;
+        }
 
-        bool IsSettled(ProvenEntry version) => DocumentOrder.Compare(version.Entry, kept) <= 0;
+        if (versions.Heads.Count == 0)
+            _documents.Remove(place);
     }
 
     private sealed class Versions
     {
-        /// <summary>The last one first.</summary>
-        public List<ProvenEntry> Entries { get; } = [];
+        public List<EntryHead> Heads { get; } = [];
 
         public DateTimeOffset LastCame { get; set; }
     }

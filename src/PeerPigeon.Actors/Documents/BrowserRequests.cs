@@ -10,12 +10,14 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 /// <param name="book">The documents.</param>
 /// <param name="catalogue">The same, as they are read.</param>
-/// <param name="commits">Write them down.</param>
+/// <param name="rules">What may be written.</param>
+/// <param name="self">This peer.</param>
 /// <param name="publish">Tells the other members.</param>
 /// <param name="tabs">Tells tabs of changes.</param>
 /// <param name="clock">The time.</param>
 internal sealed class BrowserRequests(
-    DocumentBook book, DocumentCatalogue catalogue, DocumentCommits commits, Action<DocumentEntry> publish, TabFeed tabs, IActorClock clock)
+    DocumentBook book, DocumentCatalogue catalogue, DocumentRules rules, PeerId self, Action<IReadOnlyList<EntryHead>> publish, TabFeed tabs,
+    IActorClock clock)
 {
     /// <summary>A tab stores something.</summary>
     public void OnStore(DhtRecord record)
@@ -24,25 +26,26 @@ internal sealed class BrowserRequests(
             return;
         tabs.Add(record.Key.Name);
         DhtKey key = book.KeyOf(record.Key.Name, owner: null, isFrozen: false);
-        DocumentEntry? held = book.FindLast(key)?.Entry;
-        if (held is not null && held.Time >= record.Timestamp)
+        ulong place = EntryHead.PlaceOf(key);
+        EntryHead? held = VersionRules.LegacyWinner([.. book.Table.At(place), .. book.Arriving(place)]);
+        if (held?.Time >= record.Timestamp || tabs.DeletedAt(record.Key.Name) >= record.Timestamp)
             return;
+        // It gets no causality: each member that is linked with the tab makes the same entry of it.
+        DocumentEntry? replaced = book.Shown(place) is { } shown ? book.Cache.Find(shown)?.Entry : null;
         DocumentEntry entry;
         try
         {
             long life = held is { IsDeleted: true } ? held.Life + 1 : held?.Life ?? 1;
-            entry = DocumentEntry.Create(key, record.Value, record.Publisher, record.Timestamp, life);
+            entry = DocumentEntry.Create(key, record.Value, record.Publisher, record.Timestamp, life, past: replaced is null ? [] : OwnVersions.PastOver(replaced));
         }
         catch (ArgumentException)
         {
             return;      // a name or a value that no document has
         }
 
-        ProvenEntry proven = new(entry, RecordProof.Unsigned);
-        if (book.Store.Judge(proven, clock.Now) != RecordVerdict.Accept || !book.Store.HasRoom([entry], leaving: []) || !book.Write(proven))
-            return;
-        commits.Add(entry.Slot, proven);
-        publish(entry);
+        EntryHead head = EntryHead.Of(new(entry, RecordProof.Unsigned));
+        if (rules.Judge(head.Entry!, held: null, clock.Now) == RecordVerdict.Accept && book.Take(head, clock.Now) == RecordVerdict.Accept)
+            publish([head]);
     }
 
     /// <summary>A tab looks for something.</summary>
@@ -57,10 +60,12 @@ internal sealed class BrowserRequests(
     /// <summary>What a tab gets under a key: a document, or the mark that it was deleted. Null: there was none.</summary>
     public DhtRecord? Find(DhtKey asked)
     {
-        DocumentEntry? entry = book.Find(asked)?.Entry;
+        EntryHead? head = book.Current(asked, clock.Now);
         if (Candidates(asked).MaxBy(document => document.Timestamp) is not { } found)
-            return entry is { IsDeleted: true } ? DhtRecord.Tombstone(asked, entry.Writer, entry.Time) : null;
-        RawJson value = entry is { IsDeleted: false } && BrowserDocument.TryRead(entry.Value, out _)
+            return head is { IsDeleted: true } ? DhtRecord.Tombstone(asked, head.Writer, head.Time)
+                : tabs.DeletedAt(asked.Name) is { } deleted ? DhtRecord.Tombstone(asked, self, deleted)
+                : null;
+        RawJson value = head is { IsDeleted: false } && book.Cache.Find(head)?.Entry is { } entry && BrowserDocument.TryRead(entry.Value, out _)
             ? entry.Value
             : BrowserDocument.From(asked.Label, found);
         try

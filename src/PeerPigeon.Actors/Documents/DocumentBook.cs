@@ -3,47 +3,41 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of one network, as this peer has them: kept, indexed by name, and told of.</summary>
+/// <summary>The documents of one network as this peer reads them: by name, with their parts put together and their values decrypted.</summary>
 internal sealed class DocumentBook
 {
     /// <summary>Longest name of a document with an owner, who stands before it.</summary>
     public const int MaxOwnedLabel = DhtKey.MaxNameLength - PeerId.TextLength - 2;
 
-    private readonly SortedDictionary<ulong, ulong> _pending = [];      // number and version
-    private readonly Dictionary<(string Key, DocumentKind Kind), SortedSet<string>> _items = [];
-    private readonly HashSet<DocumentSlot> _writtenHere = [];       // sums of counters
     private readonly ArrivingDocuments _arriving = new();
     private readonly UnwantedParts _unwanted = new();
-    private readonly DocumentFeeds _feeds;
-    private readonly Action<DocumentSlot, ProvenEntry?> _onChanged;
+    private bool _isRestoring;
 
     /// <param name="mesh">Who we are.</param>
     /// <param name="network">The network.</param>
-    /// <param name="feeds">Hear of changes.</param>
-    /// <param name="onChanged">Hears what is in a slot from now on, null being nothing; not of what is written here.</param>
-    public DocumentBook(MeshContext mesh, NetworkName network, DocumentFeeds feeds, Action<DocumentSlot, ProvenEntry?> onChanged)
+    /// <param name="cache">Has the values.</param>
+    public DocumentBook(MeshContext mesh, NetworkName network, EntryCache cache)
     {
-        DocumentSettings settings = mesh.Settings.Documents;
-        (Network, _feeds, _onChanged) = (network, feeds, onChanged);
-        Secrecy = new(mesh, network);
-        Store = new(new(network) { MaxValueBytes = (int)settings.ValueBytes }, settings.Store);
+        (Network, Cache, Secrecy, Replica) = (network, cache, new(mesh, network), new(mesh.Settings.Documents.Store));
+        Replica.Changed += OnChanged;
     }
+
+    /// <summary>Raised when a document is read in another version than before: the one before, and the one now. Null: none.</summary>
+    public event Action<EntryHead?, EntryHead?>? DocumentChanged;
 
     public NetworkName Network { get; }
 
-    public DocumentStore Store { get; }
+    public DocumentReplica Replica { get; }
+
+    public EntryTable Table => Replica.Table;
+
+    public EntryCache Cache { get; }
 
     /// <summary>The names under which documents are listed.</summary>
     public DocumentIndex Index { get; } = new();
 
     /// <summary>Makes the value of an entry.</summary>
     public DocumentSecrecy Secrecy { get; }
-
-    /// <summary>Changes made here that no other member is known to have.</summary>
-    public int PendingCount => _pending.Count;
-
-    /// <summary>What others do not have, so far as is known: numbers and versions.</summary>
-    public IReadOnlyCollection<KeyValuePair<ulong, ulong>> Pending => _pending;
 
     /// <summary>The key under which others know a name.</summary>
     /// <exception cref="MeshException">With its owner the name is too long.</exception>
@@ -58,225 +52,188 @@ internal sealed class DocumentBook
                 MeshErrors.BadKey, $"name of {label.Length} characters exceeds the {MaxOwnedLabel} that a document with an owner may have; shorten it");
     }
 
-    /// <summary>An item as others see it.</summary>
-    public string Hide(string item) => Secrecy.HideItem(item);
+    /// <summary>What a version says; null: nothing of it can be read here.</summary>
+    /// <exception cref="MeshException">It cannot be read from the disk.</exception>
+    public OpenedEntry? Open(EntryHead head) => Secrecy.Open(Cache.Load(head).Entry, Join);
 
-    /// <summary>What an entry says; null: nothing of it can be read here.</summary>
-    public OpenedEntry? Open(DocumentEntry entry) => Secrecy.Open(entry, Join);
+    /// <summary>Notes what lists show of a version. Its parts may still be missing.</summary>
+    public void Describe(EntryHead head)
+    {
+        if (head is { IsDeleted: false, Kind: not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note) } && Cache.Find(head) is { } found)
+            head.Description = Secrecy.Describe(found.Entry, Join);
+    }
 
-    /// <summary>The document of a key that is here, or the mark that it was deleted.</summary>
-    public ProvenEntry? Find(DhtKey key) => Store.Find(new(key.Stored, DocumentKind.Document, ""));
+    /// <summary>The version of a document that is read, or the last one on its way if there is none; null: there is neither.</summary>
+    public EntryHead? Shown(ulong place) => ShownOf(Table.At(place), _arriving.At(place));
 
-    /// <summary>The last version of a document that was heard of. Its parts may still be on their way.</summary>
-    public ProvenEntry? FindLast(DhtKey key) => _arriving.Find(key.Stored) ?? Find(key);
+    /// <summary>The versions of a document whose parts are on their way, the last one first.</summary>
+    public IReadOnlyList<EntryHead> Arriving(ulong place) => _arriving.At(place);
 
     /// <summary>
-    /// The version that a writer has to know: the last one, unless its parts have stopped coming. Its writer may be gone for good by then.
+    /// The version that a writer has to know: the last one, unless its parts have stopped coming; its writer may be gone for good by then. If there
+    /// is none, a tombstone, or null.
     /// </summary>
-    public ProvenEntry? FindCurrent(DhtKey key, DateTimeOffset now)
+    public EntryHead? Current(DhtKey key, DateTimeOffset now)
     {
-        ProvenEntry? held = Find(key);
-        return held is { Entry.IsDeleted: false } && !_arriving.IsComing(key.Stored, now) ? held : FindLast(key);
+        ulong place = EntryHead.PlaceOf(key);
+        EntryHead? shown = Shown(place);
+        return _arriving.IsComing(place, now) && VersionRules.CompareConcurrent(_arriving.At(place)[0], shown) > 0
+            ? _arriving.At(place)[0]
+            : shown ?? Table.At(place).FirstOrDefault(head => head.IsDeleted);
     }
 
-    /// <summary>The items of what merges that are there.</summary>
-    public IEnumerable<ProvenEntry> ItemsOf(DhtKey key, DocumentKind kind) => _items.TryGetValue((key.Stored, kind), out SortedSet<string>? items)
-        ? items.Select(item => Store.Find(new(key.Stored, kind, item))!)
-        : [];
-
-    /// <summary>How many parts of a large document are here.</summary>
-    public int PartsOf(DocumentEntry document) =>
-        _items.TryGetValue((document.Key.Stored, DocumentKind.Part), out SortedSet<string>? items) ? DocumentParts.Count(items, document) : 0;
-
-    /// <summary>Whether this store wrote the sum itself, now or in an earlier run, and so has its last version.</summary>
-    public bool IsWrittenHere(DocumentSlot slot) => _writtenHere.Contains(slot);
-
-    public bool IsPending(DocumentSlot slot) => _pending.ContainsKey(DocumentStore.NumberOf(slot));
-
-    /// <summary>Whether this version is on its way already.</summary>
-    public bool IsArriving(DocumentEntry entry) => _arriving.Contains(entry);
+    /// <summary>The parts of a version that are here.</summary>
+    public IEnumerable<EntryHead> PartsOf(EntryHead document) => document.Parts == 0
+        ? []
+        : Table.PlacesOf(document.Name, DocumentKind.Part).SelectMany(Table.At).Where(part => DocumentParts.Belongs(part, document));
 
     /// <summary>The document without which nobody takes a part, if it is on its way; null: it is here.</summary>
-    public DocumentEntry? ArrivingWith(DocumentEntry part) => part.Kind == DocumentKind.Part ? _arriving.FindByPart(part)?.Entry : null;
+    public EntryHead? ArrivingWith(EntryHead part) => part.Kind == DocumentKind.Part
+        ? _arriving.At(part.DocumentPlaceIn(Network)).FirstOrDefault(document => DocumentParts.Belongs(part, document))
+        : null;
 
-    /// <summary>What an earlier run left.</summary>
-    public void Restore(StoredEntry stored)
+    /// <summary>Whether an entry of somebody else may be kept: a part only while a version of its document names it.</summary>
+    public bool Wants(EntryHead head)
     {
-        DocumentEntry entry = stored.Entry!.Entry;
-        if (stored.IsWrittenHere)
-            Note(entry.Slot);
-        Store.Restore(stored.Entry);
-        if (stored.IsPending)
-            _pending[DocumentStore.NumberOf(entry.Slot)] = entry.Fingerprint;
-        List(entry, Open(entry));
-    }
-
-    /// <summary>Judges an entry of another member, and keeps it if it wins. A large document waits for its parts.</summary>
-    public RecordVerdict Take(ProvenEntry entry, DateTimeOffset now)
-    {
-        RecordVerdict verdict = Store.Judge(entry, now);
-        if (verdict != RecordVerdict.Accept)
-            return verdict;
-        if (!Store.HasRoom([entry.Entry], leaving: [], _arriving.Bytes))
-            return RecordVerdict.Full;
-        if (entry.Entry is { Kind: DocumentKind.Document, Parts: > 0 and var parts } && PartsOf(entry.Entry) < parts)
-            return Await(entry, now) ? verdict : RecordVerdict.Older;
-        Keep(entry);
-        if (entry.Entry.Kind == DocumentKind.Part)
-            _arriving.OnPart(entry.Entry.Key.Stored, now);
-        return verdict;
-    }
-
-    /// <summary>Shows an entry that was written here, and is durable.</summary>
-    /// <returns>False: somebody else's version came meanwhile, and wins.</returns>
-    public bool Write(ProvenEntry entry)
-    {
-        if (Store.Find(entry.Entry.Slot) is { } held && DocumentOrder.Compare(entry.Entry, held.Entry) <= 0)
-            return false;
-        _pending[DocumentStore.NumberOf(entry.Entry.Slot)] = entry.Entry.Fingerprint;
-        Note(entry.Entry.Slot);
-        Replace(entry);
-        return true;
-    }
-
-    /// <summary>Whether an entry of somebody else may be kept: a part only while its document names it.</summary>
-    public bool Wants(DocumentEntry entry)
-    {
-        bool isWanted = entry.Kind != DocumentKind.Part
-            || (Find(entry.Key) is { } document && DocumentParts.Belongs(entry, document.Entry)) || _arriving.FindByPart(entry) is not null;
+        if (head.Kind != DocumentKind.Part)
+            return !_arriving.At(head.Place).Any(known => known.Id == head.Id);
+        ulong place = head.DocumentPlaceIn(Network);
+        bool isWanted = Table.At(place).Concat(_arriving.At(place)).Any(document => DocumentParts.Belongs(head, document));
         if (!isWanted)
-            _unwanted.Add(DocumentStore.NumberOf(entry.Slot));
+            _unwanted.Add(head.Place);
         return isWanted;
     }
 
     /// <summary>Whether another member is to send an entry that is not here.</summary>
     public bool Wants(ulong number) => !_unwanted.Contains(number);
 
-    /// <summary>Lets the parts go that no document names.</summary>
-    public void DropParts(DhtKey key)
+    /// <summary>Takes a version that an earlier run left. Parts stay until <see cref="EndRestore"/>: another version may name them.</summary>
+    /// <returns>Whether it is kept.</returns>
+    public bool Restore(EntryHead head)
     {
-        foreach (DocumentEntry part in ItemsOf(key, DocumentKind.Part).Select(held => held.Entry).Where(part => !Wants(part)).ToArray())
+        _isRestoring = true;
+        return Replica.Add(head);
+    }
+
+    /// <param name="withParts">The names of the documents that have parts.</param>
+    public void EndRestore(IEnumerable<string> withParts)
+    {
+        _isRestoring = false;
+        foreach (string name in withParts)
+            DropParts(name);
+    }
+
+    /// <summary>Keeps a version of another member if it is news and there is room. A large document waits for its parts.</summary>
+    public RecordVerdict Take(EntryHead head, DateTimeOffset now)
+    {
+        if (Replica.Replaces(head) is not { } replaced)
+            return RecordVerdict.Older;
+        if (!Replica.HasRoom([head], replaced, _arriving.Bytes))
+            return RecordVerdict.Full;
+        Describe(head);
+        if (PartsOf(head).Count() < head.Parts)
+            return Await(head, now) ? RecordVerdict.Accept : RecordVerdict.Older;
+        Replica.Add(head);
+        if (head.Kind == DocumentKind.Part)
+            OnPart(head, now);
+        return RecordVerdict.Accept;
+    }
+
+    /// <summary>Hides a version whose time to live is over.</summary>
+    public void Expire(EntryHead head)
+    {
+        EntryHead? before = Shown(head.Place);
+        head.IsExpired = true;
+        Relist(before, Shown(head.Place));
+    }
+
+    /// <summary>Lets the parts go that no version names.</summary>
+    public void DropParts(string name)
+    {
+        foreach (EntryHead part in Table.PlacesOf(name, DocumentKind.Part).SelectMany(Table.At).Where(part => !Wants(part)).ToArray())
+            Replica.Drop(part);
+    }
+
+    /// <summary>Stops waiting for the parts of some versions, and of those that have been replaced or deleted.</summary>
+    public void Abandon(Func<EntryHead, bool> isUnwanted)
+    {
+        foreach (ulong place in _arriving.Places)
         {
-            Store.Remove(part.Slot);
-            _pending.Remove(DocumentStore.NumberOf(part.Slot));
-            Unlist(part);
-            _onChanged(part.Slot, null);
+            (EntryHead? before, string name) = (Shown(place), _arriving.At(place)[0].Name);
+            int count = _arriving.At(place).Count;
+            _arriving.Remove(place, head => isUnwanted(head) || Replica.Replaces(head) is null);
+            if (_arriving.At(place).Count == count)
+                continue;
+            Relist(before, Shown(place));
+            DropParts(name);
         }
     }
 
-    /// <summary>Another member has this version.</summary>
-    /// <returns>Whether that is news.</returns>
-    public bool IsShared(ulong number, ulong version) => _pending.TryGetValue(number, out ulong ours) && ours == version && _pending.Remove(number);
+    private static EntryHead? ShownOf(IReadOnlyList<EntryHead> held, IReadOnlyList<EntryHead> arriving) =>
+        VersionRules.Visible(held) is [var winner, ..] ? winner : arriving is [var last, ..] ? last : null;
 
-    private bool Await(ProvenEntry entry, DateTimeOffset now)
+    private bool Await(EntryHead head, DateTimeOffset now)
     {
-        if (!_arriving.Add(entry, now))
+        EntryHead? before = Shown(head.Place);
+        if (!_arriving.Add(head, now))
             return false;
-        for (var part = 0; part < entry.Entry.Parts; part++)
-        {
-            string item = DocumentParts.ItemOf(entry.Entry.Time, entry.Entry.Writer, part);
-            _unwanted.Remove(DocumentStore.NumberOf(new(entry.Entry.Key.Stored, DocumentKind.Part, item)));
-        }
-
-        DropParts(entry.Entry.Key);
-        if (Find(entry.Entry.Key) is not { Entry.IsDeleted: false } && Open(entry.Entry) is { } opened)
-            Index.Add(entry.Entry.Key, opened.Label);      // so that people see that it comes
+        foreach (ulong part in DocumentParts.PlacesOf(head.Entry!.Entry.Key, head.Time, head.Writer, head.Parts))
+            _unwanted.Remove(part);
+        DropParts(head.Name);
+        Index.Replace(before, Shown(head.Place));      // so that people see that it comes
         return true;
     }
 
-    private void Keep(ProvenEntry entry)
+    private void OnPart(EntryHead part, DateTimeOffset now)
     {
-        _pending.Remove(DocumentStore.NumberOf(entry.Entry.Slot));
-        Replace(entry);
-        _onChanged(entry.Entry.Slot, entry);
-        if (entry.Entry.Kind == DocumentKind.Part)
-            OnPart(entry.Entry);
-    }
-
-    private void OnPart(DocumentEntry part)
-    {
-        if (_arriving.FindByPart(part) is { } document)
+        ulong place = part.DocumentPlaceIn(Network);
+        _arriving.OnPart(place, now);
+        if (ArrivingWith(part) is { } document)
         {
             // A version that does not fit together is none: what is here stays.
-            if (PartsOf(document.Entry) == document.Entry.Parts && Open(document.Entry) is not { IsArriving: true })
-                Keep(document);
+            if (PartsOf(document).Count() < document.Parts || Open(document) is { IsArriving: true })
+                return;
+            Describe(document);
+            Replica.Add(document);
         }
-        else if (Find(part.Key) is { } held && PartsOf(held.Entry) == held.Entry.Parts)
-            Tell(held, Open(held.Entry));      // a part had been lost on the disk
-    }
-
-    private void Replace(ProvenEntry entry)
-    {
-        Store.Restore(entry);
-        if (entry.Entry.Kind == DocumentKind.Document)
+        else if (Shown(place) is { } held && DocumentParts.Belongs(part, held) && PartsOf(held).Count() == held.Parts)
         {
-            _arriving.Settle(entry.Entry);
-            DropParts(entry.Entry.Key);
+            DocumentChanged?.Invoke(held, held);      // a part had been lost on the disk
         }
-
-        OpenedEntry? opened = entry.Entry.Kind == DocumentKind.Part ? null : Open(entry.Entry);
-        if (entry.Entry.IsDeleted)
-            Tell(entry, opened);
-        List(entry.Entry, opened);
-        if (!entry.Entry.IsDeleted)
-            Tell(entry, opened);
     }
 
-    private void List(DocumentEntry entry, OpenedEntry? opened)
+    private void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
-        if (entry.Kind != DocumentKind.Document)
-            ListItem(entry);
-        else if (entry.IsDeleted || opened is null)
-            Index.Remove(entry.Key.Stored);
-        else
-            Index.Add(entry.Key, opened.Label);
-    }
-
-    private void Tell(ProvenEntry entry, OpenedEntry? opened)
-    {
-        if (entry.Entry.Kind != DocumentKind.Document || opened is { IsArriving: true } || Index.Find(entry.Entry.Key.Stored) is not { } name)
+        EntryHead any = after.Count > 0 ? after[0] : before[0];
+        if (any.Kind != DocumentKind.Document)
             return;
-        Document? document = entry.Entry.IsDeleted || opened is null or { Value.IsAbsent: true } ? null : DocumentFacts.Of(Network, entry, opened);
-        foreach (IDocumentFeed feed in _feeds)
-            feed.Tell(name.Label, new(name.Name, document, entry.Entry.IsDeleted));
+        EntryHead? former = ShownOf(before, _arriving.At(any.Place));
+        bool wasArriving = former is not null && !before.Contains(former);
+        _arriving.Remove(any.Place, head => Replica.Replaces(head) is null);
+        if (!_isRestoring)
+            DropParts(any.Name);
+        Relist(former, Shown(any.Place), wasArriving);
     }
 
-    private void ListItem(DocumentEntry entry)
+    private void Relist(EntryHead? before, EntryHead? after, bool wasArriving = false)
     {
-        if (!_items.TryGetValue((entry.Key.Stored, entry.Kind), out SortedSet<string>? items))
-            _items[(entry.Key.Stored, entry.Kind)] = items = new(StringComparer.Ordinal);
-        if (entry.IsDeleted)
-            Unlist(entry);
-        else
-            items.Add(entry.Item);
-        if (entry.Kind == DocumentKind.Part)
+        if (before == after && !wasArriving)
             return;
-        foreach (IDocumentFeed feed in _feeds)
-            feed.Tell(entry.Kind, name => Secrecy.Hide(name) == entry.Key.Label);
-    }
-
-    private void Note(DocumentSlot slot)
-    {
-        if (slot.Kind == DocumentKind.Counter)
-            _writtenHere.Add(slot);
-    }
-
-    private void Unlist(DocumentEntry entry)
-    {
-        if (_items.TryGetValue((entry.Key.Stored, entry.Kind), out SortedSet<string>? items) && items.Remove(entry.Item) && items.Count == 0)
-            _items.Remove((entry.Key.Stored, entry.Kind));
+        Index.Replace(before, after);
+        if (after is null or { IsHeld: true })
+            DocumentChanged?.Invoke(before, after);
     }
 
     private RawJson Join(DocumentEntry entry, RawJson description)
     {
-        if (PartsOf(entry) < entry.Parts)
-            return default;
-        RawJson?[] parts = [.. Enumerable.Range(0, entry.Parts).Select(number => Store.Find(
-            new(entry.Key.Stored, DocumentKind.Part, DocumentParts.ItemOf(entry.Time, entry.Writer, number)))).Select(part => part is null
-                ? null
-                : Secrecy.OpenForMembers(part.Entry)?.Value)];
-        return parts.All(part => part is not null) && DocumentParts.TryJoin(description, parts.Select(part => part!.Value), out RawJson value)
-            ? value
-            : default;
+        List<RawJson> parts = [];
+        foreach (ulong place in DocumentParts.PlacesOf(entry.Key, entry.Time, entry.Writer, entry.Parts))
+        {
+            if (Table.At(place) is not [var part] || Cache.Find(part) is not { } found || Secrecy.OpenForMembers(found.Entry) is not { } opened)
+                return default;
+            parts.Add(opened.Value);
+        }
+
+        return DocumentParts.TryJoin(description, parts, out RawJson value) ? value : default;
     }
 }

@@ -1,4 +1,4 @@
-using PeerPigeon.Core;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -10,64 +10,58 @@ internal sealed class DocumentCatalogue(DocumentBook book)
     /// <exception cref="MeshException">It is for others, or still arriving.</exception>
     public Document? Read(DhtKey key)
     {
-        if (Shown(key) is not { } held)
+        if (book.Shown(EntryHead.PlaceOf(key)) is not { } head)
             return null;
-        OpenedEntry? opened = book.Open(held.Entry);
+        OpenedEntry? opened = book.Open(head);
         if (opened is not null && BrowserDocument.TryRead(opened.Value, out BrowserDocument? browsers) && browsers.IsEncrypted)
             throw new MeshException(
-                MeshErrors.NotReadable, $"document '{opened.Label}' was encrypted by a tab, {held.Entry.Writer}, which alone can read it");
+                MeshErrors.NotReadable, $"document '{opened.Label}' was encrypted by a tab, {head.Writer}, which alone can read it");
         if (opened is { IsArriving: true })
             throw new MeshException(
                 MeshErrors.Busy,
-                $"document '{opened.Label}' is still arriving: {book.PartsOf(held.Entry)} of {held.Entry.Parts} parts are here; read it again soon");
+                $"document '{opened.Label}' is still arriving: {book.PartsOf(head).Count()} of {head.Parts} parts are here; read it again soon");
         return opened is { Value.IsAbsent: false }
-            ? DocumentFacts.Of(book.Network, held, opened)
+            ? WithConflicts(DocumentFacts.Of(book.Network, book.Cache.Load(head), opened), head)
             : throw new MeshException(
                 MeshErrors.NotReadable,
                 opened is null
                     ? "the document was encrypted with a network key that this peer does not have; start it with the key file of the others"
-                    : $"document '{DocumentSecrecy.Show(key, opened.Label)}' is private; ask its owner, {held.Entry.Writer}, to grant it to this peer");
+                    : $"document '{DocumentSecrecy.Show(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant it to this peer");
     }
 
-    /// <summary>The documents with a label, whoever owns them, as far as they can be read here.</summary>
+    /// <summary>The document of which this version is read; null if it cannot be read here.</summary>
+    public Document? Find(EntryHead head) => VersionOf(head) is { } document ? WithConflicts(document, head) : null;
+
+    /// <summary>The documents with a label, of any owner, as far as they can be read here.</summary>
     public IEnumerable<Document> Readable(string label) => book.Index.From(label, after: null).TakeWhile(name => name.Label == label)
-        .Select(name => Shown(name.Key!)).OfType<ProvenEntry>().Select(held => (Held: held, Opened: book.Open(held.Entry)))
-        .Where(found => found.Opened is { Value.IsAbsent: false }).Select(found => DocumentFacts.Of(book.Network, found.Held, found.Opened!));
+        .Select(name => VersionOf(book.Shown(name.Place)!)).OfType<Document>();
 
-    /// <summary>A page of the documents.</summary>
-    public DocumentPage List(DocumentQuery query, ListedName? after)
+    /// <summary>A page of the documents. No value is read for it.</summary>
+    public DocumentPage List(DocumentQuery query, DhtKey? after)
     {
-        DocumentInfo[] found = [.. book.Index.From(query.Prefix, after).Select(InfoOf).Where(info => info is not null).Select(info => info!)
-            .Where(info => query.Space is not { } space || info.Space == space)
-            .Where(info => query.Owner is not { } owner || OwnerOf(info.Name) is { } of && of.SameBytes(owner))
-            .Take(query.Limit + 1)];
-        return found.Length <= query.Limit
-            ? new([.. found], Next: null)
-            : new([.. found[..query.Limit]], found[query.Limit - 1].Name);
+        DocumentInfo[] found = [.. book.Index.From(query.Prefix, after is null ? null : new(after.Label, after.Name, Place: 0))
+            .Select(name => book.Shown(name.Place)!)
+            .Where(head => query.Space is not { } space || DocumentFacts.SpaceOf(head) == space)
+            .Where(head => query.Owner is not { } owner || head.Owner?.SameBytes(owner) == true)
+            .Take(query.Limit + 1).Select(InfoOf)];
+        return new([.. found.Take(query.Limit)], found.Length > query.Limit ? found[query.Limit - 1].Name : null) { Unreadable = book.Index.Unreadable };
     }
 
-    /// <summary>A name as lists have it.</summary>
-    public static ListedName NameOf(DhtKey spelled) => new(spelled.Label, spelled.Name, spelled);
+    private Document? VersionOf(EntryHead head) => book.Cache.Find(head) is { } entry && book.Open(head) is { Value.IsAbsent: false } opened
+        ? DocumentFacts.Of(book.Network, entry, opened)
+        : null;
 
-    // The version that is here, or the first one that is on its way.
-    private ProvenEntry? Shown(DhtKey key) =>
-        book.Find(key) is { Entry.IsDeleted: false } held ? held : book.FindLast(key) is { Entry.IsDeleted: false } arriving ? arriving : null;
+    private Document WithConflicts(Document document, EntryHead head) => book.Replica.Visible(head.Place) is { Count: > 1 } visible
+        ? document with { Conflicts = [.. visible.Skip(1).Select(VersionOf).OfType<Document>().Where(other => !JToken.DeepEquals(other.Value, document.Value))] }
+        : document;
 
-    private PeerId? OwnerOf(string name) => DhtKey.TryName(book.Network, name, out DhtKey? key, out _) ? key.Owner : null;
-
-    private DocumentInfo? InfoOf(ListedName name)
+    private DocumentInfo InfoOf(EntryHead head)
     {
-        if (Shown(name.Key!) is not { Entry: var entry })
-            return null;
-        OpenedEntry? opened = book.Open(entry);
-        long bytes = entry.Parts > 0 ? DocumentParts.LengthOf(book.Secrecy.OpenForMembers(entry)?.Value ?? default) : entry.Value.Utf8.Length;
-        return new(
-            name.Name, DocumentFacts.SpaceOf(entry), entry.Writer, entry.Time, DocumentFacts.VersionOf(entry), bytes,
-            opened is { Value: { IsAbsent: false } value }
-            && !(BrowserDocument.TryRead(value, out BrowserDocument? browsers) && browsers.IsEncrypted))
+        (long bytes, int parts) = (head.Description.Number, book.PartsOf(head).Count());
+        return new(head.ShownName!, DocumentFacts.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, head.Description.IsReadable && parts == head.Parts)
         {
             // Its parts are equally long, but for the last one.
-            Arrived = opened is { IsArriving: true } ? bytes * book.PartsOf(entry) / entry.Parts : bytes,
+            Arrived = parts < head.Parts ? bytes * parts / head.Parts : bytes,
         };
     }
 }

@@ -6,120 +6,232 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Writes entries down. One commit covers many.</summary>
 /// <remarks>
-/// What others wrote is in the book already, and is tried again when the disk fails. What is written here is nowhere before it is durable, and is
-/// refused then.
+/// What others wrote is in the book already; it is the backlog, and is tried again when the disk fails. What is written here is nowhere before it is
+/// durable, and is refused then. After a failure each write has a commit of its own, so that a deletion never fails for what does not fit.
 /// </remarks>
 /// <param name="storage">Where they are kept.</param>
-/// <param name="network">Of which network.</param>
-/// <param name="book">Knows what no other member has, and what was written here.</param>
+/// <param name="book">Has the entries.</param>
+/// <param name="index">Makes what a start reads of them.</param>
+/// <param name="isPending">Whether no other member is known to have an entry.</param>
 /// <param name="clock">The time.</param>
 /// <param name="self">Gets <see cref="Committed"/>.</param>
 internal sealed class DocumentCommits(
-    IDocumentStorage storage, NetworkName network, DocumentBook book, IActorClock clock, IActorRef self)
+    IDocumentStorage storage, DocumentBook book, EntryIndex index, Func<EntryHead, bool> isPending, IActorClock clock, IActorRef self)
 {
+    // Of entries that one commit loads: those of the backlog, and those that a write replaces.
+    private const long BytesPerCommit = 4 << 20;
+    private const int PlacesAfterFailure = 16;
+
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(10);
 
-    private Dictionary<DocumentSlot, Change> _changes = [];
-    private Queue<Action<MeshProtocol.Refused?>> _waiting = [];
+    private readonly CommitBacklog _backlog = new(book.Network);
+    private readonly LinkedList<OwnWrite> _writes = [];
     private Committed? _underWay;
-    private Committed? _ended;     // those who waited for it are being told; what they change goes into one commit
+    private Committed? _ended;     // its writers are being told; what they change goes into one commit
+    private bool _isFailing, _isPaused, _isOver;
 
-    /// <summary>An entry that is in the book is another now.</summary>
-    /// <param name="slot">Which.</param>
-    /// <param name="entry">What is there; null: nothing.</param>
-    public void Add(DocumentSlot slot, ProvenEntry? entry)
+    /// <summary>Whether so much waits for the disk that no more should be taken from others.</summary>
+    public bool IsBehind => _backlog.Bytes > 4 * BytesPerCommit;
+
+    /// <summary>A version has come into the book.</summary>
+    public void OnAdded(EntryHead head)
     {
-        // What is about to be written here may win over it.
-        bool isOwn = _changes.TryGetValue(slot, out Change? change) && change.IsOwn;
-        if (!isOwn || (entry is not null && DocumentOrder.Compare(entry.Entry, change!.Entry!.Entry) > 0))
-            _changes[slot] = new(entry, IsOwn: false);
-        Begin();
+        if (head.IsOnDisk)
+            _backlog.Remove(head);
+        else
+            Rewrite(head);
     }
+
+    /// <summary>A version has left the book.</summary>
+    public void OnDropped(EntryHead head)
+    {
+        if (_ended?.Erased.Remove(head) == true && _ended.Error is null)
+            _backlog.Remove(head);
+        else
+            Change(head, isKept: false);
+    }
+
+    /// <summary>The row of a version that is in the book has to be written again.</summary>
+    public void Rewrite(EntryHead head) => Change(head, isKept: true);
 
     /// <summary>Writes entries that are in the book only once they are durable.</summary>
     /// <param name="entries">All or none.</param>
+    /// <param name="replaced">What will leave the book for them. The same commit erases it.</param>
     /// <param name="then">Called then, with null, or with why they are not.</param>
-    public void Write(IReadOnlyList<ProvenEntry> entries, Action<MeshProtocol.Refused?> then)
+    public void Write(IReadOnlyList<EntryHead> entries, IReadOnlyList<EntryHead> replaced, Action<MeshProtocol.Refused?> then)
     {
-        foreach (ProvenEntry entry in entries)
-            _changes[entry.Entry.Slot] = new(entry, IsOwn: true);
-        _waiting.Enqueue(then);
+        _writes.AddLast(new OwnWrite(entries, replaced, then));
         Begin();
     }
 
-    /// <summary>An entry that was written won over what came meanwhile, which is not to be written after it.</summary>
-    public void Keep(ProvenEntry entry)
-    {
-        DocumentSlot slot = entry.Entry.Slot;
-        if (_changes.ContainsKey(slot))
-            _changes[slot] = new(entry, IsOwn: false);
-    }
-
-    /// <summary>Nothing is written any more: whoever waits is told.</summary>
+    /// <summary>Nothing is written any more: the writers that wait are told.</summary>
     public void End(string reason)
     {
-        Action<MeshProtocol.Refused?>[] waiting = [.. _ended?.Waiting ?? [], .. _underWay?.Waiting ?? [], .. _waiting];
-        (_ended, _underWay, _waiting, _changes) = (null, null, [], []);
-        foreach (Action<MeshProtocol.Refused?> then in waiting)
-            then(new(MeshErrors.Internal, reason));
+        OwnWrite[] waiting = [.. _ended?.Writes ?? [], .. _underWay?.Writes ?? [], .. _writes];
+        (_ended, _underWay, _isOver) = (null, null, true);
+        _writes.Clear();
+        foreach (OwnWrite write in waiting)
+            write.Then(new(MeshErrors.Internal, reason));
     }
 
     /// <summary>A commit has ended.</summary>
-    public void OnCommitted(Committed committed)
+    public void OnCommitted(Committed commit)
     {
-        if (committed != _underWay)
+        if (commit != _underWay)
             return;      // of an incarnation that has ended, or of another home
-        (_underWay, _ended) = (null, committed);
-        foreach ((DocumentSlot slot, Change change) in committed.Changes)
+        Finish(commit);
+        Begin();
+    }
+
+    private void Finish(Committed commit)
+    {
+        (_underWay, _ended) = (null, commit);
+        if (commit.Error is null)
+            OnWritten(commit);
+        else
+            OnFailed(commit, commit.Error);
+        _ended = null;
+    }
+
+    // After the message that is being handled, so that all its changes share a commit.
+    private void Change(EntryHead head, bool isKept)
+    {
+        _backlog.Set(head, isKept);
+        if (_underWay is null && _ended is null && _backlog.Count == 1)
+            clock.Next(Begin);
+    }
+
+    private void OnWritten(Committed commit)
+    {
+        _isFailing &= _backlog.Count > 0;
+        foreach ((EntryHead head, _) in commit.Backlog.Where(change => change.IsKept && change.Head.IsHeld))
+            book.Cache.OnDisk(head);
+        while (commit.Writes.TryDequeue(out OwnWrite? write))
         {
-            if (committed.Error is not null && !change.IsOwn)
-                _changes.TryAdd(slot, change);
+            foreach (EntryHead head in write.Entries)
+                head.IsOnDisk = true;
+            write.Then(null);
+            foreach (EntryHead head in write.Entries)
+            {
+                // Another member's version may have come meanwhile, and have replaced it.
+                if (head.IsHeld)
+                    book.Cache.OnDisk(head);
+                else
+                    _backlog.Set(OccupantOf(head) ?? head, isKept: OccupantOf(head) is not null);
+            }
         }
 
-        while (committed.Waiting.TryDequeue(out Action<MeshProtocol.Refused?>? then))
-            then(committed.Error is { } error ? new(MeshErrors.StoreFull, error) : null);
-        _ended = null;
-        if (committed.Error is null || _waiting.Count > 0)
+        foreach (EntryHead survivor in commit.Erased.Where(head => head.IsHeld))
+            _backlog.Set(survivor, isKept: true);
+    }
+
+    private void OnFailed(Committed commit, string error)
+    {
+        _isFailing = true;
+        foreach (EntryHead head in commit.WereOnDisk)
+            book.Cache.OnDisk(head);
+        _backlog.Return(commit.Backlog);
+        if (commit.Writes.Count == 1 && commit.Backlog.Count == 0)
+            commit.Writes.Dequeue().Then(new(MeshErrors.StoreFull, error));
+        else if (commit.Writes.Count == 0)
+            Pause();
+        foreach (OwnWrite write in commit.Writes.Reverse())
+            _writes.AddFirst(write);
+        commit.Writes.Clear();
+    }
+
+    private void Pause()
+    {
+        _isPaused = true;
+        clock.Once(this, TryAgainAfter, () =>
+        {
+            _isPaused = false;
             Begin();
-        else if (_changes.Count > 0)
-            clock.Once("write-again", TryAgainAfter, Begin);
+        });
     }
 
     private void Begin()
     {
-        if (_underWay is not null || _ended is not null || _changes.Count == 0)
-            return;
-        Committed commit = _underWay = new(this, _changes, _waiting);
-        (_changes, _waiting) = ([], []);
-        ValueTask<string?> write = storage.WriteAsync(
-            network,
-            [
-                .. commit.Changes.Select(change => new StoredEntry(
-                    change.Key, change.Value.Entry, change.Value.IsOwn || book.IsPending(change.Key))
-                {
-                    IsWrittenHere = change.Key.Kind == DocumentKind.Counter && (change.Value.IsOwn || book.IsWrittenHere(change.Key)),
-                }),
-            ]);
-        if (write.IsCompletedSuccessfully)
+        // A storage that answers at once is served in this loop, which needs no stack.
+        while (_underWay is null && _ended is null && !_isOver && (_writes.Count > 0 || (_backlog.Count > 0 && !_isPaused)))
         {
-            commit.Error = write.Result;
-            OnCommitted(commit);
-            return;
-        }
+            Committed commit = _underWay = new(this);
+            ValueTask<string?> write = storage.WriteAsync(book.Network, Collect(commit));
+            if (!write.IsCompletedSuccessfully)
+            {
+                write.AsTask().PipeTo(self, useConfigureAwait: true, success: commit.With, failure: error => commit.With(error.Message));
+                return;
+            }
 
-        write.AsTask().PipeTo(self, useConfigureAwait: true, success: error => commit.With(error), failure: error => commit.With(error.Message));
+            Finish(commit.With(write.Result));
+        }
     }
 
+    private List<StoredEntry> Collect(Committed commit)
+    {
+        Dictionary<DocumentSlot, StoredEntry> rows = [];
+        HashSet<ulong> places = [];
+        long loaded = 0;
+        while (_writes.First?.Value is { } write && !(_isFailing && commit.Writes.Count > 0))
+        {
+            _writes.RemoveFirst();
+            commit.Writes.Enqueue(write);
+            // What is erased is still read until the commit has ended, so it has to be in memory. The backlog erases the rest.
+            foreach (EntryHead head in write.Entries.Select(OccupantOf).OfType<EntryHead>()
+                .Concat(write.Replaced.Where(head => head.IsHeld && (loaded += head.Size) <= BytesPerCommit)))
+            {
+                if (book.Cache.Find(head) is null || !commit.Erased.Add(head))
+                    continue;
+                if (head.IsOnDisk)
+                    commit.WereOnDisk.Add(head);
+                head.IsOnDisk = false;
+                places.Add(head.DocumentPlaceIn(book.Network));
+                rows.TryAdd(head.SlotIn(book.Network), new(head.SlotIn(book.Network), Entry: null, IsPending: false));
+            }
+
+            foreach (EntryHead head in write.Entries)
+            {
+                places.Add(head.DocumentPlaceIn(book.Network));
+                rows[head.SlotIn(book.Network)] = RowOf(head, head.Entry!, isPending: head.Kind != DocumentKind.Note);
+            }
+        }
+
+        if (!_isFailing || commit.Writes.Count == 0)
+            commit.Backlog.AddRange(_backlog.Take(_isFailing ? PlacesAfterFailure : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
+        foreach ((EntryHead head, bool isKept) in commit.Backlog)
+        {
+            DocumentSlot slot = head.SlotIn(book.Network);
+            if (!isKept)
+                rows[slot] = new(slot, Entry: null, IsPending: false);
+            else if (book.Cache.Find(head) is { } entry)
+                rows[slot] = RowOf(head, entry, isPending(head));
+        }
+
+        return [.. rows.Values];
+    }
+
+    private StoredEntry RowOf(EntryHead head, ProvenEntry entry, bool isPending) =>
+        new(head.SlotIn(book.Network), entry, isPending) { Index = storage is IIndexedDocumentStorage ? index.Encode(head) : [] };
+
+    // The version in the book that has the same row. Only those without causality share one.
+    private EntryHead? OccupantOf(EntryHead head) =>
+        head.Causality is null ? book.Table.At(head.Place).FirstOrDefault(held => held.Causality is null) : null;
+
     /// <summary>A commit, and what became of it.</summary>
-    internal sealed class Committed(DocumentCommits owner, Dictionary<DocumentSlot, Change> changes, Queue<Action<MeshProtocol.Refused?>> waiting)
+    internal sealed class Committed(DocumentCommits owner)
     {
         public DocumentCommits Owner => owner;
 
-        public Dictionary<DocumentSlot, Change> Changes => changes;
+        public Queue<OwnWrite> Writes { get; } = new();
 
-        public Queue<Action<MeshProtocol.Refused?>> Waiting => waiting;
+        public List<(EntryHead Head, bool IsKept)> Backlog { get; } = [];
 
-        public string? Error { get; set; }
+        /// <summary>Versions in the book whose rows it erases.</summary>
+        public HashSet<EntryHead> Erased { get; } = [];
+
+        public List<EntryHead> WereOnDisk { get; } = [];
+
+        public string? Error { get; private set; }
 
         public Committed With(string? error)
         {
@@ -128,8 +240,5 @@ internal sealed class DocumentCommits(
         }
     }
 
-    /// <summary>What is to be in a slot.</summary>
-    /// <param name="Entry">The entry; null: nothing.</param>
-    /// <param name="IsOwn">Whether it is written here, and not in the book yet.</param>
-    internal sealed record Change(ProvenEntry? Entry, bool IsOwn);
+    internal sealed record OwnWrite(IReadOnlyList<EntryHead> Entries, IReadOnlyList<EntryHead> Replaced, Action<MeshProtocol.Refused?> Then);
 }

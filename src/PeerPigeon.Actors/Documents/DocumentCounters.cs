@@ -8,9 +8,13 @@ public sealed class DocumentCounters
     private readonly long[] _refused = new long[Enum.GetValues<RecordVerdict>().Length];
     private long _held;
     private long _pending;
+    private long _bytes;
 
     /// <summary>Entries held now: documents, their parts, items of what merges, and marks of deletions.</summary>
     public long Held => Interlocked.Read(ref _held);
+
+    /// <summary>What they count for in <c>storage.bytes</c>.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>Changes made here that no other member is known to have.</summary>
     public long Pending => Interlocked.Read(ref _pending);
@@ -18,8 +22,9 @@ public sealed class DocumentCounters
     /// <summary>Entries of others that were not taken for this reason.</summary>
     public long Refused(RecordVerdict verdict) => Interlocked.Read(ref _refused[(int)verdict]);
 
-    internal void Note(int held, int pending)
+    internal void Note(int held, int pending, long bytes)
     {
+        Interlocked.Exchange(ref _bytes, bytes);
         Interlocked.Exchange(ref _held, held);
         Interlocked.Exchange(ref _pending, pending);
     }

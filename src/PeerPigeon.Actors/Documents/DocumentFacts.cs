@@ -10,26 +10,24 @@ internal static class DocumentFacts
     /// <summary>The document, with what of it can be read here.</summary>
     public static Document Of(NetworkName network, ProvenEntry held, OpenedEntry opened)
     {
+        DocumentEntry entry = held.Entry;
         BrowserDocument? browsers = BrowserDocument.TryRead(opened.Value, out BrowserDocument? read) ? read : null;
         return new(
-            DocumentSecrecy.Show(held.Entry.Key, opened.Label), browsers?.Value ?? opened.Value.ToToken(), SpaceOf(held.Entry), held.Entry.Writer,
-            held.Entry.Time, VersionOf(held.Entry), network, held.Proof.Level == ProofLevel.Verified)
+            DocumentSecrecy.Show(entry.Key, opened.Label), browsers?.Value ?? opened.Value.ToToken(),
+            SpaceOf(entry.Key.IsFrozen, entry.IsPrivate, entry.Key.IsOwned), entry.Writer, entry.Time,
+            entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), network, held.Proof.Level == ProofLevel.Verified)
         {
-            Readers = [.. opened.Readers?.Keys.Select(reader => reader.Id) ?? []],
+            Readers = [.. opened.Grants?.Keys.Keys.Select(reader => reader.Id) ?? []],
             Metadata = browsers?.Metadata,
-            History = held.Entry.Past,
+            History = entry.Past,
+            Expires = entry.Causality is { Expires: > 0 and var expires } ? expires : null,
+            IsProvisional = entry.Causality?.IsProvisional == true,
         };
     }
 
-    /// <summary>Names a version.</summary>
-    public static string VersionOf(DocumentEntry entry) => entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture);
-
     /// <summary>Who reads and writes an entry.</summary>
-    public static DocumentSpace SpaceOf(DocumentEntry entry) => entry switch
-    {
-        { Key.IsFrozen: true } => DocumentSpace.Frozen,
-        { IsPrivate: true } => DocumentSpace.Private,
-        { Key.IsOwned: true } => DocumentSpace.Public,
-        _ => DocumentSpace.Shared,
-    };
+    public static DocumentSpace SpaceOf(EntryHead head) => SpaceOf(head.IsFrozen, head.IsPrivate, head.Traits.HasFlag(EntryTraits.Owned));
+
+    private static DocumentSpace SpaceOf(bool isFrozen, bool isPrivate, bool isOwned) =>
+        isFrozen ? DocumentSpace.Frozen : isPrivate ? DocumentSpace.Private : isOwned ? DocumentSpace.Public : DocumentSpace.Shared;
 }

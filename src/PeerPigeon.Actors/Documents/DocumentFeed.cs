@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
@@ -13,22 +12,20 @@ internal sealed class DocumentFeed(string prefix) : IDocumentFeed
     private readonly Channel<string> _order = Channel.CreateUnbounded<string>();      // each name once
 
     /// <inheritdoc />
-    public void Tell(string label, DocumentChange change)
+    public void Tell(string label, Lazy<DocumentChange> change)
     {
-        if (!label.StartsWith(prefix, StringComparison.Ordinal))
-            return;
+        if (label.StartsWith(prefix, StringComparison.Ordinal))
+            Add(change.Value);
+    }
+
+    private void Add(DocumentChange change)
+    {
         lock (_gate)
         {
             if (!_waiting.ContainsKey(change.Name))
                 _order.Writer.TryWrite(change.Name);
             _waiting[change.Name] = change;
         }
-    }
-
-    /// <inheritdoc />
-    public void Tell(DocumentKind kind, Func<string, bool> isNamed)
-    {
-        // It is no document.
     }
 
     /// <summary>The changes, until <paramref name="stop"/>.</summary>

@@ -1,5 +1,3 @@
-using PeerPigeon.Protocol;
-
 namespace PeerPigeon.Actors;
 
 /// <summary>The names of the documents that are there, in order.</summary>
@@ -8,34 +6,33 @@ internal sealed class DocumentIndex
     private readonly SortedSet<ListedName> _names = new(Comparer<ListedName>.Create(static (left, right) =>
         string.CompareOrdinal(left.Label, right.Label) is not 0 and var order ? order : string.CompareOrdinal(left.Name, right.Name)));
 
-    private readonly Dictionary<string, ListedName> _byKey = new(StringComparer.Ordinal);
+    private readonly HashSet<ulong> _unreadable = [];
 
-    /// <summary>The name under which a stored key is listed; null: it is not.</summary>
-    public ListedName? Find(string storedKey) => _byKey.GetValueOrDefault(storedKey);
+    /// <summary>Documents whose names are encrypted with a network key that this peer lacks.</summary>
+    public int Unreadable => _unreadable.Count;
 
-    public void Add(DhtKey key, string label)
+    /// <summary>Lists a document by one version instead of another; null: by none.</summary>
+    public void Replace(EntryHead? before, EntryHead? after)
     {
-        Remove(key.Stored);
-        var name = new ListedName(label, DocumentSecrecy.Show(key, label), key);
-        _byKey[key.Stored] = name;
-        _names.Add(name);
-    }
-
-    public void Remove(string storedKey)
-    {
-        if (_byKey.Remove(storedKey, out ListedName? name))
-            _names.Remove(name);
+        if (before?.Description.Label is { } former)
+            _names.Remove(new(former, before.ShownName!, before.Place));
+        else if (before is not null)
+            _unreadable.Remove(before.Place);
+        if (after?.Description.Label is { } label)
+            _names.Add(new(label, after.ShownName!, after.Place));
+        else if (after is not null)
+            _unreadable.Add(after.Place);
     }
 
     /// <summary>The names that begin with a prefix, in order, from behind another one on.</summary>
     public IEnumerable<ListedName> From(string prefix, ListedName? after)
     {
-        if (_names.Max is not { } last)
+        if (_names.Count == 0)
             return [];
-        ListedName first = after is not null && string.CompareOrdinal(after.Label, prefix) >= 0 ? after : new(prefix, "", Key: null);
-        return _names.Comparer.Compare(first, last) > 0
+        ListedName first = after is { } behind && string.CompareOrdinal(behind.Label, prefix) >= 0 ? behind : new(prefix, "", Place: 0);
+        return _names.Comparer.Compare(first, _names.Max) > 0
             ? []
-            : _names.GetViewBetween(first, last).Where(name => name != after)
+            : _names.GetViewBetween(first, _names.Max).Where(name => name.Name != after?.Name)
                 .TakeWhile(name => name.Label.StartsWith(prefix, StringComparison.Ordinal));
     }
 }
@@ -43,10 +40,5 @@ internal sealed class DocumentIndex
 /// <summary>A name in a list.</summary>
 /// <param name="Label">Without owner: lists go by this.</param>
 /// <param name="Name">In full.</param>
-/// <param name="Key">The key under which others know it; null: none has this name.</param>
-internal sealed record ListedName(string Label, string Name, DhtKey? Key)
-{
-    public bool Equals(ListedName? other) => other is not null && Label == other.Label && Name == other.Name;
-
-    public override int GetHashCode() => Name.GetHashCode(StringComparison.Ordinal);
-}
+/// <param name="Place">Where its versions are.</param>
+internal readonly record struct ListedName(string Label, string Name, ulong Place);

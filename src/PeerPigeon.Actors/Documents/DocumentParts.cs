@@ -41,16 +41,13 @@ internal static class DocumentParts
         string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(time, writer)}{number:0000}");
 
     /// <summary>Whether this is a part of that version of its document.</summary>
-    public static bool Belongs(DocumentEntry part, DocumentEntry document) =>
+    public static bool Belongs(EntryHead part, EntryHead document) =>
         document.Parts > 0 && document.Writer.SameBytes(part.Writer)
         && part.Item.StartsWith(PrefixOf(document.Time, document.Writer), StringComparison.Ordinal);
 
-    /// <summary>How many of these items are parts of that version of their document.</summary>
-    public static int Count(IEnumerable<string> items, DocumentEntry document)
-    {
-        string prefix = PrefixOf(document.Time, document.Writer);
-        return items.Count(item => item.StartsWith(prefix, StringComparison.Ordinal));
-    }
+    /// <summary>The places of the parts of a version, in order.</summary>
+    public static IEnumerable<ulong> PlacesOf(DhtKey key, long time, PeerId writer, int parts) =>
+        Enumerable.Range(0, parts).Select(number => EntryHead.PlaceOf(key, DocumentKind.Part, ItemOf(time, writer, number)));
 
     private static string PrefixOf(long time, PeerId writer) => string.Create(CultureInfo.InvariantCulture, $"{time}.{writer}.");
 

@@ -25,15 +25,15 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
     /// <summary>Encrypts a value for peers, this one among them.</summary>
     /// <param name="name">The document's stored key; the value opens under it alone.</param>
     /// <param name="value">The value.</param>
-    /// <param name="readers">Their ids and public keys.</param>
+    /// <param name="grants">The peers.</param>
     /// <exception cref="MeshException">One of the keys is none.</exception>
-    public RawJson Seal(string name, RawJson value, IReadOnlyDictionary<PeerIdentity, string> readers)
+    public RawJson Seal(string name, RawJson value, Grants grants)
     {
         byte[] secret = new byte[KeyBytes], salt = new byte[SaltBytes];
         random.NextBytes(secret);
         random.NextBytes(salt);
         JObject parts = [];
-        foreach ((PeerIdentity reader, string publicKey) in readers)
+        foreach ((PeerIdentity reader, string publicKey) in grants.Keys)
         {
             byte[] wrapping = Agree(publicKey, salt, name, key.Id, reader.Id)
                 ?? throw new MeshException(MeshErrors.NotEncrypted, $"the key of peer {reader} cannot be used to encrypt");
@@ -41,12 +41,15 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
             parts[reader.ToString()] = new JObject { ["key"] = publicKey, ["secret"] = Base64Url.EncodeToString(Encrypt(wrapping, secret)) };
         }
 
-        return RawJson.From(new JObject
+        JObject encrypted = new()
         {
             ["salt"] = Base64Url.EncodeToString(salt),
             ["readers"] = parts,
             ["value"] = Base64Url.EncodeToString(Encrypt(secret, value.Utf8.Span)),
-        });
+        };
+        if (!grants.Changes.IsEmpty)
+            encrypted["changes"] = new JObject(grants.Changes.Select(change => new JProperty(change.Key.ToString(), change.Value)));
+        return RawJson.From(encrypted);
     }
 
     /// <summary>Opens a value.</summary>
@@ -67,18 +70,28 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
     }
 
     /// <summary>For whom a value is encrypted, and their public keys.</summary>
-    public static ImmutableSortedDictionary<PeerIdentity, string> ReadersOf(RawJson encrypted)
+    public static Grants GrantsOf(RawJson encrypted)
     {
-        if (!TryRead(encrypted, out _, out JObject? readers, out _))
-            return ImmutableSortedDictionary<PeerIdentity, string>.Empty;
         ImmutableSortedDictionary<PeerIdentity, string>.Builder found = ImmutableSortedDictionary.CreateBuilder<PeerIdentity, string>();
-        foreach (JProperty reader in readers.Properties())
+        ImmutableSortedDictionary<PeerIdentity, long>.Builder changes = ImmutableSortedDictionary.CreateBuilder<PeerIdentity, long>();
+        foreach (JProperty reader in PropertiesOf("readers"))
         {
             if (PeerId.TryParse(reader.Name, out PeerId id) && reader.Value is JObject part && part["key"] is JValue { Value: string publicKey })
                 found[id] = publicKey;
         }
 
-        return found.ToImmutable();
+        foreach (JProperty change in PropertiesOf("changes"))
+        {
+            if (PeerId.TryParse(change.Name, out PeerId id) && change.Value is JValue { Value: long number })
+                changes[id] = number;
+        }
+
+        return new(found.ToImmutable(), changes.ToImmutable());
+
+        IEnumerable<JProperty> PropertiesOf(string name) =>
+            encrypted.Kind == RawJsonKind.Object && encrypted.TryGetMember(name, out RawJson member) && member.ToToken() is JObject json
+                ? json.Properties()
+                : [];
     }
 
     private static bool TryRead(

@@ -1,5 +1,8 @@
+using System.Buffers.Binary;
 using System.Buffers.Text;
-using System.Collections.Immutable;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -14,6 +17,7 @@ internal sealed class DocumentSecrecy
     private readonly NetworkName _network;
     private readonly NetworkCipher? _cipher;
     private readonly DocumentReaders? _readers;
+    private readonly PeerId? _self;
 
     /// <param name="mesh">Whose keys are used.</param>
     /// <param name="network">The network of the documents.</param>
@@ -22,6 +26,45 @@ internal sealed class DocumentSecrecy
         _network = network;
         _cipher = mesh.Ports.Networks?.Find(network);
         _readers = mesh.Ports.Key is { } key ? new(key, mesh.Ports.NewRandom()) : null;
+        _self = mesh.Ports.Key?.Id;
+        KeysId = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
+    }
+
+    /// <summary>Changes when this peer's key or the network's keys do, and with them what it can read.</summary>
+    public ulong KeysId { get; }
+
+    /// <inheritdoc cref="NetworkCipher.NewestKeyDue" />
+    public DateTimeOffset? NewestKeyDue => _cipher?.NewestKeyDue;
+
+    /// <summary>Whether an entry is encrypted with an earlier network key than the one that would be used now.</summary>
+    public bool UsesOldKey(DocumentEntry entry) => _cipher is { NewestKeyDue: null } && !_cipher.UsesNewestKey(entry.Value);
+
+    /// <summary>What lists show of an entry, as the disk may see it.</summary>
+    public byte[] SealIndex(byte[] description) => _cipher?.Seal(description, Bound("index")) ?? description;
+
+    /// <returns>Null if it was encrypted with another key.</returns>
+    public byte[]? OpenIndex(byte[] encrypted) => _cipher is null ? encrypted : _cipher.TryOpen(encrypted, Bound("index"), out byte[]? opened) ? opened : null;
+
+    /// <summary>What lists show of an entry. A private value is not decrypted for it.</summary>
+    /// <inheritdoc cref="Open" path="/param" />
+    public EntryDescription Describe(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)
+    {
+        if (OpenForMembers(entry) is not { } opened)
+            return default;
+        if (entry.Kind != DocumentKind.Document)
+        {
+            long amount = 0;
+            if (entry.Kind is DocumentKind.Counter or DocumentKind.Cleared)
+                _ = long.TryParse(opened.Value.Utf8.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out amount);
+            return new(opened.Label, Math.Clamp(amount, -JsonNumber.MaxSafeInteger, JsonNumber.MaxSafeInteger), IsReadable: true);
+        }
+
+        RawJson value = entry.Parts > 0 ? join(entry, opened.Value) : opened.Value;
+        Grants? grants = entry.IsPrivate ? DocumentReaders.GrantsOf(value) : null;
+        bool isReadable = grants is null
+            ? !value.IsAbsent && !(BrowserDocument.TryRead(value, out BrowserDocument? browsers) && browsers.IsEncrypted)
+            : _self is { } self && grants.Keys.ContainsKey(self);
+        return new(opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1);
     }
 
     /// <summary>The label as others see it.</summary>
@@ -38,7 +81,7 @@ internal sealed class DocumentSecrecy
     /// <param name="value">What is to be read.</param>
     /// <param name="readers">By whom; null: by every member.</param>
     /// <exception cref="MeshException">This peer has no key.</exception>
-    public RawJson SealFor(DhtKey key, RawJson value, IReadOnlyDictionary<PeerIdentity, string>? readers) =>
+    public RawJson SealFor(DhtKey key, RawJson value, Grants? readers) =>
         readers is null ? value
         : _readers is null ? throw new MeshException(
             MeshErrors.NotEncrypted,
@@ -69,10 +112,10 @@ internal sealed class DocumentSecrecy
 
         if (!entry.IsPrivate || entry.IsDeleted)
             return opened with { Value = value };
-        ImmutableSortedDictionary<PeerIdentity, string> readers = DocumentReaders.ReadersOf(value);
+        Grants grants = DocumentReaders.GrantsOf(value);
         bool isForUs = _readers is not null && entry.Signature is { } signature
             && _readers.TryOpen(entry.Key.Stored, value, (entry.Writer, signature.Key), out value);
-        return opened with { Value = isForUs ? value : default, Readers = readers };
+        return opened with { Value = isForUs ? value : default, Grants = grants };
     }
 
     /// <summary>What an entry says to every member: of a private document, and of one in parts, not yet the value.</summary>
@@ -102,6 +145,6 @@ internal sealed record OpenedEntry(string Label, string Item, RawJson Value)
     /// <summary>Whether parts of the value are still missing.</summary>
     public bool IsArriving { get; init; }
 
-    /// <summary>Who can read a private value, and their public keys.</summary>
-    public ImmutableSortedDictionary<PeerIdentity, string>? Readers { get; init; }
+    /// <summary>Who can read a private value.</summary>
+    public Grants? Grants { get; init; }
 }

@@ -25,8 +25,14 @@ public sealed record DocumentSettings
     /// <summary>How long after a change or an arrival they are compared.</summary>
     public required TimeSpan CompareAfter { get; init; }
 
-    /// <summary>How long it is remembered at least that a document was deleted.</summary>
+    /// <summary>How long tombstones for members of version 0.2.0 are written and kept at least.</summary>
     public required TimeSpan DeletionsKept { get; init; }
+
+    /// <summary>Bytes of entries that stay in memory when there is a state directory.</summary>
+    public long CacheBytes { get; init; } = 8 << 20;
+
+    /// <summary>How long a peer waits to catch up while nothing comes.</summary>
+    public TimeSpan CatchUpTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     internal static DocumentSettings Read(SettingsReader read)
     {
@@ -37,6 +43,8 @@ public sealed record DocumentSettings
             Store = new(read.Count("storage.documents", 16, 100_000_000), read.Size("storage.bytes", 1 << 20, 1L << 40)),
             CompareEvery = read.Time("storage.compare-every"),
             CompareAfter = read.Time("storage.compare-after"),
+            CacheBytes = read.Size("storage.cache-bytes", 65_536, 1L << 40),
+            CatchUpTimeout = read.Time("storage.catch-up-timeout"),
             DeletionsKept = read.Days("storage.deletions-kept", 365, 36_500),      // longer than DocumentOrder.DeletionLead
         };
         SettingsReader.AtLeast("storage.compare-every", settings.CompareEvery, "storage.compare-after", settings.CompareAfter);

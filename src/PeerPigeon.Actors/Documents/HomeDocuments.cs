@@ -1,147 +1,239 @@
-using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of one home network, and what keeps them the same at every member.</summary>
+/// <summary>The documents of one home network: it puts their parts together, and carries out the application's calls.</summary>
 internal sealed class HomeDocuments
 {
-    private readonly MeshContext _mesh;
-    private readonly MeshView _view;
-    private readonly DocumentIntake _intake;
-    private readonly DocumentComparison _comparison;
-    private readonly TabFeed _tabFeed;
+    private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
 
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="view">Shows how many changes nobody else has, and knows who hears of changes.</param>
-    /// <param name="network">The home network.</param>
-    /// <param name="networks">Has its router.</param>
-    /// <param name="memory">Links and members.</param>
-    /// <param name="clock">The time.</param>
-    /// <param name="random">Chooses whom to compare with.</param>
-    /// <param name="self">Hears when a commit has ended.</param>
-    /// <param name="onFull">Hears that documents of others do not fit.</param>
-    public HomeDocuments(
-        MeshContext mesh, MeshView view, NetworkName network, IActorRef networks, StorageMemory memory, IActorClock clock, Random random,
-        IActorRef self, Action onFull)
+    private readonly StorageContext _context;
+    private readonly DocumentBook _book;
+    private readonly DocumentNames _names;
+    private readonly DocumentCatalogue _catalogue;
+    private readonly DocumentCommits _commits;
+    private readonly DocumentLoader _loader;
+    private readonly PendingEntries _pending = new();
+    private readonly WriteTurns _turns;
+    private readonly DocumentWrites _writes;
+    private readonly SharedWrites _shared;
+    private readonly CounterWrites _counters;
+    private readonly BlockedOwners _blocked;
+    private readonly DocumentExpiry _expiry;
+    private readonly TabFeed _tabFeed;
+    private bool _isQuiet = true;      // subscribers hear nothing of what is loaded, or lost from the disk
+    private bool _isOver;
+
+    public HomeDocuments(StorageContext context, NetworkName network)
     {
-        (_mesh, _view, Network) = (mesh, view, network);
-        Book = new(mesh, network, view.DocumentFeeds, (slot, entry) => Commits!.Add(slot, entry));
-        Commits = new(mesh.Ports.Documents, network, Book, clock, self);
-        Catalogue = new(Book);
-        OwnEntries? own = null;
-        _intake = new(mesh, Book, Commits, onFull, deletion => own!.TryOutlive(deletion), clock);
-        _comparison = new(Book, Say, OnCompared, OnShared, clock, random);
-        Comparisons = new(memory, _comparison, mesh.Settings.Documents.CompareAfter, clock, random);
-        DocumentNews news = new(network, networks, clock, Comparisons.Soon);
-        own = new(mesh, Book, Commits, news.Add, _intake.Forget, clock);
-        (Writes, Shared) = (new(mesh, Book, Catalogue, own), new(mesh, Book, own, random));
+        (_context, Network) = (context, network);
+        (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
+        _book = new(mesh, network, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, mesh.Settings.Documents.CacheBytes, OnLost));
+        (_names, _catalogue, _turns) = (new(mesh, _book, clock), new(_book), new(Run));
+        EntryIndex index = new(_book.Secrecy);
+        (_commits, _loader) = (new(mesh.Ports.Documents, _book, index, _pending.Contains, clock, context.Self), new(mesh, _book, index));
+
+        RunClock run = new(mesh, clock, context.Random);
+        OwnEntries entries = new(mesh, _book, _commits, Publish, () => _expiry!.ForgetTombstones(_pending));
+        OwnRemovals removals = new(mesh, _book, entries, run, HasLegacyMembers);
+        Writers writers = new(run, entries, removals, new(_book, entries, removals, run));
+        CatchUp catchUp = new(context.Memory, context.View, mesh.Settings.Documents.CatchUpTimeout, clock);
+        _writes = new(mesh, _book, _names, _catalogue, writers, catchUp, context.Log);
+        (_shared, _counters) = (new(mesh, _book, _names, writers), new(mesh, _book, _names, writers, HasLegacyMembers));
+        (_blocked, _expiry) = (new(mesh, _book, writers), new(mesh, _book, writers, clock));
+        Sync = new(context, _book, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
+
         _tabFeed = new(
             label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Tabs!.Find(key) : null,
-            record => networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.TellTabs(record)), ActorRefs.NoSender));
-        Tabs = new(Book, Catalogue, Commits, news.Add, _tabFeed, clock);
-        view.DocumentFeeds.Add(_tabFeed);
+            record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.TellTabs(record)), ActorRefs.NoSender), () => run.Now);
+        Tabs = new(_book, _catalogue, Sync.Rules, mesh.Self, Publish, _tabFeed, clock);
+        context.View.DocumentFeeds.Add(_tabFeed);
 
-        void Say(PeerId to, DocumentMessage message) => networks.Tell(
-            new NetworkProtocol.ToRouter(
-                network, new NetworkRouterProtocol.SendRouted(to, Subtypes.Dht, new RecordMessage.Documents(message.Encode()).Encode())),
-            ActorRefs.NoSender);
+        _book.Replica.Added += run.Observe;
+        _book.Replica.Added += _commits.OnAdded;
+        _book.Replica.Dropped += _commits.OnDropped;
+        _book.Replica.Changed += _pending.OnChanged;
+        _book.Replica.Changed += TellOfItem;
+        _book.DocumentChanged += TellOfDocument;
+        _pending.Shared += _commits.Rewrite;
+
+        bool HasLegacyMembers() => Sync!.HasLegacyMembers;
     }
 
     public NetworkName Network { get; }
 
-    public DocumentBook Book { get; }
-
-    public DocumentCatalogue Catalogue { get; }
-
-    public DocumentCommits Commits { get; }
-
-    public DocumentWrites Writes { get; }
-
-    public SharedWrites Shared { get; }
+    public DocumentSync Sync { get; }
 
     public BrowserRequests Tabs { get; }
 
-    public ComparisonTurns Comparisons { get; }
-
     /// <summary>Takes what an earlier run left.</summary>
-    public void Restore(IReadOnlyList<StoredEntry> entries)
+    /// <exception cref="IOException">The storage cannot be read.</exception>
+    public void Restore(IReadOnlyList<object> rows)
     {
-        foreach (StoredEntry entry in entries)
-            Book.Restore(entry);
-        // Left behind by a process that was killed while it wrote a large document.
-        foreach (DhtKey key in Book.Store.Entries.Where(entry => !Book.Wants(entry.Entry)).Select(entry => entry.Entry.Key).Distinct().ToArray())
-            Book.DropParts(key);
-        LookThrough();
-        Comparisons.Soon();
+        if (_loader.Restore(rows, Sync.OnPending, _commits) is > 0 and var forged)
+            MeshLog.DocumentsDamaged.To(_context.Log, forged);
+        _blocked.Sweep();
+        _expiry.ForgetTombstones(_pending);
+        _isQuiet = false;
+        if (rows.Count > 0)
+            _context.Clock.Once(this, FirstCheckAfter, CheckRows);
+        Sync.OnMembers(isAnyNew: true);
     }
 
-    /// <summary>A member has flooded entries. Each has its writer's signature, so that of the frame is not looked at.</summary>
-    public void OnHeard(NetworkRouterProtocol.Heard heard, RequestShares shares)
+    /// <summary>Answers a call that writes nothing.</summary>
+    /// <exception cref="MeshException">It is refused.</exception>
+    public object Read(ICommand command) => command switch
     {
-        if (!DocumentMessage.TryRead(heard.Frame.Content, out DocumentMessage? message, out _))
-            _mesh.Counters.Drop(DropReason.DhtMalformed);
-        else if (shares.TryTake(heard.Via, message.Entries.Length, out _))
-            Take(message.Entries);
-        else
-            _mesh.Counters.Drop(DropReason.DhtBusy);
-    }
+        Get m => new Found(_names.Find(m.Name, m.Options.Owner, m.Options.Space) is { } key ? _catalogue.Read(key) : null),
+        GetItems m => _shared.Get(m),
+        GetConflicts m => _shared.Get(m),
+        GetTotal m => _counters.Get(m.Name),
+        List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
+        GetUsage => DocumentUsage.Of(_book.Replica, _blocked.Owners),
+        FindStale m => new Reencryption(_context.Mesh, _book, _names).Find(m.Branch),
+        _ => throw new InvalidOperationException($"{command.GetType().Name} is no call about documents"),
+    };
 
-    /// <summary>A member says something of a comparison.</summary>
-    public void OnSaid(Said said)
-    {
-        if (DocumentMessage.TryRead(said.Content, out DocumentMessage? message, out _))
-            _comparison.On(said.From, message);
-        else
-            _mesh.Counters.Drop(DropReason.DhtMalformed);
-    }
+    /// <summary>Carries out a write in its turn. With and without its owner a name means the same document.</summary>
+    public void Write(IWrite write, Action<object> reply) =>
+        _turns.Add(DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name, write, reply);
 
     /// <summary>A tab is linked.</summary>
     public void OnTabCame() => _tabFeed.TellAll();
 
-    /// <summary>Looks for what is not needed any more.</summary>
+    /// <summary>Looks for what is not needed any more, and for damage.</summary>
     public void LookThrough()
     {
-        _intake.Forget();
-        Count();
+        _expiry.ForgetTombstones(_pending);
+        Sync.OnMembers(isAnyNew: false);
+        CheckRows();
     }
 
     /// <summary>Shows how many there are.</summary>
     public void Count()
     {
-        _view.PendingDocuments = Book.PendingCount;
-        _mesh.Counters.Documents.Note(Book.Store.Count, Book.PendingCount);
+        _context.View.PendingDocuments = _pending.All.Count;
+        _context.View.DocumentShortage = DocumentUsage.Shortage(_book.Replica);
+        _context.Mesh.Counters.Documents.Note(_book.Table.Count, _pending.All.Count, _book.Table.Bytes);
     }
 
-    /// <summary>Home is elsewhere now: whoever waits for the disk is told.</summary>
+    /// <summary>Home is elsewhere now, or the actor ends: the callers that wait are told.</summary>
     public void End(string reason)
     {
-        _view.DocumentFeeds.Remove(_tabFeed);
-        Comparisons.End();
-        Commits.End($"{reason}, and it may be there all the same; read it again");
+        (_isOver, _isQuiet) = (true, true);
+        MeshProtocol.Refused refused = new(MeshErrors.Internal, $"{reason}; try again");
+        _context.View.DocumentFeeds.Remove(_tabFeed);
+        _turns.Refuse(refused);
+        _expiry.End();
+        Sync.End(refused);
+        _commits.End($"{reason}, and it may be there all the same; read it again");
     }
 
-    private int Take(ImmutableArray<RawJson> entries)
+    private void Run(IWrite call, Action<object> end)
     {
-        int taken = _intake.Take(entries);
-        Count();
-        return taken;
+        try
+        {
+            switch (call)
+            {
+                case Store m: _writes.Store(m, End); break;
+                case Delete m: _writes.Delete(m, End); break;
+                case SetReader m: _writes.SetReader(m, End); break;
+                case SetItem m: _shared.Set(m, End); break;
+                case Count m: _counters.Count(m, End); break;
+                case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
+                case Clear m: _shared.Clear(m, End); break;
+                case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
+                case Rewrite m: Rewrite(_book.Table.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
+                default: throw new InvalidOperationException($"{call.GetType().Name} writes no document");
+            }
+        }
+        catch (MeshException refused)
+        {
+            End(new MeshProtocol.Refused(refused.Code, refused.Message));
+        }
+
+        void End(object answer)
+        {
+            Count();
+            end(answer);
+        }
     }
 
-    private int OnCompared(PeerId from, ImmutableArray<RawJson> entries)
+    private void Rewrite(EntryHead? head, Action<object> end)
     {
-        int taken = Take(entries);
-        if (taken > 0)
-            Comparisons.OnTaken(from);
-        return taken;
+        switch (head?.Kind)
+        {
+            case null: end(new Done()); break;      // it was replaced while the call waited
+            case DocumentKind.Document: _writes.Rewrite(head, answer => end(answer as MeshProtocol.Refused ?? (object)new Done())); break;
+            case DocumentKind.Map or DocumentKind.Set: _shared.Rewrite(head, end); break;
+            default: _counters.Rewrite(head, end); break;
+        }
     }
 
-    private void OnShared(IEnumerable<KeyValuePair<ulong, ulong>> entries)
+    private void Publish(IReadOnlyList<EntryHead> heads) => Sync.OnWritten(heads);
+
+    private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || (_commits.IsBehind && !head.IsDeletion)
+        || (head.Kind == DocumentKind.Note && !LegacyMembers.IsNote(head));
+
+    // Not at once: the book may be in the middle of something.
+    private void OnLost(EntryHead head) => _context.Clock.Next(() =>
     {
-        _intake.OnShared(entries);
-        Count();
+        if (_isOver || !head.IsHeld)
+            return;
+        _isQuiet = true;
+        _book.Replica.Drop(head);
+        _isQuiet = false;
+        Sync.OnLost();
+    });
+
+    // A damaged row that nobody reads would otherwise count as a copy. One that is still cached is written again; any other is found lost.
+    private void CheckRows()
+    {
+        if (_isOver || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
+            return;
+        storage.FindDamagedAsync(Network).AsTask().PipeTo(
+            _context.Self, useConfigureAwait: true, success: damaged => new ActorClock.Due(() => Repair([.. damaged])),
+            failure: error => new ActorClock.Due(() => MeshLog.DocumentsUnusable.To(_context.Log, error.Message)));
+
+        void Repair(HashSet<ulong> damaged)
+        {
+            foreach (EntryHead head in _book.Table.All.Where(head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
+                _commits.Rewrite(head);
+        }
+    }
+
+    private void TellOfDocument(EntryHead? before, EntryHead? after)
+    {
+        if (_isQuiet || (after?.Description.Label is null ? before : after) is not { Description.Label: { } label } named)
+            return;
+        Lazy<DocumentChange> change = new(() => new(named.ShownName!, after is null ? null : _catalogue.Find(after), IsDeleted: after is null));
+        foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
+            feed.Tell(label, change);
+    }
+
+    private void TellOfItem(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        EntryHead head = after.Count > 0 ? after[0] : before[0];
+        if (_isQuiet || head.Kind is not (DocumentKind.Map or DocumentKind.Set or DocumentKind.Counter or DocumentKind.Cleared)
+            || (head.Kind == DocumentKind.Set && VersionRules.Visible(before).Count > 0 && VersionRules.Visible(after).Count > 0))
+            return;
+        foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
+            feed.Tell(head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _book.Secrecy.Hide(name) == head.Name, head.Place);
     }
 }
+
+/// <summary>What the actor of the documents gives its parts.</summary>
+/// <param name="Mesh">Who we are.</param>
+/// <param name="View">Shows the state, and knows who hears of changes.</param>
+/// <param name="Networks">Has the home network's router.</param>
+/// <param name="Memory">Links and members.</param>
+/// <param name="Clock">The time.</param>
+/// <param name="Random">Names replicas, and chooses members.</param>
+/// <param name="Self">Hears when the storage has answered.</param>
+/// <param name="Log">The log.</param>
+internal sealed record StorageContext(
+    MeshContext Mesh, MeshView View, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random, IActorRef Self, ILoggingAdapter Log);

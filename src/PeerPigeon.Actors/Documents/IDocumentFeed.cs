@@ -7,11 +7,16 @@ internal interface IDocumentFeed
 {
     /// <summary>A document has changed.</summary>
     /// <param name="label">Its name without owner.</param>
-    /// <param name="change">What it is now.</param>
-    void Tell(string label, DocumentChange change);
+    /// <param name="change">What it is now. Its value is read only if somebody asks.</param>
+    void Tell(string label, Lazy<DocumentChange> change)
+    {
+    }
 
-    /// <summary>Something that merges has changed.</summary>
+    /// <summary>An item of something that merges has changed.</summary>
     /// <param name="kind">What it is.</param>
     /// <param name="isNamed">Whether a name is its name.</param>
-    void Tell(DocumentKind kind, Func<string, bool> isNamed);
+    /// <param name="place">Which item.</param>
+    void Tell(DocumentKind kind, Func<string, bool> isNamed, ulong place)
+    {
+    }
 }

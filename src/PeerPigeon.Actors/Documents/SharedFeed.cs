@@ -3,27 +3,43 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Says that something that merges has changed since it was last read.</summary>
+/// <summary>Says which items of something that merges have changed since it was last read.</summary>
 /// <param name="kind">What it is.</param>
 /// <param name="name">Its name.</param>
 internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
 {
+    // A subscriber that is further behind reads all items again.
+    private const int MostPlaces = 16_384;
+
+    private readonly Lock _gate = new();
     private readonly Channel<bool> _changed =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    /// <inheritdoc />
-    public void Tell(string label, DocumentChange change)
-    {
-        // It is a document.
-    }
+    private HashSet<ulong>? _places = [];
 
     /// <inheritdoc />
-    public void Tell(DocumentKind changed, Func<string, bool> isNamed)
+    public void Tell(DocumentKind changed, Func<string, bool> isNamed, ulong place)
     {
-        if (changed == kind && isNamed(name))
+        if (changed != kind || !isNamed(name))
+            return;
+        lock (_gate)
+        {
+            _places?.Add(place);
+            _places = _places?.Count > MostPlaces ? null : _places;
             _changed.Writer.TryWrite(true);
+        }
     }
 
     /// <summary>Waits for a change.</summary>
-    public ValueTask<bool> WaitAsync(CancellationToken stop) => _changed.Reader.ReadAsync(stop);
+    /// <returns>The places of the items that have changed; null: too many.</returns>
+    public async ValueTask<IReadOnlyCollection<ulong>?> WaitAsync(CancellationToken stop)
+    {
+        await _changed.Reader.ReadAsync(stop);
+        lock (_gate)
+        {
+            _changed.Reader.TryRead(out _);
+            (HashSet<ulong>? places, _places) = (_places, []);
+            return places;
+        }
+    }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
@@ -16,14 +15,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 {
     private static readonly TimeSpan LookThroughEvery = TimeSpan.FromHours(6);
 
-    private readonly MeshContext _mesh;
-    private readonly MeshView _view;
-    private readonly IActorRef _networks;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly ActorClock _clock;
-    private readonly Random _random;
-    private readonly StorageMemory _memory;
-    private readonly WriteTurns _turns;
+    private readonly StorageContext _context;
     private readonly RequestShares _shares;
     private bool _isLoaded;
     private string? _fault;
@@ -31,12 +23,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private StorageActor(MeshContext mesh, MeshView view, IActorRef networks, StorageMemory memory)
     {
-        (_mesh, _view, _networks, _memory) = (mesh, view, networks, memory);
-        _clock = new ActorClock(this, Context.System.Scheduler);
-        _random = mesh.Ports.NewRandom();
-        _shares = new(mesh.Settings.Dht, _clock);
-        _turns = new(Run);
-        _home = Open(view.Status.OriginalNetworkName);
+        _context = new(mesh, view, networks, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
+        _shares = new(mesh.Settings.Dht, _context.Clock);
+        _home = new(_context, view.Status.OriginalNetworkName);
     }
 
     /// <inheritdoc />
@@ -57,8 +46,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         Load();
         OnServe();
-        _clock.Every("look-through", LookThroughEvery, () => IfLoaded(_home.LookThrough));
-        _clock.Every("compare", _mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Comparisons.Begin));
+        _context.Clock.Every("look-through", LookThroughEvery, () => IfLoaded(_home.LookThrough));
+        _context.Clock.Every("compare", _context.Mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Sync.Turns.Begin));
     }
 
     /// <inheritdoc />
@@ -69,7 +58,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => EndCalls("an internal fault ended this call, or the mesh has ended");
+    protected override void PostStop() => _home.End("an internal fault ended this call, or the mesh has ended");
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
@@ -77,17 +66,20 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         switch (message)
         {
             case Loaded m: OnLoaded(m); break;
-            case ICommand when _fault is not null && !_isLoaded: Load(); Stash.Stash(); break;
+            case AwaitCatchUp m: _home.Sync.CatchUp.Wait(Sender, m.Within); break;
+            case ICommand when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case ICommand when !_isLoaded: Stash.Stash(); break;
-            case IWrite m: OnWrite(m); break;
+            case AwaitCopies m: _home.Sync.Copies.Begin(Sender, m.Members, m.Within); break;
+            case IWrite m: OnWrite(m, Sender); break;
             case ICommand m: OnRead(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
             case Serve: OnServe(); break;
-            case LinkTable m: OnLinks(m); break;
-            case MembersProtocol.MembersChanged m: OnMembers(m); break;
-            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.OnHeard(m, _shares)); break;
-            case Said m when m.Network == _home.Network: IfLoaded(() => _home.OnSaid(m)); break;
+            case HomeCounted m: OnHomeCounted(m.IsAlone); break;
+            case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
+            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m.Members.Select(member => (member.Id, member.Capabilities)))); break;
+            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Sync.OnHeard(m, _shares)); break;
+            case Said m when m.Network == _home.Network: IfLoaded(() => _home.Sync.OnSaid(m)); break;
             case StoredByTab m when m.Record.Network == _home.Network: IfLoaded(() => _home.Tabs.OnStore(m.Record)); break;
             case TabCame m when m.Network == _home.Network: IfLoaded(_home.OnTabCame); break;
             case Said or StoredByTab or TabCame: break;      // of a network that was home
@@ -95,10 +87,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
-    }
 
-    private HomeDocuments Open(NetworkName home) =>
-        new(_mesh, _view, home, _networks, _memory, _clock, _random, Self, () => MeshLog.DocumentsFull.To(_log));
+        _home.Count();
+    }
 
     // What others say before is found by comparing afterwards.
     private void IfLoaded(Action then)
@@ -110,77 +101,90 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private void Load()
     {
         _fault = null;
-        NetworkName home = _home.Network;
-        ValueTask<IReadOnlyList<StoredEntry>> load = _mesh.Ports.Documents.LoadAsync(home);
-        if (load.IsCompletedSuccessfully)
-            OnLoaded(new(home, load.Result, Error: null));
+        HomeDocuments home = _home;
+        IDocumentStorage storage = _context.Mesh.Ports.Documents;
+        if (storage is IIndexedDocumentStorage indexed)
+            Await(indexed.LoadIndexAsync(home.Network));
         else
-            load.AsTask().PipeTo(
-                Self, useConfigureAwait: true, success: found => new Loaded(home, found, Error: null),
-                failure: error => new Loaded(home, null, error));
+            Await(storage.LoadAsync(home.Network));
+
+        void Await<T>(ValueTask<IReadOnlyList<T>> load)
+            where T : class
+        {
+            if (load.IsCompletedSuccessfully)
+                OnLoaded(new(home, load.Result, Error: null));
+            else
+                load.AsTask().PipeTo(
+                    Self, useConfigureAwait: true, success: found => new Loaded(home, found, Error: null), failure: error => new Loaded(home, null, error));
+        }
     }
 
     private void OnLoaded(Loaded loaded)
     {
-        if (loaded.Network != _home.Network || _isLoaded)
+        if (loaded.Home != _home || _isLoaded)
             return;
-        if (loaded.Found is null)
+        _fault = loaded.Found is null ? loaded.Error!.Message : TryRestore(loaded.Found);
+        _isLoaded = _fault is null;
+        _home.Sync.CatchUp.Begin();
+        if (_isLoaded)
         {
-            _fault = loaded.Error!.Message;
-            MeshLog.DocumentsUnusable.To(_log, _fault);
-            RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
+            Stash.UnstashAll();
             return;
         }
 
-        _isLoaded = true;
-        _home.Restore(loaded.Found);
-        Stash.UnstashAll();
+        MeshLog.DocumentsUnusable.To(_context.Log, _fault);
+        RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
+    }
+
+    // The rows are read before the first one is taken, so a failure leaves the book empty for the next try.
+    private string? TryRestore(IReadOnlyList<object> rows)
+    {
+        try
+        {
+            _home.Restore(rows);
+            return null;
+        }
+        catch (IOException error)
+        {
+            return error.Message;
+        }
     }
 
     private void OnMoveHome(NetworkName home)
     {
         if (home == _home.Network)
             return;
-        EndCalls("the mesh has another home network now");
+        _home.End("the mesh has another home network now");
         RefuseStashed(new(MeshErrors.Internal, "the mesh has another home network now; try again there"));
-        _memory.Links = LinkTable.Empty;
-        _memory.Members = [];
+        _context.Memory.Clear();
+        _context.View.DocumentCatchUp = CatchUpState.Pending;
         _isLoaded = false;
-        _home = Open(home);
+        _home = new(_context, home);
         Load();
     }
 
     // Until the network's actors are there nobody hears it; they say when they begin.
-    private void OnServe() => _networks.Tell(
-        new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
-
-    private void OnLinks(LinkTable links)
+    private void OnServe()
     {
-        if (links.ChangesSince(_memory.Links).Any(change => change is LinkChange.Opened))
-            IfLoaded(_home.Comparisons.Soon);
-        _memory.Links = links;
+        _context.Networks.Tell(
+            new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
+        IfLoaded(_home.Sync.CatchUp.Begin);
     }
 
-    private void OnMembers(MembersProtocol.MembersChanged changed)
+    private void OnHomeCounted(bool isAlone)
     {
-        ImmutableArray<PeerId> before = _memory.Members;
-        _memory.Members =
-            [.. changed.Members.Where(member => member.Capabilities.Contains(Capabilities.Documents)).Select(member => member.Id)];
-        if (_memory.Members.Any(member => !before.Contains(member)))
-            IfLoaded(_home.Comparisons.Soon);
+        _context.Memory.IsAlone = isAlone;
+        if (isAlone)
+            IfLoaded(_home.Sync.CatchUp.OnAlone);
     }
+
+    private void OnMembers(bool isAnyNew) => IfLoaded(() => _home.Sync.OnMembers(isAnyNew));
 
     private void OnRead(ICommand command)
     {
         try
         {
-            Sender.Tell(command switch
-            {
-                Get m => new Found(_home.Writes.Get(m)),
-                GetItems m => _home.Shared.Get(m.Kind, m.Name),
-                List m => _home.Catalogue.List(m.Query, m.Query.After is { } after ? DocumentCatalogue.NameOf(_home.Writes.Parse(after)) : null),
-                _ => throw new InvalidOperationException($"{command.GetType().Name} is no call about documents"),
-            });
+            Sender.Tell(_home.Read(command));
         }
         catch (MeshException refused)
         {
@@ -188,48 +192,12 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         }
     }
 
-    // With and without its owner a name means the same document.
-    private void OnWrite(IWrite write) =>
-        _turns.Add(DhtKey.TryName(_home.Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name, write, Sender);
-
-    private void Run(IWrite call, Action<object> end)
-    {
-        HomeDocuments home = _home;
-        try
-        {
-            switch (call)
-            {
-                case Store m: home.Writes.Store(m, End); break;
-                case Delete m: home.Writes.Delete(m, End); break;
-                case SetReader m: home.Writes.SetReader(m, End); break;
-                case SetItem m: home.Shared.Set(m, End); break;
-                case Count m: home.Shared.Count(m, End); break;
-                case Clear m: home.Shared.Clear(m, End); break;
-                default: throw new InvalidOperationException($"{call.GetType().Name} writes no document");
-            }
-        }
-        catch (MeshException refused)
-        {
-            End(new MeshProtocol.Refused(refused.Code, refused.Message));
-        }
-
-        void End(object answer)
-        {
-            home.Count();
-            end(answer);
-        }
-    }
+    private void OnWrite(IWrite write, IActorRef asker) => _home.Write(write, asker.Tell);
 
     private void RefuseStashed(MeshProtocol.Refused refused)
     {
         foreach (Envelope call in Stash.ClearStash())
             call.Sender.Tell(refused);
-    }
-
-    private void EndCalls(string reason)
-    {
-        _turns.Refuse(new(MeshErrors.Internal, $"{reason}; try again"));
-        _home.End(reason);
     }
 
     private void OnFindForTab(FindForTab find)
@@ -238,5 +206,5 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         Sender.Tell(new ActorClock.Due(() => find.Then(found)));
     }
 
-    private sealed record Loaded(NetworkName Network, IReadOnlyList<StoredEntry>? Found, Exception? Error);
+    private sealed record Loaded(HomeDocuments Home, IReadOnlyList<object>? Found, Exception? Error);
 }

@@ -6,9 +6,50 @@ namespace PeerPigeon.Actors;
 /// <summary>What the actor of the documents was told, and cannot find out by itself. It outlives a fault.</summary>
 internal sealed class StorageMemory
 {
-    /// <summary>The latest snapshot of the home network.</summary>
-    public LinkTable Links { get; set; } = LinkTable.Empty;
+    private ImmutableArray<(PeerId Id, ImmutableArray<string> Capabilities)> _members = [];
 
-    /// <summary>Members of home that have its documents, as far as they are known.</summary>
-    public ImmutableArray<PeerId> Members { get; set; } = [];
+    /// <summary>The latest snapshot of the home network.</summary>
+    public LinkTable Links { get; private set; } = LinkTable.Empty;
+
+    /// <summary>Known members of home that have its documents, and whether each knows causality.</summary>
+    /// <remarks>Neighbours count too: a peer whose clock is far ahead takes every member's announcement for an old one.</remarks>
+    public ImmutableSortedDictionary<PeerId, bool> Holders { get; private set; } = ImmutableSortedDictionary<PeerId, bool>.Empty;
+
+    /// <summary>Whether one of them is of version 0.2.0.</summary>
+    public bool HasLegacyHolder { get; private set; }
+
+    /// <summary>Whether the hub reports no other member.</summary>
+    public bool IsAlone { get; set; }
+
+    /// <returns>Whether a link has opened, or a holder is new.</returns>
+    public bool Set(LinkTable links)
+    {
+        bool hasOpened = links.ChangesSince(Links).Any(change => change is LinkChange.Opened);
+        Links = links;
+        return Update() || hasOpened;
+    }
+
+    /// <returns>Whether a holder is new.</returns>
+    public bool Set(IEnumerable<(PeerId Id, ImmutableArray<string> Capabilities)> members)
+    {
+        _members = [.. members];
+        return Update();
+    }
+
+    public void Clear()
+    {
+        (_members, Links, IsAlone) = ([], LinkTable.Empty, false);
+        Update();
+    }
+
+    private bool Update()
+    {
+        ImmutableSortedDictionary<PeerId, bool> before = Holders;
+        Holders = before.Clear().SetItems(
+            _members.Concat(Links.Entries.Values.Select(link => (Id: link.Peer, Capabilities: link.Capabilities ?? [])))
+                .Where(peer => peer.Capabilities.Contains(Capabilities.Documents))
+                .Select(peer => KeyValuePair.Create(peer.Id, peer.Capabilities.Contains(Capabilities.CausalDocuments))));
+        HasLegacyHolder = Holders.ContainsValue(false);
+        return Holders.Keys.Any(holder => !before.ContainsKey(holder));
+    }
 }

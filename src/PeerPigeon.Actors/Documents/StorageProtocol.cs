@@ -22,7 +22,7 @@ internal static class StorageProtocol
     /// <summary>Read a document; answered with <see cref="Found"/>.</summary>
     public sealed record Get(string Name, DocumentOptions Options) : ICommand;
 
-    /// <summary>Delete a document; answered with <see cref="Found"/>: what there was.</summary>
+    /// <summary>Delete a document; answered with <see cref="Changed"/>.</summary>
     public sealed record Delete(string Name, DocumentOptions Options) : IWrite;
 
     /// <summary>Let a peer read a private document, or no more; answered with <see cref="Found"/>.</summary>
@@ -31,8 +31,35 @@ internal static class StorageProtocol
     /// <summary>List documents; answered with <see cref="DocumentPage"/>.</summary>
     public sealed record List(DocumentQuery Query) : ICommand;
 
-    /// <summary>Read what merges; answered with <see cref="Items"/>.</summary>
-    public sealed record GetItems(DocumentKind Kind, string Name) : ICommand;
+    /// <summary>Read a map or a set, or only the items in some places; answered with <see cref="Items"/>.</summary>
+    public sealed record GetItems(DocumentKind Kind, string Name, IReadOnlyCollection<ulong>? Places = null) : ICommand;
+
+    /// <summary>Read the losing values of a field; answered with <see cref="Items"/>.</summary>
+    public sealed record GetConflicts(string Name, string Field) : ICommand;
+
+    /// <summary>Read a counter; answered with <see cref="Total"/>.</summary>
+    public sealed record GetTotal(string Name) : ICommand;
+
+    /// <summary>Answered with <see cref="StorageUsage"/>.</summary>
+    public sealed record GetUsage : ICommand;
+
+    /// <summary>Find what is encrypted with an earlier network key in a branch of the hash tree; answered with <see cref="Stale"/>.</summary>
+    public sealed record FindStale(int Branch) : ICommand;
+
+    /// <summary>Write a version again with the same value; answered with <see cref="Done"/>.</summary>
+    public sealed record Rewrite(string Name, ulong Place, ulong Id) : IWrite;
+
+    /// <summary>Keep no documents of an owner, or keep them again; answered with <see cref="Total"/>: how many were dropped.</summary>
+    public sealed record Block(PeerId Owner, bool IsBlocked) : IWrite
+    {
+        public string Name => Owner.ToLowerCase().ToString();
+    }
+
+    /// <summary>Answered with <see cref="CaughtUp"/>.</summary>
+    public sealed record AwaitCatchUp(TimeSpan Within) : ICommand;
+
+    /// <summary>Wait until so many other members have this peer's writes on their disks; answered with <see cref="Done"/>.</summary>
+    public sealed record AwaitCopies(int Members, TimeSpan Within) : ICommand;
 
     /// <summary>Write an item of what merges; answered with <see cref="Changed"/>.</summary>
     /// <param name="Kind">Of what.</param>
@@ -41,14 +68,33 @@ internal static class StorageProtocol
     /// <param name="Value">Its value; absent: remove it.</param>
     public sealed record SetItem(DocumentKind Kind, string Name, string Item, RawJson Value) : IWrite;
 
-    /// <summary>Add to a counter; answered with <see cref="Items"/>.</summary>
+    /// <summary>Add to a counter; answered with <see cref="Total"/>.</summary>
     public sealed record Count(string Name, long Amount) : IWrite;
 
     /// <summary>Remove every item; answered with <see cref="Changed"/>.</summary>
     public sealed record Clear(DocumentKind Kind, string Name) : IWrite;
 
     /// <summary>The items that are there.</summary>
-    public sealed record Items(ImmutableArray<(string Item, RawJson Value)> All);
+    public sealed record Items(ImmutableArray<Item> All);
+
+    /// <summary>A field or an element.</summary>
+    public sealed record Item(ulong Place, string Name, RawJson Value);
+
+    public sealed record Total(long Value);
+
+    public sealed record Done;
+
+    public sealed record CaughtUp(CatchUpState State);
+
+    /// <summary>Entries, each with the call that re-encrypts it if this peer may.</summary>
+    public sealed record Stale(ImmutableArray<(StaleEntry Entry, Rewrite? Call)> All);
+
+    /// <summary>Whether the hub reports no other member of home.</summary>
+    public sealed record HomeCounted(bool IsAlone)
+    {
+        public static HomeCounted Of(FallbackProtocol.Assessed assessed) =>
+            new(assessed.HubCount is { } count ? count <= 1 : assessed.Status is { HomePeers: 0, UnreachableHomePeers: 0 });
+    }
 
     /// <summary>Whether something was there before.</summary>
     public sealed record Changed(bool WasThere);

@@ -8,23 +8,27 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 /// <param name="find">What a tab gets under a name.</param>
 /// <param name="tell">Sends it to linked tabs.</param>
-internal sealed class TabFeed(Func<string, DhtRecord?> find, Action<DhtRecord> tell) : IDocumentFeed
+/// <param name="now">The wall clock.</param>
+internal sealed class TabFeed(Func<string, DhtRecord?> find, Action<DhtRecord> tell, Func<long> now) : IDocumentFeed
 {
     // More are known to no tab for long: it forgets what is a day old.
     private const int MostNames = 1024;
 
     private readonly Queue<string> _order = new();
-    private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long?> _names = new(StringComparer.Ordinal);      // and when each was deleted
 
     /// <summary>A tab knows this document.</summary>
     public void Add(string label)
     {
-        if (!_names.Add(label))
+        if (!_names.TryAdd(label, null))
             return;
         _order.Enqueue(label);
         if (_order.Count > MostNames)
             _names.Remove(_order.Dequeue());
     }
+
+    /// <summary>When a document that tabs know was deleted; the store keeps no trace of its name. Null: it was not.</summary>
+    public long? DeletedAt(string label) => _names.GetValueOrDefault(label);
 
     /// <summary>Another tab is linked; it may have old copies.</summary>
     public void TellAll()
@@ -34,16 +38,12 @@ internal sealed class TabFeed(Func<string, DhtRecord?> find, Action<DhtRecord> t
     }
 
     /// <inheritdoc />
-    public void Tell(string label, DocumentChange change)
+    public void Tell(string label, Lazy<DocumentChange> change)
     {
-        if (_names.Contains(label))
-            Tell(label);
-    }
-
-    /// <inheritdoc />
-    public void Tell(DocumentKind kind, Func<string, bool> isNamed)
-    {
-        // Tabs know nothing of what merges.
+        if (!_names.ContainsKey(label))
+            return;
+        _names[label] = change.Value.IsDeleted ? now() : null;
+        Tell(label);
     }
 
     private void Tell(string label)

@@ -49,6 +49,9 @@ public static class MeshProbe
     /// <summary>Why records could not be written to disk the last time; null: they could, or are kept in memory alone.</summary>
     public static string? StorageFaultOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageFault();
 
+    /// <summary>Says that the store of documents, its file or its disk is nearly full; null: none is.</summary>
+    public static string? StorageShortageOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageShortage;
+
     // Whoever is not there any more, or not yet, is not wedged; only the mesh itself must be there.
     private static async Task<bool> AnswersAsync(IActorRef mesh, string path, TimeSpan bound, CancellationToken stop)
     {

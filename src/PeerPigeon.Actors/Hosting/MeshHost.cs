@@ -147,6 +147,7 @@ internal sealed class MeshHost
                     Path.Combine(directory, SqliteDocumentStorage.FileName),
                     new() { Sync = settings.Dht.Sync, MaxFileBytes = settings.Dht.FileBytes }, warning => MeshLog.RecordsDamaged.To(log, warning));
                 Mesh.StorageFault = () => _records.Fault ?? _documents.Fault;
+                Mesh.DiskShortage = () => _documents.Shortage;
             }
 
             _cipher = _key is null ? null : OpenCipher(log);

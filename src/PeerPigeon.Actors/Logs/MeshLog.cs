@@ -105,6 +105,22 @@ public static class MeshLog
         new(1505, nameof(DocumentsFull)), LogLevel.WarningLevel,
         "Documents of other members are missing here, because there is no room (storage.documents, storage.bytes): delete some, or raise the bound at every member");
 
+    /// <summary>Documents that an earlier version stored no longer fit their signatures.</summary>
+    public static readonly LogLine DocumentsDamaged = new(
+        new(1506, nameof(DocumentsDamaged)), LogLevel.WarningLevel,
+        "Stored documents are damaged ({Count}); they are dropped, and fetched again from other members");
+
+    /// <summary>A peer without a state directory writes a document that it owns; said once.</summary>
+    public static readonly LogLine DocumentsOrphaned = new(
+        new(1507, nameof(DocumentsOrphaned)), LogLevel.WarningLevel,
+        "Document '{Name}' belongs to an id that ends with this process, and then stays at every member with nobody able to delete it; "
+        + "give the peer a state directory, or the document the shared space or a time to live");
+
+    /// <summary>A member's clock is more than two minutes off this peer's; said once an hour for each member.</summary>
+    public static readonly LogLine ClockDiffers = new(
+        new(1508, nameof(ClockDiffers)), LogLevel.WarningLevel,
+        "The clock of member {Peer} is {Seconds} s {Direction} this peer's; concurrent writes are ordered, and documents expire, by the clocks: set them");
+
     /// <summary>A hub does not let the peer into a network, for example; said once for each reason and connection.</summary>
     public static readonly LogLine HubRefused = new(
         new(1604, nameof(HubRefused)), LogLevel.WarningLevel, "Hub {Hub} refuses what {Peer} asks for: {Reason}");
@@ -147,6 +163,7 @@ public static class MeshLog
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,
         WebRtcTrouble, DirectLinksLocal, OpenFileLimit, FallbackChanged, FellBackUnasked, NameMistakable, KeyOutdated,
         PeerRefused, KeyMissed, PeerUnreachable, MessagesMissed, NeighbourSkips, StreamLost, BridgeNotGranted, RecordsNotDurable, ShardLost,
-        SubscriberThrew, DocumentsUnusable, DocumentsFull, HubJoined, HubLost, IdInUse, HubRefused, WaitingForOthers,
+        SubscriberThrew, DocumentsUnusable, DocumentsFull, DocumentsDamaged, DocumentsOrphaned, ClockDiffers, HubJoined, HubLost, IdInUse,
+        HubRefused, WaitingForOthers,
     ];
 }

@@ -85,7 +85,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SendBytes m: _networks.Forward(new NetworkProtocol.SendBinaryTo(Status.NetworkName, m.To, m.Bytes)); break;
             case MeetNewcomers m: _networks.Forward(new NetworkProtocol.MeetNewcomers(Status.OriginalNetworkName, m.Hub)); break;
             case SendStream m: _networks.Forward(new NetworkProtocol.OpenStreamTo(m.Network ?? Status.NetworkName, m.To, m.Stream)); break;
-            case FallbackProtocol.Assessed m when IsConnected: _report.On(m); break;
+            case FallbackProtocol.Assessed m when IsConnected: _report.On(m); _storage.Tell(StorageProtocol.HomeCounted.Of(m)); break;
             case FallbackProtocol.Assessed: break;
             case FallbackProtocol.Switched m: OnSwitched(m); break;
             case FallbackProtocol.Allowed m when Sender.Equals(_fallback): OnAllowed(m.Number); break;

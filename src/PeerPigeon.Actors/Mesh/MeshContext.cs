@@ -56,7 +56,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
         Protocol.Capabilities.Routing, Protocol.Capabilities.Members, Protocol.Capabilities.Dht, Protocol.Capabilities.DhtBatches,
         Protocol.Capabilities.SharedSignatures, Protocol.Capabilities.LinkRecords, Protocol.Capabilities.Documents,
-        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams,
+        Protocol.Capabilities.Backlog, Protocol.Capabilities.Streams, Protocol.Capabilities.CausalDocuments,
         .. Ports.Key is null ? ImmutableArray<string>.Empty : [Protocol.Capabilities.Signatures, Protocol.Capabilities.TakeOver],
         .. Ports is { Key: not null, Cipher: not null } ? [Protocol.Capabilities.Hpke] : ImmutableArray<string>.Empty,
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),

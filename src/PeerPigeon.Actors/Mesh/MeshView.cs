@@ -116,6 +116,12 @@ public sealed class MeshView
     /// <summary>Changes of documents that no other member is known to have.</summary>
     internal volatile int PendingDocuments;
 
+    /// <summary>Whether this peer has the documents that its home network has.</summary>
+    internal volatile CatchUpState DocumentCatchUp;
+
+    /// <summary>Says that the store of documents is nearly full; null: it is not.</summary>
+    internal volatile string? DocumentShortage;
+
     /// <summary>Who hears of changes of documents.</summary>
     internal DocumentFeeds DocumentFeeds { get; } = new();
 

@@ -131,6 +131,12 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>Why records could not be written the last time; null: they could, or are kept in memory alone.</summary>
     internal Func<string?> StorageFault { get; set; } = static () => null;
 
+    /// <summary>Says that the file of the documents, or its disk, is nearly full; null: neither is.</summary>
+    internal Func<string?> DiskShortage { get; set; } = static () => null;
+
+    /// <summary>Says that documents will soon find no room; null: they will not.</summary>
+    internal string? StorageShortage => _view.DocumentShortage ?? DiskShortage();
+
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
     internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];
 

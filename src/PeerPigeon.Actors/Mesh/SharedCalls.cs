@@ -15,8 +15,7 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
 {
     public string Name => name;
 
-    public async Task<T> GetAsync(CancellationToken cancellationToken = default) =>
-        Read(await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name), cancellationToken));
+    public abstract Task<T> GetAsync(CancellationToken cancellationToken = default);
 
     public Task ClearAsync(CancellationToken cancellationToken = default) =>
         AskAsync<StorageProtocol.Changed>(new StorageProtocol.Clear(kind, name), cancellationToken);
@@ -29,7 +28,36 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         return ReadAsync(feed, cancellationToken);
     }
 
-    protected abstract T Read(StorageProtocol.Items items);
+    /// <summary>What reads the value for one subscription, given the places of the items that have changed; null: any may have.</summary>
+    protected virtual Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> Follow() => (_, stop) => GetAsync(stop);
+
+    protected async Task<ImmutableArray<StorageProtocol.Item>> ItemsAsync(IReadOnlyCollection<ulong>? places, CancellationToken stop) =>
+        (await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name, places), stop)).All;
+
+    /// <summary>Reads only the items that have changed, after all of them the first time.</summary>
+    /// <param name="apply">Makes the value of the one before, the items that went and those that came.</param>
+    /// <param name="empty">The value without items.</param>
+    protected Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> FollowItems(
+        Func<T, IReadOnlyList<StorageProtocol.Item>, IReadOnlyList<StorageProtocol.Item>, T> apply, T empty)
+    {
+        Dictionary<ulong, StorageProtocol.Item> known = [];
+        (T value, bool isFirst) = (empty, true);
+        return async (places, stop) =>
+        {
+            (places, isFirst) = (isFirst ? null : places, false);
+            ImmutableArray<StorageProtocol.Item> came = await ItemsAsync(places, stop);
+            List<StorageProtocol.Item> went = [];
+            foreach (ulong place in places ?? [.. known.Keys])
+            {
+                if (known.Remove(place, out StorageProtocol.Item? item))
+                    went.Add(item);
+            }
+
+            foreach (StorageProtocol.Item item in came)
+                known[item.Place] = item;
+            return value = apply(value, went, came);
+        };
+    }
 
     protected Task<TAnswer> AskAsync<TAnswer>(StorageProtocol.ICommand command, CancellationToken stop) => storage.AskAsync<TAnswer>(command, stop);
 
@@ -41,8 +69,9 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         storage.Feeds.Hold(feed);
         try
         {
-            while (await feed.WaitAsync(stop))
-                yield return await GetAsync(stop);
+            Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> read = Follow();
+            while (true)
+                yield return await read(await feed.WaitAsync(stop), stop);
         }
         finally
         {
@@ -68,8 +97,20 @@ internal sealed class SharedMap(StorageCalls storage, string name)
         return SetAsync(field, default(RawJson), cancellationToken);
     }
 
-    protected override ImmutableSortedDictionary<string, JToken> Read(StorageProtocol.Items items) =>
-        items.All.ToImmutableSortedDictionary(item => item.Item, item => item.Value.ToToken(), StringComparer.Ordinal);
+    public override Task<ImmutableSortedDictionary<string, JToken>> GetAsync(CancellationToken cancellationToken = default) =>
+        Follow()(null, cancellationToken);
+
+    public async Task<ImmutableArray<JToken>> GetConflictsAsync(string field, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(field);
+        StorageProtocol.Items items = await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetConflicts(Name, field), cancellationToken);
+        return [.. items.All.Select(item => item.Value.ToToken())];
+    }
+
+    protected override Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<ImmutableSortedDictionary<string, JToken>>> Follow() => FollowItems(
+        static (map, went, came) =>
+            map.RemoveRange(went.Select(item => item.Name)).SetItems(came.Select(item => KeyValuePair.Create(item.Name, item.Value.ToToken()))),
+        ImmutableSortedDictionary.Create<string, JToken>(StringComparer.Ordinal));
 }
 
 /// <inheritdoc cref="ISharedSet" />
@@ -88,8 +129,23 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
         return await SetAsync(await ItemOfAsync(ApplicationJson.Write(element), cancellationToken), default, cancellationToken);
     }
 
-    protected override ImmutableArray<JToken> Read(StorageProtocol.Items items) =>
-        [.. items.All.OrderBy(item => item.Value.ToString(), StringComparer.Ordinal).Select(item => item.Value.ToToken())];
+    public override Task<ImmutableArray<JToken>> GetAsync(CancellationToken cancellationToken = default) => Follow()(null, cancellationToken);
+
+    protected override Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<ImmutableArray<JToken>>> Follow()
+    {
+        SortedDictionary<(string Text, ulong Place), JToken> elements = new(Comparer<(string Text, ulong Place)>.Create(
+            static (left, right) => string.CompareOrdinal(left.Text, right.Text) is not 0 and var order ? order : left.Place.CompareTo(right.Place)));
+        return FollowItems(
+            (_, went, came) =>
+            {
+                foreach (StorageProtocol.Item item in went)
+                    elements.Remove((item.Value.ToString(), item.Place));
+                foreach (StorageProtocol.Item item in came)
+                    elements[(item.Value.ToString(), item.Place)] = item.Value.ToToken();
+                return [.. elements.Values];
+            },
+            []);
+    }
 
     // An element's item is its hash, so that the order of an object's members does not matter.
     private async Task<string> ItemOfAsync(RawJson value, CancellationToken stop)
@@ -103,8 +159,7 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
         ArrayBufferWriter<byte> rounded = new();
         CanonicalJson.TryWrite(value, rounded, out _);
         string former = Convert.ToHexStringLower(SHA256.HashData(rounded.WrittenSpan));
-        StorageProtocol.Items items = await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(DocumentKind.Set, Name), stop);
-        return items.All.Any(item => item.Item == former && CanonicalJson.AreEqual(item.Value, value)) ? former : hash;
+        return (await ItemsAsync(places: null, stop)).Any(item => item.Name == former && CanonicalJson.AreEqual(item.Value, value)) ? former : hash;
     }
 }
 
@@ -112,7 +167,8 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
 internal sealed class SharedCounter(StorageCalls storage, string name) : SharedCalls<long>(storage, DocumentKind.Counter, name), ISharedCounter
 {
     public async Task<long> AddAsync(long amount = 1, CancellationToken cancellationToken = default) =>
-        Read(await AskAsync<StorageProtocol.Items>(new StorageProtocol.Count(Name, amount), cancellationToken));
+        (await AskAsync<StorageProtocol.Total>(new StorageProtocol.Count(Name, amount), cancellationToken)).Value;
 
-    protected override long Read(StorageProtocol.Items items) => items.All.Sum(item => SharedWrites.SumOf(item.Value));
+    public override async Task<long> GetAsync(CancellationToken cancellationToken = default) =>
+        (await AskAsync<StorageProtocol.Total>(new StorageProtocol.GetTotal(Name), cancellationToken)).Value;
 }

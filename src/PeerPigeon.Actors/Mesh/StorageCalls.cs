@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -12,6 +13,46 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
     public NetworkName NetworkName => view.Status.OriginalNetworkName;
 
     public int PendingCount => view.PendingDocuments;
+
+    public CatchUpState CatchUp => view.DocumentCatchUp;
+
+    public async Task<CatchUpState> WaitUntilCaughtUpAsync(TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        (await AskAsync<StorageProtocol.CaughtUp>(new StorageProtocol.AwaitCatchUp(Checked(timeout)), cancellationToken)).State;
+
+    public Task WaitForCopiesAsync(int members, TimeSpan timeout, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(members, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(members, 1000);
+        return AskAsync<StorageProtocol.Done>(new StorageProtocol.AwaitCopies(members, Checked(timeout)), cancellationToken);
+    }
+
+    public Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default) =>
+        AskAsync<StorageUsage>(new StorageProtocol.GetUsage(), cancellationToken);
+
+    public async Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) =>
+        (int)(await AskAsync<StorageProtocol.Total>(new StorageProtocol.Block(owner, IsBlocked: true), cancellationToken)).Value;
+
+    public Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) =>
+        AskAsync<StorageProtocol.Total>(new StorageProtocol.Block(owner, IsBlocked: false), cancellationToken);
+
+    public async Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default)
+    {
+        const int AtOnce = 32;      // so many share a commit
+        var rewritten = 0;
+        List<StaleEntry> left = [];
+        for (var branch = 0; branch < DocumentStore.Width; branch++)
+        {
+            StorageProtocol.Stale stale = await AskAsync<StorageProtocol.Stale>(new StorageProtocol.FindStale(branch), cancellationToken);
+            foreach (StorageProtocol.Rewrite[] chunk in stale.All.Select(one => one.Call).OfType<StorageProtocol.Rewrite>().Chunk(AtOnce))
+                rewritten += (await Task.WhenAll(chunk.Select(call => AskAsync<StorageProtocol.Done>(call, cancellationToken)))).Length;
+            // Looked for again: a member that still has the earlier key may have written meanwhile.
+            if (!stale.All.IsEmpty)
+                stale = await AskAsync<StorageProtocol.Stale>(new StorageProtocol.FindStale(branch), cancellationToken);
+            left.AddRange(stale.All.Select(one => one.Entry));
+        }
+
+        return new(rewritten, [.. left.OrderBy(entry => entry.Name, StringComparer.Ordinal)]);
+    }
 
     public async Task<Document> StoreAsync(string name, JToken value, StoreOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -39,7 +80,7 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
             // A document that is there stays in its space.
             StoreOptions guarded = before is null
                 ? (options ?? StoreOptions.Default) with { IfVersion = "" }
-                : new() { IfVersion = before.Version };
+                : new() { IfVersion = before.Version, TimeToLive = options?.TimeToLive };
             return new(await StoreAsync(name, value, guarded, cancellationToken), IsConflict: false);
         }
         catch (MeshException error) when (error.Code == MeshErrors.Conflict)
@@ -51,8 +92,8 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
     public async Task<bool> DeleteAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return (await AskAsync<StorageProtocol.Found>(
-            new StorageProtocol.Delete(name, options ?? DocumentOptions.Default), cancellationToken)).Document is not null;
+        return (await AskAsync<StorageProtocol.Changed>(
+            new StorageProtocol.Delete(name, options ?? DocumentOptions.Default), cancellationToken)).WasThere;
     }
 
     public Task<Document> GrantAsync(string name, PeerId reader, CancellationToken cancellationToken = default) =>
@@ -99,6 +140,13 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
         {
             Feeds.Remove(feed);
         }
+    }
+
+    private static TimeSpan Checked(TimeSpan timeout)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(timeout, TimeSpan.FromDays(1));
+        return timeout;
     }
 
     private static string Checked(string name)

@@ -201,6 +201,7 @@ public static class MeshMeters
     private static void DefineDocuments()
     {
         Gauge("peerpigeon.documents.held", "{document}", "Documents, parts, items and deletions held", mesh => mesh.Counters.Documents.Held);
+        Gauge("peerpigeon.documents.size", "By", "What the held entries count for in storage.bytes", mesh => mesh.Counters.Documents.Bytes);
         Gauge(
             "peerpigeon.documents.pending", "{document}", "Changes made here that no other member is known to have",
             mesh => mesh.Counters.Documents.Pending);

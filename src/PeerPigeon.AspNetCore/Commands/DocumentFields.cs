@@ -8,11 +8,28 @@ internal static class DocumentFields
     /// <summary>Documents on one page at most.</summary>
     public const int MaxLimit = 1000;
 
+    /// <summary>Members whose copies are awaited at most.</summary>
+    public const int MaxCopies = 1000;
+
+    /// <summary>How long copies are awaited, and how long at most: the command line waits no longer for an answer.</summary>
+    public const int TimeoutSeconds = 30, MaxTimeoutSeconds = 60;
+
+    /// <summary>The longest time to live: 100 years.</summary>
+    public const long MaxTtlSeconds = 36_500L * 24 * 60 * 60;
+
     /// <summary>The values of <c>space</c>.</summary>
     public static IReadOnlyList<string> Spaces { get; } = ["private", "public", "shared", "frozen"];
 
-    /// <summary><c>space</c>, <c>ifVersion</c>.</summary>
-    public static StoreOptions StoreOptions(CommandFields fields) => new() { Space = SpaceOf(fields), IfVersion = fields.OptionalText("ifVersion") };
+    /// <summary><c>space</c>, <c>ifVersion</c>, <c>ttl</c> (seconds).</summary>
+    public static StoreOptions StoreOptions(CommandFields fields) => new()
+    {
+        Space = SpaceOf(fields),
+        IfVersion = fields.OptionalText("ifVersion"),
+        TimeToLive = fields.OptionalNumber("ttl", 1, MaxTtlSeconds) is { } seconds ? TimeSpan.FromSeconds(seconds) : null,
+    };
+
+    /// <summary><c>timeout</c> (seconds).</summary>
+    public static TimeSpan Timeout(CommandFields fields) => TimeSpan.FromSeconds(fields.OptionalNumber("timeout", 1, MaxTimeoutSeconds) ?? TimeoutSeconds);
 
     /// <summary><c>owner</c> (a peer id), <c>space</c>, <c>ifVersion</c>.</summary>
     public static DocumentOptions Options(CommandFields fields) => new()

@@ -27,7 +27,11 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
             body["detail"] = ready.Detail;
             body["hub"] = ready.HasHub;
             body["links"] = ready.Links;
-            body["storage"] = new JObject { ["status"] = ready.StorageFault is null ? "ok" : "failing", ["detail"] = ready.StorageFault };
+            body["storage"] = new JObject
+            {
+                ["status"] = ready.StorageFault is not null ? "failing" : ready.StorageShortage is not null ? "nearly-full" : "ok",
+                ["detail"] = ready.StorageFault ?? ready.StorageShortage,
+            };
         }
 
         return AnswerAsync(http, ready.IsReady, body);

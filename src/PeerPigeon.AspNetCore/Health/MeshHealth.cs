@@ -5,11 +5,15 @@ namespace PeerPigeon.AspNetCore;
 
 /// <summary>Whether others can be reached through a mesh.</summary>
 /// <param name="IsReady">Whether they can, or could until a moment ago.</param>
-/// <param name="Detail">In a word: ready, grace, waiting, disconnected.</param>
+/// <param name="Detail">In a word: ready, grace, syncing, waiting, disconnected.</param>
 /// <param name="HasHub">Whether the hub connection stands.</param>
 /// <param name="Links">Open links.</param>
 /// <param name="StorageFault">Why records could not be written the last time; null: they could.</param>
-internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, int Links, string? StorageFault);
+internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, int Links, string? StorageFault)
+{
+    /// <summary>Says that documents will soon find no room; null: they will not.</summary>
+    public string? StorageShortage { get; init; }
+}
 
 /// <summary>The health of one mesh: whether it turns, and whether it reaches anybody. Neither has a hair trigger.</summary>
 internal sealed class MeshHealth
@@ -49,7 +53,7 @@ internal sealed class MeshHealth
             return _probe is { IsCompleted: false } ? _probe : _probe = MeshProbe.AskAsync(_mesh, LiveBound);
     }
 
-    /// <summary>Whether a hub or a peer can be reached.</summary>
+    /// <summary>Whether a hub or a peer can be reached, and the documents have caught up.</summary>
     public MeshReadiness Ready()
     {
         MeshStatus status = _mesh.GetStatus();
@@ -63,7 +67,12 @@ internal sealed class MeshHealth
                 : "waiting";
         }
 
-        return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh));
+        if (detail is "ready" or "grace" && _mesh.Storage.CatchUp == CatchUpState.Pending)
+            detail = "syncing";
+        return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
+        {
+            StorageShortage = MeshProbe.StorageShortageOf(_mesh),
+        };
     }
 
     private static bool IsGood(MeshStatus status) => status.Connected || status.ConnectedCount > 0;

@@ -45,11 +45,11 @@ public static class PeerPigeonHealthChecks
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
         {
             MeshReadiness ready = health.Ready();
-            string detail = ready.StorageFault ?? ready.Detail;
+            string? trouble = ready.StorageFault ?? ready.StorageShortage;
             return Task.FromResult(
                 !ready.IsReady ? new(context.Registration.FailureStatus, ready.Detail)
-                : ready.StorageFault is null ? HealthCheckResult.Healthy(detail)
-                : HealthCheckResult.Degraded(detail));
+                : trouble is null ? HealthCheckResult.Healthy(ready.Detail)
+                : HealthCheckResult.Degraded(trouble));
         }
     }
 }

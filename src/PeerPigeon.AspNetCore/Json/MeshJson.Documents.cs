@@ -1,5 +1,6 @@
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
@@ -26,6 +27,12 @@ internal static partial class MeshJson
                 document.History.Select(past => new JObject { ["writer"] = past.Writer.ToString(), ["timestamp"] = past.Time }));
         if (document.Metadata is { } metadata)
             json["metadata"] = metadata.DeepClone();
+        if (!document.Conflicts.IsEmpty)
+            json["conflicts"] = new JArray(document.Conflicts.Select(Of));
+        if (document.Expires is { } expires)
+            json["expires"] = expires;
+        if (document.IsProvisional)
+            json["provisional"] = true;
         return json;
     }
 
@@ -47,6 +54,7 @@ internal static partial class MeshJson
         ["documents"] = new JArray(page.Documents.Select(Of)),
         ["next"] = page.Next,
         ["pending"] = storage.PendingCount,
+        ["unreadable"] = page.Unreadable,
         ["networkName"] = storage.NetworkName.Value,
     };
 
@@ -56,6 +64,31 @@ internal static partial class MeshJson
         ["document"] = change.Document is null ? null : Of(change.Document),
         ["isDeleted"] = change.IsDeleted,
     };
+
+    public static JObject Of(StorageUsage usage, IMeshStorage storage) => new()
+    {
+        ["networkName"] = storage.NetworkName.Value,
+        ["catchUp"] = storage.CatchUp == CatchUpState.TimedOut ? "timed-out" : storage.CatchUp.ToString().ToLowerInvariant(),
+        ["pending"] = storage.PendingCount,
+        ["entries"] = usage.Entries,
+        ["maxEntries"] = usage.MaxEntries,
+        ["bytes"] = usage.Bytes,
+        ["maxBytes"] = usage.MaxBytes,
+        ["shares"] = new JArray(usage.Shares.Select(share => new JObject
+        {
+            ["kind"] = Of(share.Kind), ["name"] = share.Name, ["owner"] = share.Owner?.ToString(), ["entries"] = share.Entries, ["bytes"] = share.Bytes,
+        })),
+        ["blocked"] = new JArray(usage.BlockedOwners.Select(owner => owner.ToString())),
+    };
+
+    public static JObject Of(ReencryptionResult result) => new()
+    {
+        ["rewritten"] = result.Rewritten,
+        ["left"] = new JArray(result.Left.Select(
+            entry => new JObject { ["kind"] = Of(entry.Kind), ["name"] = entry.Name, ["writer"] = entry.Writer.ToString() })),
+    };
+
+    private static string Of(DocumentKind kind) => kind.ToString().ToLowerInvariant();
 
     private static string Of(DocumentSpace space) => space.ToString().ToLowerInvariant();
 }

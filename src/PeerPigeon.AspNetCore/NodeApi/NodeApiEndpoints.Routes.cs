@@ -77,7 +77,8 @@ internal sealed partial class NodeApiEndpoints
                 ("space", "string", "private, public, shared or frozen; else all."),
                 ("after", "string", "`next` of the page before."),
                 ("limit", "integer", $"Documents on a page, 1 to {DocumentFields.MaxLimit}; else {new DocumentQuery().Limit}."),
-                ("watch", "boolean", "Tell of changes instead. Of the other parameters only `prefix` counts then."),
+                ("watch", "boolean", "Tell of changes instead. Of the other parameters only `prefix` and `current` count then."),
+                ("current", "boolean", "With `watch`: tell of the documents that are there first."),
             ],
             Answers = [(200, typeof(DocumentsBody), Json)],
             Problems = [400, 503],
@@ -88,16 +89,21 @@ internal sealed partial class NodeApiEndpoints
                 + "The ETag is the version: with If-None-Match the answer is 304 while it is the same.",
             Query = [DocumentOwner],
             Answers = [(200, typeof(DocumentBody), Json), (304, null, Json)],
-            Problems = [400, 404, 409, 507],
+            Problems = [400, 404, 409, 412, 503, 507],
         },
         new("PUT", "/api/storage/{**name}", "Write a document", PutDocumentAsync)
         {
             Description = "The body is the value, any JSON. With If-Match it is written only over that version, with If-None-Match: * "
                 + "only if there is none; 412 conflict: somebody was faster.",
             Body = typeof(System.Text.Json.Nodes.JsonNode),
-            Query = [("space", "string", "private, public, shared or frozen; else as the document that is there, and private if there is none.")],
+            Query =
+            [
+                ("space", "string", "private, public, shared or frozen; else as the document that is there, and private if there is none."),
+                ("ttl", "integer", "Seconds after which it is deleted, unless it is written again; else never."),
+                .. Copies,
+            ],
             Answers = [(200, typeof(DocumentBody), Json)],
-            Problems = [400, 403, 409, 412, 413, 507],
+            Problems = [400, 403, 409, 412, 413, 504, 507],
         },
         new("POST", "/api/storage/{**name}", "Let a peer read a private document, or no more", ChangeReadersAsync)
         {
@@ -106,17 +112,19 @@ internal sealed partial class NodeApiEndpoints
             [
                 ("grant", "string", "The id of a peer that is to read it."),
                 ("revoke", "string", "The id of a peer that is to read it no more."),
+                .. Copies,
             ],
             Answers = [(200, typeof(DocumentBody), Json)],
-            Problems = [400, 403, 404, 409, 413, 507],
+            Problems = [400, 403, 404, 409, 413, 504, 507],
         },
         new("DELETE", "/api/storage/{**name}", "Delete a document", DeleteDocumentAsync)
         {
             Description = "With If-Match only that version.",
-            Query = [DocumentOwner],
+            Query = [DocumentOwner, .. Copies],
             Answers = [(200, typeof(DocumentDeletedBody), Json)],
-            Problems = [400, 403, 412, 507],
+            Problems = [400, 403, 412, 504, 507],
         },
+        .. CollectionRoutes(),
         new("PUT", "/api/network", "Choose the home network", async http =>
             await Answer(http, await _commands.SetNetworkAsync((await BodyAsync(http)).Text("networkName"), http.RequestAborted)))
         {

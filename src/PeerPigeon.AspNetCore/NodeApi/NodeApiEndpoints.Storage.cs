@@ -14,7 +14,7 @@ internal sealed partial class NodeApiEndpoints
     {
         CommandFields fields = QueryFields.Of(http.Request, skipsEmpty: true);
         if (fields.OptionalFlag("watch"))
-            await _documents.ServeAsync(http, fields.OptionalText("prefix") ?? "");
+            await _documents.ServeAsync(http, fields.OptionalText("prefix") ?? "", fields.OptionalFlag("current"));
         else
             await Answer(http, MeshJson.Of(await _commands.Storage.ListAsync(DocumentFields.Query(fields), http.RequestAborted), _commands.Storage));
     }
@@ -24,7 +24,10 @@ internal sealed partial class NodeApiEndpoints
         string name = NameOf(http);
         Document document = await _commands.Storage.GetAsync(name, DocumentFields.Options(QueryFields.Of(http.Request)), http.RequestAborted)
             ?? throw DocumentFields.NotFound(name);
-        if (VersionHeaders.IsKnown(http.Request, document.Version))
+        VersionHeaders headers = VersionHeaders.Of(http.Request);
+        if (!headers.Allows(document.Version))
+            await FailPreconditionAsync(http, Unmet(name, document.Version));
+        else if (headers.Excludes(document.Version))
         {
             VersionHeaders.Write(http.Response, document.Version);
             http.Response.StatusCode = StatusCodes.Status304NotModified;
@@ -36,51 +39,71 @@ internal sealed partial class NodeApiEndpoints
     private Task PutDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         StoreOptions options = DocumentFields.StoreOptions(QueryFields.Of(http.Request)) with { IfVersion = version };
-        await AnswerAsync(http, await _commands.Storage.StoreAsync(name, await RequestGuard.ReadValueAsync(http), options, http.RequestAborted));
+        JToken value = await RequestGuard.ReadValueAsync(http);
+        await AnswerAsync(http, await WithCopiesAsync(http, () => _commands.Storage.StoreAsync(name, value, options, http.RequestAborted)));
     });
 
     private Task DeleteDocumentAsync(HttpContext http) => GuardAsync(http, async (name, version) =>
     {
         DocumentOptions options = DocumentFields.Options(QueryFields.Of(http.Request)) with { IfVersion = version };
-        await Answer(http, new JObject { ["deleted"] = await _commands.Storage.DeleteAsync(name, options, http.RequestAborted) });
+        bool isDeleted = await WithCopiesAsync(http, () => _commands.Storage.DeleteAsync(name, options, http.RequestAborted));
+        await Answer(http, new JObject { ["deleted"] = isDeleted });
     });
 
     private async Task ChangeReadersAsync(HttpContext http)
     {
         string name = NameOf(http);
         CommandFields fields = QueryFields.Of(http.Request);
-        await AnswerAsync(http, (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
+        await AnswerAsync(http, await WithCopiesAsync(http, () => (fields.OptionalPeer("grant"), fields.OptionalPeer("revoke")) switch
         {
-            ({ } reader, null) => await _commands.Storage.GrantAsync(name, reader, http.RequestAborted),
-            (null, { } reader) => await _commands.Storage.RevokeAsync(name, reader, http.RequestAborted),
+            ({ } reader, null) => _commands.Storage.GrantAsync(name, reader, http.RequestAborted),
+            (null, { } reader) => _commands.Storage.RevokeAsync(name, reader, http.RequestAborted),
             _ => throw new MeshException(MeshErrors.BadCommand, "the query must be either grant=ID or revoke=ID, with the id of the reader"),
-        });
+        }));
     }
 
     // A write under the conditions of the headers. Without any, a conflict is one of the documents themselves.
     private async Task GuardAsync(HttpContext http, Func<string, string?, Task> writeAsync)
     {
         string name = NameOf(http);
-        string? version = VersionHeaders.Wanted(http.Request);
+        VersionHeaders headers = VersionHeaders.Of(http.Request);
         try
         {
-            if (version == VersionHeaders.Any)
-            {
-                DocumentOptions options = DocumentFields.Options(QueryFields.Of(http.Request));
-                // Where it is written may be another space than where it is now, but for shared ones.
-                if (options.Space != DocumentSpace.Shared)
-                    options = options with { Space = null };
-                version = (await _commands.Storage.GetAsync(name, options, http.RequestAborted))?.Version
-                    ?? throw new MeshException(
-                        MeshErrors.Conflict, $"document '{Printable.Brief(name)}' is not there; leave If-Match out to make it");
-            }
-
-            await writeAsync(name, version);
+            await writeAsync(name, headers.IsEmpty ? null : headers.OnlyVersion ?? await AllowedVersionAsync(http, name, headers));
         }
-        catch (MeshException faster) when (faster.Code == MeshErrors.Conflict && version is not null)
+        catch (MeshException faster) when (faster.Code == MeshErrors.Conflict && !headers.IsEmpty)
         {
-            await Problems.WriteProblemAsync(http, faster.Code, faster.Message, StatusCodes.Status412PreconditionFailed);
+            await FailPreconditionAsync(http, faster.Message);
         }
+    }
+
+    // The version that is there, or empty, if the headers allow it. The write then requires exactly that one.
+    private async Task<string> AllowedVersionAsync(HttpContext http, string name, VersionHeaders headers)
+    {
+        DocumentOptions options = DocumentFields.Options(QueryFields.Of(http.Request));
+        // Where it is written may be another space than where it is now, but for shared ones.
+        if (options.Space != DocumentSpace.Shared)
+            options = options with { Space = null };
+        string? version = (await _commands.Storage.GetAsync(name, options, http.RequestAborted))?.Version;
+        return headers.Allows(version) && !headers.Excludes(version) ? version ?? "" : throw new MeshException(MeshErrors.Conflict, Unmet(name, version));
+    }
+
+    private static string Unmet(string name, string? version) => version is null
+        ? $"document '{Printable.Brief(name)}' is not there; leave If-Match out to make it"
+        : $"document '{Printable.Brief(name)}' is version {version}, which the headers rule out; read it again";
+
+    private static Task FailPreconditionAsync(HttpContext http, string detail) =>
+        Problems.WriteProblemAsync(http, MeshErrors.Conflict, detail, StatusCodes.Status412PreconditionFailed);
+
+    // A write, and then the wait that its query asks for. The query is read first, so that a wrong one writes nothing.
+    private async Task<T> WithCopiesAsync<T>(HttpContext http, Func<Task<T>> writeAsync)
+    {
+        CommandFields fields = QueryFields.Of(http.Request);
+        (long? copies, TimeSpan timeout) = (fields.OptionalNumber("copies", 1, DocumentFields.MaxCopies), DocumentFields.Timeout(fields));
+        T written = await writeAsync();
+        if (copies is { } members)
+            await _commands.Storage.WaitForCopiesAsync((int)members, timeout, http.RequestAborted);
+        return written;
     }
 
     private static Task AnswerAsync(HttpContext http, Document document)

@@ -8,8 +8,8 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>The query of a request as the fields of a command of JSON Lines, where the same options have the same names.</summary>
 internal static class QueryFields
 {
-    private static readonly HashSet<string> Flags = new(StringComparer.Ordinal) { "owned", "homeOnly", "frozen", "watch" };
-    private static readonly HashSet<string> Numbers = new(StringComparer.Ordinal) { "ttl", "limit" };
+    private static readonly HashSet<string> Flags = new(StringComparer.Ordinal) { "owned", "homeOnly", "frozen", "watch", "current", "remove" };
+    private static readonly HashSet<string> Numbers = new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait" };
 
     /// <summary>Reads it. A flag may stand alone. What should be a number or a flag and is none stays a text, and is refused as one.</summary>
     /// <param name="request">The request.</param>

@@ -132,7 +132,10 @@ internal sealed record DocumentBody(
     [property: Description("Whether the writer's key signed it.")] bool Verified,
     [property: Description("Of a private document: ids of the peers that can read it; left out otherwise.")] string[]? Readers,
     [property: Description("The versions before this one, the last one first, at most 8; left out if there are none.")] PastVersionBody[]? History,
-    [property: Description("What a browser tab of 1.1.3 says of a document that it stored; left out otherwise.")] JsonNode? Metadata);
+    [property: Description("What a browser tab of 1.1.3 says of a document that it stored; left out otherwise.")] JsonNode? Metadata,
+    [property: Description("Concurrent versions that lose to this one, until the next write; left out if there are none.")] DocumentBody[]? Conflicts,
+    [property: Description("When its time to live ends, ms since the Unix epoch; left out if it has none.")] long? Expires,
+    [property: Description("True if it was created before its writer had compared, and so loses to any that exists; else left out.")] bool? Provisional);
 
 [Description("An earlier version of a document, as the writers of later ones say.")]
 internal sealed record PastVersionBody(
@@ -155,6 +158,7 @@ internal sealed record DocumentsBody(
     [property: Description("Those of this page, by name.")] DocumentInfoBody[] Documents,
     [property: Description("What the next request says as `after`; null: this was the last page.")] string? Next,
     [property: Description("Changes made here, of whatever document, that no other member is known to have.")] int Pending,
+    [property: Description("Documents that no list has, because this peer lacks the network key of their names.")] int Unreadable,
     [property: Description("The network in which they are.")] string NetworkName);
 
 [Description("What became of a deletion.")]
@@ -177,15 +181,15 @@ internal sealed record LiveBody(
 [Description("Whether the peer reaches anybody.")]
 internal sealed record ReadyBody(
     [property: Description("ready or waiting. What follows is left out for callers from beyond this machine without the token.")] string Status,
-    [property: Description("ready, grace (lost a moment ago), waiting or disconnected.")] string? Detail,
+    [property: Description("ready, grace (lost a moment ago), syncing (documents have not caught up), waiting or disconnected.")] string? Detail,
     [property: Description("Whether the hub connection stands.")] bool? Hub,
     [property: Description("Open links.")] int? Links,
     [property: Description("Whether records can be written to disk.")] StorageBody? Storage);
 
 [Description("The records on disk.")]
 internal sealed record StorageBody(
-    [property: Description("ok, also where nothing is kept on disk, or failing.")] string Status,
-    [property: Description("Why, when they could not be written the last time.")] string? Detail);
+    [property: Description("ok, also where nothing is kept on disk; nearly-full; or failing.")] string Status,
+    [property: Description("What is nearly full, or why they could not be written the last time.")] string? Detail);
 
 [Description("An error (RFC 9457).")]
 internal sealed record ProblemBody(

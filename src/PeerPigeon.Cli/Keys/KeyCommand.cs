@@ -39,8 +39,9 @@ internal static class KeyCommand
             ("How",
             [
                 "1. Rotate, and give the file to every member; each reads it at its next start. Nobody misses anything meanwhile.",
-                "2. When the new key is in use, drop the old ones and give the file to every member again.",
-                "What was stored under a dropped key cannot be read any more: write documents that are as old anew before. A file has room for 8 keys.",
+                "2. When the new key is in use, run pigeon store reencrypt at every member, until it lists nothing as left.",
+                "3. Drop the old keys, and give the file to every member again.",
+                "What is still stored under a dropped key cannot be read any more. A file has room for 8 keys.",
                 "To exclude somebody, make a new key instead: who has this one can find the network, whatever is rotated.",
             ]),
             HelpWithSections.Exits,

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json;
+using System.Text.RegularExpressions;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.CommandLine;
@@ -9,7 +11,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Remote;
 
 /// <summary>A value as somebody gives it to a verb: on the command line, in a file, or on standard input. And back.</summary>
-internal static class GivenValue
+internal static partial class GivenValue
 {
     /// <summary>The value itself; <c>-</c>: it is on standard input.</summary>
     public static readonly Argument<string?> Text = new("VALUE")
@@ -21,18 +23,22 @@ internal static class GivenValue
     /// <summary>The file that has it.</summary>
     public static readonly Option<FileInfo?> File = Values.File("--file", "File with the value, in place of VALUE: JSON, or else a text");
 
+    /// <summary>Whether it is a text, whatever it looks like.</summary>
+    public static readonly Option<bool> AsText = new("--text") { Description = "Take the value as a text, also where it looks like JSON" };
+
     /// <summary>Reads it from where it is.</summary>
     /// <exception cref="CliException">It is nowhere, at two places, or cannot be read.</exception>
     public static async Task<JToken> ReadAsync(string verb, ParseResult parsed, Surroundings around, CancellationToken stop)
     {
+        bool isText = parsed.GetValue(AsText);
         try
         {
             return (parsed.GetValue(Text), parsed.GetValue(File)) switch
             {
                 (null, null) => throw Unusable(verb, "no value given; write VALUE, - for standard input, or --file FILE"),
-                ("-", null) => Typed(await ReadAllAsync(around.In, stop), "standard input"),
-                (string text, null) => JsonText.Typed(text),
-                (null, { } file) => await ReadFileAsync(file, stop),
+                ("-", null) => Typed(await ReadAllAsync(around.In, stop), "standard input", isText),
+                (string text, null) => isText ? new JValue(text) : Typed(verb, text, around),
+                (null, { } file) => await ReadFileAsync(file, isText, stop),
                 _ => throw Unusable(verb, "VALUE and --file exclude one another; leave one of them out"),
             };
         }
@@ -54,21 +60,54 @@ internal static class GivenValue
         around.Out.WriteLine(around.OutIsTerminal ? Printable.Of(text) : text);
     }
 
-    private static async Task<JToken> ReadFileAsync(FileInfo file, CancellationToken stop)
+    private static async Task<JToken> ReadFileAsync(FileInfo file, bool isText, CancellationToken stop)
     {
         await using FileStream stream = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        return Typed(await ReadAllAsync(stream, stop), $"--file '{Values.Shown(file.Name)}'");
+        return Typed(await ReadAllAsync(stream, stop), $"--file '{Values.Shown(file.Name)}'", isText);
     }
 
     // Whatever wrote it: the same lines give the same value, and the end of the last one is no part of it.
-    private static JToken Typed(byte[] bytes, string source)
+    private static JToken Typed(byte[] bytes, string source, bool isText)
     {
         string text = TextFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
         // More often a program that failed before a pipe than what somebody wants to keep.
-        return text.Length > 0
-            ? JsonText.Typed(text.EndsWith('\n') ? text[..^1] : text)
-            : throw new MeshException(MeshErrors.BadContent, $"{source} is empty; for an empty text, give '\"\"' as VALUE");
+        if (text.Length == 0)
+            throw new MeshException(MeshErrors.BadContent, $"{source} is empty; for an empty text, give '\"\"' as VALUE");
+        text = text.EndsWith('\n') ? text[..^1] : text;
+        JToken value = isText ? new JValue(text) : JsonText.Typed(text);
+        return !isText && BrokenJson(text, value) is { } fault
+            ? throw new MeshException(MeshErrors.BadContent, $"{source} begins like JSON, and is none: {fault}; correct it, or add --text")
+            : value;
     }
+
+    // People type texts such as "[draft] plan" there, so it is stored all the same.
+    private static JToken Typed(string verb, string text, Surroundings around)
+    {
+        JToken value = JsonText.Typed(text);
+        if (text.StartsWith('{') && BrokenJson(text, value) is { } fault)
+            around.Error.WriteLine($"pigeon {verb}: warning: VALUE is no JSON ({fault}), so it is taken as a text");
+        return value;
+    }
+
+    // Where something that was read as a text, and begins like an object or an array, stops being JSON; null if it is anything else.
+    private static string? BrokenJson(string text, JToken read)
+    {
+        if (read.Type != JTokenType.String || !BeginsLikeJson().IsMatch(text))
+            return null;
+        try
+        {
+            using JsonDocument parsed = JsonDocument.Parse(text);
+            return "a number is too large";
+        }
+        catch (JsonException error)
+        {
+            return $"line {error.LineNumber + 1}, byte {error.BytePositionInLine + 1} (JSON has no comments, trailing commas or NaN)";
+        }
+    }
+
+    // Also behind comments, and in a Markdown fence.
+    [GeneratedRegex(@"\A(\s|//[^\n]*\n|/\*([^*]|\*+[^*/])*\*+/|```json\s)*[{\[]", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
+    private static partial Regex BeginsLikeJson();
 
     private static async Task<byte[]> ReadAllAsync(Stream stream, CancellationToken stop)
     {

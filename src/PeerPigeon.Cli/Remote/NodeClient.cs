@@ -223,7 +223,7 @@ internal sealed class NodeClient : IDisposable
             {
                 return code == MeshErrors.Unauthorized
                     ? Failed($"{Node} wants its token; put it into {NodeUrl.TokenVariable}, or correct what is there ({code})")
-                    : Failed($"{Printable.Of(NodeAnswer.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})");
+                    : Failed($"{Printable.Of(NodeAnswer.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})", code);
             }
         }
         catch (Exception foreign) when (foreign is FormatException or Newtonsoft.Json.JsonException)
@@ -256,5 +256,5 @@ internal sealed class NodeClient : IDisposable
 
     private string Cause(HttpRequestException fault) => Printable.Of(HttpFault.Cause(fault, _http.BaseAddress!));
 
-    private CliException Failed(string what) => new(ExitCodes.Failed, $"pigeon {_verb}: {what}");
+    private CliException Failed(string what, string? refusal = null) => new(ExitCodes.Failed, $"pigeon {_verb}: {what}") { Refusal = refusal };
 }

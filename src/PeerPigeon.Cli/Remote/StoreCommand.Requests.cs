@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
@@ -15,7 +16,7 @@ internal static partial class StoreCommand
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, Surroundings around)
     {
-        string path = PathOf(parsed, ("space", parsed.GetValue(Space)));
+        string path = PathOf(parsed, ("space", parsed.GetValue(Space)), ("ttl", NumberOf(parsed, Ttl)), CopiesOf(parsed));
         JToken value = await GivenValue.ReadAsync("store put", parsed, around, node.Stopping);
         JObject document = await node.WriteAsync(
             HttpMethod.Put, path, value, parsed.GetValue(IfVersion),
@@ -35,13 +36,15 @@ internal static partial class StoreCommand
             WriteJson("document", around, ("document", document));
         else
             GivenValue.Write(value, around);
+        if (!parsed.GetValue(NodeUrl.Json) && document["conflicts"] is JArray conflicts)
+            around.Error.WriteLine($"pigeon store get: it won over {Counted.Of(conflicts.Count, "concurrent write")}, which --json shows");
     }
 
     private static async Task DeleteAsync(NodeClient node, ParseResult parsed, Surroundings around)
     {
         JObject answer = await node.WriteAsync(
-            HttpMethod.Delete, PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace))), null, parsed.GetValue(IfVersion),
-            ("deleted", JTokenType.Boolean));
+            HttpMethod.Delete, PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace)), CopiesOf(parsed)), null,
+            parsed.GetValue(IfVersion), ("deleted", JTokenType.Boolean));
         string name = parsed.GetValue(Name)!;
         if (parsed.GetValue(NodeUrl.Json))
             WriteJson("deleted", around, ("name", name), ("deleted", answer["deleted"]));
@@ -63,6 +66,8 @@ internal static partial class StoreCommand
                     ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))),
                 ("documents", JTokenType.Array));
             JObject[] documents = [.. NodeAnswer.Objects(page["documents"])];
+            if (isFirst && NodeAnswer.Number(page["unreadable"]) is > 0 and var unreadable)
+                around.Error.WriteLine($"pigeon store list: {Unreadable(unreadable)}");
             if (!json && isFirst)
                 around.Out.WriteLine(documents.Length == 0 ? "no documents" : around.Paint.Dim(DocumentRow.Header));
             foreach (JObject document in documents)
@@ -82,7 +87,8 @@ internal static partial class StoreCommand
 
     private static async Task WatchAsync(NodeClient node, ParseResult parsed, Surroundings around)
     {
-        IAsyncEnumerable<JObject> changes = await node.OpenAsync(Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix))));
+        IAsyncEnumerable<JObject> changes = await node.OpenAsync(
+            Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), ("current", parsed.GetValue(Current) ? "true" : null)));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
             WriteJson("ready", around);
@@ -92,7 +98,7 @@ internal static partial class StoreCommand
         await foreach (JObject change in changes)
         {
             if (json)
-                WriteJson("document-changed", around, [.. change.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
+                WriteJson("document-changed", around, change);
             else
                 around.Out.WriteLine(DocumentRow.OfChange(change, around.OutIsTerminal));
             await around.Out.FlushAsync(node.Stopping);
@@ -113,13 +119,22 @@ internal static partial class StoreCommand
         }
     }
 
-    private static string PathOf(ParseResult parsed, params (string Name, string? Value)[] query) => parsed.GetValue(Name)! switch
+    private static string PathOf(ParseResult parsed, params (string Name, string? Value)[] query) =>
+        PathOf(Path, parsed.GetValue(Name)!, query);
+
+    private static string PathOf(string path, string name, params (string Name, string? Value)[] query) => name switch
     {
         "" => throw new CliException(ExitCodes.Unusable, "pigeon store: NAME is empty; name a document"),
         // Whoever reads a URL takes them for directories, however they are encoded.
         "." or ".." => throw new CliException(ExitCodes.Unusable, "pigeon store: NAME cannot be . or .. alone; choose another, or put @OWNER/ before it"),
-        string name => $"{Path}/{Uri.EscapeDataString(name)}{Query(query)}",
+        _ => $"{path}/{Uri.EscapeDataString(name)}{Query(query)}",
     };
+
+    private static string? NumberOf(ParseResult parsed, Option<int?> option) => parsed.GetValue(option)?.ToString(CultureInfo.InvariantCulture);
+
+    private static (string, string?) CopiesOf(ParseResult parsed) => ("copies", NumberOf(parsed, Copies));
+
+    private static string Unreadable(long count) => $"not listed: {Counted.Of(count, "document")} under a network key that this peer lacks";
 
     private static string Query(params IEnumerable<(string Name, string? Value)> given) =>
         "?" + string.Join('&', given.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));

@@ -52,6 +52,15 @@ internal static partial class StoreCommand
 
     private static readonly Option<int?> Limit = Values.Number("--limit", 1, MostListed, "documents", "Documents at most [default: all]");
 
+    private static readonly Option<int?> Ttl = Values.Number(
+        "--ttl", 1, int.MaxValue, "seconds", "Seconds after which the document is deleted, unless it is written again [default: never]");
+
+    private static readonly Option<int?> Copies = Values.Number(
+        "--copies", 1, DocumentFields.MaxCopies, "members",
+        $"Succeed only when so many other members have the change on their disks, within {DocumentFields.TimeoutSeconds} s [default: do not wait]");
+
+    private static readonly Option<bool> Current = new("--current") { Description = "Tell of the documents that are there first" };
+
     private static readonly (string Title, IReadOnlyList<string> Lines) Spaces = (
         "Spaces",
         [
@@ -66,7 +75,8 @@ internal static partial class StoreCommand
         Verb verb = new("store", "Documents that the members of a network share, through a running peer.")
         {
             NodeVerb.Sub(
-                "store", "put", "Write a document.", around, PutAsync, [Name, GivenValue.Text], [Space, IfVersion, GivenValue.File],
+                "store", "put", "Write a document.", around, PutAsync, [Name, GivenValue.Text],
+                [Space, IfVersion, Ttl, Copies, GivenValue.File, GivenValue.AsText],
                 [
                     "pigeon store put list/milk \"2 l\" --space shared",
                     "pigeon store put settings --file settings.json",
@@ -78,6 +88,7 @@ internal static partial class StoreCommand
                     "Files",
                     [
                         "Of a file and of standard input, byte-order mark and kind of line ends do not count, nor does the end of the last line.",
+                        "One that begins like JSON and is none is refused, with the line of the fault; --text stores it as it is.",
                         "A value has at most 4 MiB of JSON, a private one 3 MiB, unless the peer's settings say otherwise (storage.document-bytes).",
                         "What looks like a number is one: 1.10 comes back as 1.1. To keep it as a text, put it in quotes: '\"1.10\"'.",
                     ])),
@@ -105,11 +116,11 @@ internal static partial class StoreCommand
                         "name     with its owner, if it has one: pigeon store get takes it as it is",
                     ])),
             NodeVerb.Sub(
-                "store", "delete", "Delete a document.", around, DeleteAsync, [Name], [Owner, InSpace, IfVersion],
+                "store", "delete", "Delete a document.", around, DeleteAsync, [Name], [Owner, InSpace, IfVersion, Copies],
                 ["pigeon store delete list/milk"],
                 ["One deleted line: name, deleted (false: there was none)."]),
             NodeVerb.Sub(
-                "store", "watch", "Tell of changes from now on, until Ctrl+C.", around, WatchAsync, [], [Prefix],
+                "store", "watch", "Tell of changes from now on, until Ctrl+C.", around, WatchAsync, [], [Prefix, Current],
                 ["pigeon store watch --prefix list/", "pigeon store watch --json"],
                 [
                     "ready once it listens, then one document-changed line for each change: name, document (as that of pigeon store put;",
@@ -128,6 +139,8 @@ internal static partial class StoreCommand
                 ["One stored line, as that of pigeon store put; document.readers has the ids of those who can read it."]));
         }
 
+        foreach (Verb more in CollectionVerbs(around).Concat(UpkeepVerbs(around)))
+            verb.Subcommands.Add(more);
         verb.Sections = NodeVerb.Help(
             [
                 "pigeon store put list/milk \"2 l\" --space shared --node http://127.0.0.1:8080", "pigeon store get list/milk", "pigeon store list",

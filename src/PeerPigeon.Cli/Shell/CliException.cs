@@ -7,4 +7,7 @@ internal sealed class CliException : Exception
 
     /// <summary>One of <see cref="ExitCodes"/>.</summary>
     public int ExitCode { get; }
+
+    /// <summary>The error code with which a peer refused a request; null if anything else went wrong.</summary>
+    public string? Refusal { get; init; }
 }

@@ -22,9 +22,6 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
     private const int Leaves = Width * Width, LeafShift = 64 - 12;
 
     private readonly SortedDictionary<ulong, ProvenEntry>?[] _leaves = new SortedDictionary<ulong, ProvenEntry>?[Leaves];
-    private readonly ulong[] _leafHashes = new ulong[Leaves];
-    private readonly ulong[] _branchHashes = new ulong[Width];
-    private readonly SortedSet<int> _changedLeaves = [];
 
     /// <summary>Who may write what.</summary>
     public DocumentRules Rules => rules;
@@ -43,6 +40,8 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
 
     /// <summary>All entries, in the order of the tree.</summary>
     public IEnumerable<ProvenEntry> Entries => _leaves.Where(leaf => leaf is not null).SelectMany(leaf => leaf!.Values);
+
+    private HashTree Tree => field ??= new(InLeaf);
 
     /// <summary>The number of a slot in the tree. Parts are in the leaf of their document, so that whoever compares it gets both.</summary>
     public static ulong NumberOf(DocumentSlot slot)
@@ -103,7 +102,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         ulong number = NumberOf(entry.Entry.Slot);
         Remove(number);
         (_leaves[LeafOf(number)] ??= [])[number] = entry;
-        _changedLeaves.Add(LeafOf(number));
+        Tree.Invalidate(LeafOf(number));
         Count++;
         Deletions += entry.Entry.IsDeleted ? 1 : 0;
         Bytes += SizeOf(entry.Entry);
@@ -119,23 +118,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
     public bool Remove(DocumentSlot slot) => Remove(NumberOf(slot));
 
     /// <summary>The hashes of all branches.</summary>
-    public IReadOnlyList<ulong> Branches()
-    {
-        Span<byte> bytes = stackalloc byte[Width * sizeof(ulong)];
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        foreach (int leaf in _changedLeaves)
-            _leafHashes[leaf] = HashOf(_leaves[leaf]);
-        foreach (int branch in _changedLeaves.Select(leaf => leaf / Width).Distinct())
-        {
-            for (var i = 0; i < Width; i++)
-                BinaryPrimitives.WriteUInt64BigEndian(bytes[(i * sizeof(ulong))..], _leafHashes[(branch * Width) + i]);
-            SHA256.HashData(bytes, hash);
-            _branchHashes[branch] = _leafHashes.AsSpan(branch * Width, Width).ContainsAnyExcept(0UL) ? BinaryPrimitives.ReadUInt64BigEndian(hash) : 0;
-        }
-
-        _changedLeaves.Clear();
-        return [.. _branchHashes];
-    }
+    public IReadOnlyList<ulong> Branches() => Tree.Branches();
 
     /// <summary>The hashes of the leaves of a branch.</summary>
     /// <param name="branch">0 to 63.</param>
@@ -143,8 +126,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(branch);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(branch, Width);
-        Branches();
-        return _leafHashes[(branch * Width)..((branch + 1) * Width)];
+        return Tree.LeavesOf(branch);
     }
 
     /// <summary>What is in a leaf: numbers and versions.</summary>
@@ -167,28 +149,12 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
     /// <summary>The leaf of a number.</summary>
     public static int LeafOf(ulong number) => (int)(number >> LeafShift);
 
-    private static ulong HashOf(SortedDictionary<ulong, ProvenEntry>? leaf)
-    {
-        if (leaf is null or { Count: 0 })
-            return 0;
-        byte[] bytes = new byte[leaf.Count * 2 * sizeof(ulong)];
-        Span<byte> rest = bytes;
-        foreach ((ulong number, ProvenEntry entry) in leaf)
-        {
-            BinaryPrimitives.WriteUInt64BigEndian(rest, number);
-            BinaryPrimitives.WriteUInt64BigEndian(rest[sizeof(ulong)..], entry.Entry.Fingerprint);
-            rest = rest[(2 * sizeof(ulong))..];
-        }
-
-        return BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(bytes));
-    }
-
     private bool Remove(ulong number)
     {
         int leaf = LeafOf(number);
         if (_leaves[leaf] is not { } entries || !entries.Remove(number, out ProvenEntry? held))
             return false;
-        _changedLeaves.Add(leaf);
+        Tree.Invalidate(leaf);
         Count--;
         Deletions -= held.Entry.IsDeleted ? 1 : 0;
         Bytes -= SizeOf(held.Entry);

@@ -19,8 +19,14 @@ public interface IDocumentStorage : IAsyncDisposable
 /// <param name="IsPending">Whether it was written here, and no other member is known to have it.</param>
 public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsPending)
 {
-    /// <summary>Whether it is the sum of a counter, and all of it was added here: nobody has a later one.</summary>
+    /// <summary>Whether it is the sum of a counter that was added up here. A mesh no longer sets it: each run begins a new sum.</summary>
     public bool IsWrittenHere { get; init; }
+
+    /// <summary>What an <see cref="IIndexedDocumentStorage"/> returns in place of the entry at the next start.</summary>
+    internal byte[] Index { get; init; } = [];
+
+    /// <summary>Whether this change deletes something. A full store accepts it.</summary>
+    internal bool IsDeletion => Entry?.Entry is null or { IsDeleted: true } or { Kind: DocumentKind.Removal or DocumentKind.Cleared };
 }
 
 /// <summary>Keeps nothing beyond the process. Whoever loads again, after a fault, finds what was there.</summary>

@@ -34,12 +34,14 @@ public sealed class DocumentEntry
 
     private const string PrivateSpace = "private";
 
-    private static readonly MemberNames Names = new("key", "value", "writer", "time", "life", "space", "kind", "item", "parts", "past", "sig");
-    private static readonly string[] Kinds = ["", "map", "set", "counter", "part"];
+    private static readonly MemberNames Names =
+        new("key", "value", "writer", "time", "life", "space", "kind", "item", "parts", "past", "sig", "causal");
+
+    private static readonly string[] Kinds = ["", "map", "set", "counter", "part", "removal", "cleared", "note"];
     private static readonly int MaxValueDepth = ProtocolLimits.Default.MaxDepth - DhtRecord.EnvelopeDepth;
 
     // Told once; a race tells it twice, the same.
-    private byte[]? _hash;
+    private byte[]? _hash, _causalHash;
 
     private DocumentEntry(DhtKey key, RawJson value, PeerId writer, long time, long life)
     {
@@ -91,13 +93,21 @@ public sealed class DocumentEntry
     /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
     public FrameSignature? Signature { get; private init; }
 
-    /// <summary>Which entry it is: whatever has the same slot takes its place.</summary>
-    public DocumentSlot Slot => new(Key.Stored, Kind, Item);
+    /// <summary>Where it is stored: whatever has the same slot takes its place. Concurrent versions of a document have a slot each.</summary>
+    public DocumentSlot Slot => Causality is null ? new(Key.Stored, Kind, Item) : new(Key.Stored, Kind, VersionedItem(Item, Id));
 
     /// <summary>Names the content, signature apart.</summary>
     public ulong Fingerprint => BinaryPrimitives.ReadUInt64BigEndian(Hash);
 
+    /// <summary>What it has seen; null in the format of version 0.2.0.</summary>
+    internal Causality? Causality { get; private init; }
+
+    /// <summary>As <see cref="Fingerprint"/>, and it covers <see cref="Causality"/> too.</summary>
+    internal ulong Id => Causality is null ? Fingerprint : BinaryPrimitives.ReadUInt64BigEndian(CausalHash);
+
     private byte[] Hash => _hash ??= SHA256.HashData(SignedBytes());
+
+    private byte[] CausalHash => _causalHash ??= SHA256.HashData([.. Hash, .. Encoding.UTF8.GetBytes(Causality!.SignedText())]);
 
     /// <summary>An entry of ours, unsigned.</summary>
     /// <param name="key">Its name.</param>
@@ -127,10 +137,26 @@ public sealed class DocumentEntry
     }
 
     /// <summary>The same entry with a signature over <see cref="SignedBytes"/>.</summary>
-    public DocumentEntry With(FrameSignature? signature) => new(Key, Value, Writer, Time, Life)
+    public DocumentEntry With(FrameSignature? signature) => With(signature, Causality);
+
+    /// <summary>The same content with another signature and causality.</summary>
+    internal DocumentEntry With(FrameSignature? signature, Causality? causality) => new(Key, Value, Writer, Time, Life)
     {
-        IsPrivate = IsPrivate, Kind = Kind, Item = Item, Parts = Parts, Past = Past, Signature = signature, _hash = _hash,
+        IsPrivate = IsPrivate, Kind = Kind, Item = Item, Parts = Parts, Past = Past, Signature = signature, Causality = causality, _hash = _hash,
     };
+
+    /// <summary>The item in the slot of a version with causality.</summary>
+    internal static string VersionedItem(string item, ulong id) => string.Create(CultureInfo.InvariantCulture, $"{item}#{id:x16}");
+
+    /// <summary>What the signature of <see cref="Causality"/> covers: the content, the causality and the other signature.</summary>
+    internal byte[] CausalSignedBytes()
+    {
+        var output = new ArrayBufferWriter<byte>(192);
+        SignedFields.Append(output, "peerpigeon-document/2"u8);
+        SignedFields.Append(output, CausalHash);
+        SignedFields.Append(output, Encoding.UTF8.GetBytes(Signature?.Value ?? ""));
+        return output.WrittenSpan.ToArray();
+    }
 
     /// <summary>The JSON form.</summary>
     public RawJson Encode()
@@ -156,6 +182,8 @@ public sealed class DocumentEntry
         if (!Past.IsEmpty)
             output.Texts("past"u8, [.. Past.Select(version => version.ToString())]);
         Signature?.Write(ref output);
+        if (Causality is not null)
+            output.Value("causal"u8, Causality.Encode());
         output.Close('}');
         return new(output.ToArray());
     }
@@ -182,13 +210,16 @@ public sealed class DocumentEntry
         int known = Array.IndexOf(Kinds, kind ?? "");
         if (known < 0 || space is not (null or PrivateSpace))
             members.Refuse(RejectReason.BadValue, "space or kind is not one that this version knows");
+        Causality? causality = Causality.Read(members.Raw("causal"));
+        if (causality is null && !members.Raw("causal").IsAbsent)
+            members.Refuse(RejectReason.BadValue, "causal is malformed");
         if (!members.Done(out rejection))
             return false;
 
         var read = new DocumentEntry(key!, value.IsAbsent ? default : new(value.Utf8.ToArray()), writer, time, life)
         {
             IsPrivate = space is not null, Kind = (DocumentKind)known, Item = item ?? "",
-            Parts = (int)Math.Min(parts, int.MaxValue), Past = past, Signature = signature,
+            Parts = (int)Math.Min(parts, int.MaxValue), Past = past, Signature = signature, Causality = causality,
         };
         rejection = read.Fault();
         if (rejection.Reason == RejectReason.None)
@@ -264,7 +295,7 @@ public sealed class DocumentEntry
             return new(RejectReason.BadNumber, "life must be 1 to time + 1");
         if (Item.Length > MaxItemLength || !NetworkName.IsWellFormed(Item))
             return new(RejectReason.BadValue, $"item exceeds {MaxItemLength} characters, or contains half of a surrogate pair");
-        if (Kind == DocumentKind.Document ? Item.Length > 0 : IsPrivate || (Key.IsOwned && Kind != DocumentKind.Part))
+        if (Kind == DocumentKind.Document ? Item.Length > 0 : IsPrivate || (Key.IsOwned && Kind is not (DocumentKind.Part or DocumentKind.Removal)))
             return new(RejectReason.BadValue, "a document has no item, and what merges no owner");
         if (Parts is < 0 or > MaxParts || (Parts > 0 && (Kind != DocumentKind.Document || IsDeleted)))
             return new(RejectReason.BadValue, $"a document has at most {MaxParts} parts, and nothing else has any");

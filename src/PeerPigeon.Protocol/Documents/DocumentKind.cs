@@ -18,4 +18,13 @@ public enum DocumentKind
 
     /// <summary>A part of a document that is too large for one entry. It is kept as long as the document names it.</summary>
     Part,
+
+    /// <summary>A summary of deletions: which of one writer's creations have ended.</summary>
+    Removal,
+
+    /// <summary>How much of one writer's sum a clearing of the counter has subtracted.</summary>
+    Cleared,
+
+    /// <summary>A note that peers keep about the store itself.</summary>
+    Note,
 }

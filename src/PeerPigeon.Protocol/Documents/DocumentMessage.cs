@@ -30,8 +30,28 @@ public sealed record DocumentMessage(
 
     private const int MaxPlaces = 4096;
 
-    private static readonly MemberNames Names = new("step", "places", "numbers", "entries");
-    private static readonly string[] Steps = ["branches", "leaves", "versions", "entries"];
+    private static readonly MemberNames Names =
+        new("step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request");
+
+    private static readonly string[] Steps = ["branches", "leaves", "versions", "entries", "confirm", "confirmed"];
+
+    /// <summary>Whether it is about entries with causality, between members that declare <see cref="Capabilities.CausalDocuments"/>.</summary>
+    internal bool IsCausal { get; init; }
+
+    /// <summary>In gossip: entries of kinds that version 0.2.0 would count as malformed.</summary>
+    internal ImmutableArray<RawJson> More { get; init; } = [];
+
+    /// <summary>The first eight bytes of the ids of owners whose entries the comparison leaves out.</summary>
+    internal ImmutableArray<ulong> Without { get; init; } = [];
+
+    /// <summary>The sender's clock, in milliseconds since 1970.</summary>
+    internal long? Now { get; init; }
+
+    /// <summary>Pairs <see cref="DocumentStep.Confirmed"/> with its question.</summary>
+    internal int? Request { get; init; }
+
+    /// <summary>With <see cref="DocumentStep.Leaves"/>: whether the sender has compared itself. With a confirmation: whether it has a disk.</summary>
+    internal bool IsSettled { get; init; }
 
     /// <summary>The JSON form.</summary>
     public RawJson Encode()
@@ -45,6 +65,14 @@ public sealed record DocumentMessage(
             output.Text("numbers"u8, Write(Numbers));
         if (!Entries.IsEmpty)
             output.Values("entries"u8, Entries);
+        output.Boolean("causal"u8, IsCausal ? true : null);
+        if (!More.IsEmpty)
+            output.Values("more"u8, More);
+        if (!Without.IsEmpty)
+            output.Text("without"u8, Write(Without));
+        output.Integer("now"u8, Now);
+        output.Integer("request"u8, Request);
+        output.Boolean("settled"u8, IsSettled ? true : null);
         output.Close('}');
         return new(output.ToArray());
     }
@@ -62,13 +90,19 @@ public sealed record DocumentMessage(
         var members = new MemberReader(json, Names, stackalloc JsonSlice[Names.Count]);
         int step = Array.IndexOf(Steps, members.NonEmptyText("step", ProtocolLimits.MaxNameLength));
         ImmutableArray<int> places = members.Indices("places", MaxPlaces);
-        ImmutableArray<ulong> numbers = [];
-        if (step < 0 || !TryReadNumbers(members.Raw("numbers"), out numbers))
+        ImmutableArray<ulong> numbers = [], without = [];
+        if (step < 0 || !TryReadNumbers(members.Raw("numbers"), out numbers) || !TryReadNumbers(members.Raw("without"), out without))
             members.Refuse(RejectReason.BadValue, "the step is unknown, or numbers is not base64url of numbers");
-        ImmutableArray<RawJson> entries = members.Values("entries", MaxEntries);
+        ImmutableArray<RawJson> entries = members.Values("entries", MaxEntries), more = members.Values("more", MaxEntries);
+        long? now = members.OptionalInteger("now");
+        int? request = members.OptionalInt("request");
         if (!members.Done(out rejection))
             return false;
-        message = new((DocumentStep)step, places, numbers, entries);
+        message = new((DocumentStep)step, places, numbers, entries)
+        {
+            IsCausal = members.IsTrue("causal"), More = more, Without = without, Now = now, IsSettled = members.IsTrue("settled"),
+            Request = request,
+        };
         return true;
     }
 
@@ -112,4 +146,10 @@ public enum DocumentStep
 
     /// <summary>What the other lacks, and which entries are wanted.</summary>
     Entries,
+
+    /// <summary>Asks which of some entries are on the other's disk.</summary>
+    Confirm,
+
+    /// <summary>Those of them that are.</summary>
+    Confirmed,
 }

@@ -61,6 +61,9 @@ public static class Capabilities
     /// <summary>Has all documents of its home network: <see cref="Subtypes.Document"/>, <see cref="RecordMessage.Documents"/>.</summary>
     public const string Documents = "storage/1";
 
+    /// <summary>Orders documents by causality, and confirms which of them are on its disk.</summary>
+    public const string CausalDocuments = "storage/2";
+
     /// <summary>Is told when broadcasts wait for it, and which ones it will not get.</summary>
     public const string Backlog = "backlog/1";
 
@@ -75,5 +78,5 @@ public static class Capabilities
 
     internal static readonly MemberNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
-        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams);
+        LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments);
 }

@@ -1,10 +1,8 @@
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What was deleted stays deleted, unless somebody who had seen that wrote it anew.</summary>
-/// <remarks>A document has one life more after each deletion, so its life says which deletions its writer had seen.</remarks>
+/// <summary>What was deleted stays deleted: that version, a copy of it, and the edits that were made of it without knowing of the deletion.</summary>
 internal sealed class DeletionsHold(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
     /// <summary>Once all are together again.</summary>
@@ -12,23 +10,16 @@ internal sealed class DeletionsHold(SimulatedWorld world, Findings findings, Doc
     {
         foreach (SimulatedPeer member in members)
         {
-            foreach (StoredEntry stored in member.Disk.Entries)
+            foreach (DocumentEntry deleted in ledger.Deleted.Where(deleted => deleted.Causality is not null || deleted.Key.IsFrozen))
             {
-                if (stored.Entry is { Entry: { IsDeleted: false, Kind: DocumentKind.Document } entry })
-                    Check(member, entry, ledger.Documents.GetValueOrDefault(stored.Slot.Key));
+                if (member.Disk.VersionsOf(deleted.Key.Stored).FirstOrDefault(kept => !kept.IsDeleted && Descends(kept, deleted)) is { } back)
+                    Report($"back {back.Key}", $"{member.Id} has '{back.Key}', which was deleted, as {back.Writer} wrote it before it heard of that");
             }
         }
     }
 
-    private void Check(SimulatedPeer member, DocumentEntry entry, AcknowledgedDocument? document)
-    {
-        if (document?.Winner is { IsDeleted: true } deletion && entry.Life <= deletion.Life)
-            Report(
-                $"back {entry.Key}",
-                $"{member.Id} has '{entry.Key}', which {deletion.Writer} deleted, as {entry.Writer} wrote it before it heard of that");
-        if (entry.Life > (document?.Ended ?? 0) + 1)
-            Report(
-                $"life {entry.Key}",
-                $"{member.Id} has '{entry.Key}' in life {entry.Life}, and only {document?.Ended ?? 0} were ended by a deletion");
-    }
+    // An edit that also replaced a document which the deletion had not seen has another origin, and stays.
+    private static bool Descends(DocumentEntry kept, DocumentEntry deleted) => kept.Causality is { } causality
+        ? causality.Origins.All(deleted.Causality!.Origins.Contains)
+        : kept.Key.IsFrozen || (kept.First == deleted.First && kept.Key.IsOwned);
 }

@@ -1,43 +1,27 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What was acknowledged of a document.</summary>
-internal sealed class AcknowledgedDocument
-{
-    /// <summary>The version that all others have to give way to; null: none was acknowledged.</summary>
-    public DocumentEntry? Winner { get; set; }
-
-    /// <summary>The last life that somebody ended by a deletion; 0: nobody deleted it.</summary>
-    public long Ended { get; set; }
-}
-
-/// <summary>What applications wrote and deleted, as far as their peers acknowledged it.</summary>
+/// <summary>What peers wrote down, and what of it their applications were told.</summary>
+/// <remarks>It reads the causality of entries by itself, so that a fault in the product's merge is found.</remarks>
 internal sealed class DocumentLedger : WorldObserver
 {
-    private const long DeletionLead = 360L * 24 * 60 * 60 * 1000;
+    private readonly SortedDictionary<string, List<DocumentEntry>> _versions = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _deletedKeys = new(StringComparer.Ordinal);
+    private readonly HashSet<(PeerId? Owner, Dot Origin)> _ended = [];
 
-    private readonly SortedDictionary<string, AcknowledgedDocument> _documents = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, List<DocumentEntry>> _versions = new(StringComparer.Ordinal);
+    /// <summary>The versions whose writes were acknowledged.</summary>
+    public List<DocumentEntry> Written { get; } = [];
 
-    /// <summary>By stored key.</summary>
-    public IReadOnlyDictionary<string, AcknowledgedDocument> Documents => _documents;
-
-    /// <summary>Writes that were acknowledged.</summary>
-    public int Writes { get; private set; }
-
-    /// <summary>Deletions that were acknowledged.</summary>
-    public int Deletions { get; private set; }
+    /// <summary>The versions whose deletions were acknowledged.</summary>
+    public List<DocumentEntry> Deleted { get; } = [];
 
     /// <summary>The names of all documents that a network has, or had.</summary>
-    public IEnumerable<string> NamesIn(NetworkName network)
-    {
-        string prefix = $"{network.WireName}:";
-        return _documents.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)).Select(key => key[prefix.Length..]);
-    }
+    public IEnumerable<string> NamesIn(NetworkName network) =>
+        Written.Where(entry => entry.Key.Network == network).Select(entry => entry.Key.Name).Distinct(StringComparer.Ordinal);
 
     /// <summary>Every version of a document that some peer ever had, in the order in which they were first written down.</summary>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) => _versions.TryGetValue(key, out List<DocumentEntry>? versions) ? versions : [];
@@ -46,49 +30,42 @@ internal sealed class DocumentLedger : WorldObserver
     public DocumentEntry? Find(DhtKey key, string version) =>
         VersionsOf(key.Stored).FirstOrDefault(entry => entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture) == version);
 
-    /// <summary>An application was told that it has written or deleted a document: what is on the disk of its peer now is to last.</summary>
-    /// <returns>False: nothing is there.</returns>
-    public bool Acknowledge(SimulatedPeer peer, DhtKey key, [NotNullWhen(true)] out DocumentEntry? entry)
+    /// <summary>An application asks for a deletion. Without one, nothing of that document may end.</summary>
+    public void BeginDeletion(DhtKey key) => _deletedKeys.Add(key.Stored);
+
+    /// <summary>Whether a version may be gone: a write has seen it, or it was deleted.</summary>
+    public bool MayBeGone(DocumentEntry version)
     {
-        entry = peer.Disk.Find(key.Stored);
-        if (entry is null)
-            return false;
-        AcknowledgedDocument document = Find(key.Stored);
-        if (document.Winner is null || Wins(entry, document.Winner))
-            document.Winner = entry;
-        Writes += entry.IsDeleted ? 0 : 1;
-        Deletions += entry.IsDeleted ? 1 : 0;
-        return true;
+        IReadOnlyList<DocumentEntry> others = VersionsOf(version.Key.Stored);
+        if (_deletedKeys.Contains(version.Key.Stored)
+            && (HasEnded(version) || others.Any(other => other.IsDeleted && (version.Key.IsFrozen || other.First == version.First))))
+            return true;
+        return version.Causality is { Dot: var dot }
+            && others.Any(other => other.Causality?.Seen.Any(seen => seen.Replica == dot.Replica && seen.Number >= dot.Number) == true);
     }
 
-    /// <summary>Somebody says that a life of a document has ended.</summary>
-    public void End(string key, long life) => Find(key).Ended = Math.Max(Find(key).Ended, life);
+    /// <summary>Whether removals have ended all origins of a version.</summary>
+    public bool HasEnded(DocumentEntry version) => version.Causality?.Origins.All(origin => _ended.Contains((version.Key.Owner, origin))) == true;
 
     public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
+        if (kept.Entry?.Entry is { Kind: DocumentKind.Removal } removal)
+            End(removal);
         if (kept.Entry is not { Entry: { Kind: DocumentKind.Document } entry })
             return;
-        if (entry.IsDeleted)
-            End(entry.Key.Stored, entry.Life);
         if (!_versions.TryGetValue(entry.Key.Stored, out List<DocumentEntry>? versions))
             _versions[entry.Key.Stored] = versions = [];
-        if (!versions.Exists(known => known.Fingerprint == entry.Fingerprint))
+        if (!versions.Exists(known => known.Id == entry.Id))
             versions.Add(entry);
     }
 
-    /// <summary>Whether a version takes the place of another (docs/protocol.md, "Entry").</summary>
-    /// <remarks>Written anew here, so that a fault in the order of the product is found.</remarks>
-    public static bool Wins(DocumentEntry one, DocumentEntry other) => Rank(one).CompareTo(Rank(other)) > 0;
-
-    private static (long Life, long Time, PeerId Writer, ulong Hash) Rank(DocumentEntry entry) => (
-        entry.Life,
-        entry.Key.IsFrozen ? entry.IsDeleted ? entry.Time : -entry.Time : entry.IsDeleted ? entry.Time + DeletionLead : entry.Time,
-        entry.Writer, entry.Fingerprint);
-
-    private AcknowledgedDocument Find(string key)
+    private void End(DocumentEntry removal)
     {
-        if (!_documents.TryGetValue(key, out AcknowledgedDocument? document))
-            _documents[key] = document = new();
-        return document;
+        ulong replica = ulong.Parse(removal.Item, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
+        foreach (JToken[] range in removal.Value.ToToken().Chunk(2))
+        {
+            for (var number = (long)range[0]; number <= (long)range[1]; number++)
+                _ended.Add((removal.Key.Owner, new(replica, number)));
+        }
     }
 }

@@ -21,6 +21,8 @@ internal sealed class OnlyOwnersWrite(SimulatedWorld world, Findings findings) :
     /// <param name="lie">What is wrong with it.</param>
     public void Forbid(DocumentEntry entry, string lie) => _forbidden[entry.Fingerprint] = lie;
 
+    public bool IsForbidden(DocumentEntry entry) => _forbidden.ContainsKey(entry.Fingerprint);
+
     public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
         if (kept.Entry is { Entry: var entry } && !_liars.Contains(peer) && _forbidden.TryGetValue(entry.Fingerprint, out string? lie))

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>A change that a peer no longer counts as pending is at another member: whoever reads 0 may throw the disk away.</summary>
-internal sealed class PendingTruthful(SimulatedWorld world, Findings findings) : Checker(world, findings)
+internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
     // The other member may be busy with what it got before.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -14,7 +14,7 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings) :
 
     public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
-        if (kept.Entry is not { Entry: { Kind: DocumentKind.Document } entry })
+        if (kept.Entry is not { Entry: { Kind: DocumentKind.Document, IsDeleted: false } entry })
             return;
         if (kept.IsPending)
             _pending.Add((peer.Index, entry.Fingerprint));
@@ -32,8 +32,8 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings) :
         }
     }
 
-    private bool IsElsewhere(DocumentEntry entry, SimulatedPeer peer) => World.Peers.Any(
-        other => other != peer && other.Disk.Find(entry.Key.Stored) is { } kept && !DocumentLedger.Wins(entry, kept));
+    private bool IsElsewhere(DocumentEntry entry, SimulatedPeer peer) =>
+        ledger.MayBeGone(entry) || World.Peers.Any(other => other != peer && other.Disk.VersionsOf(entry.Key.Stored).Any(kept => kept.Id == entry.Id));
 
     // Who had it may have failed before it could write it down.
     private bool HasFailed(DateTimeOffset since) => World.Peers.Any(peer => peer.FailedAt >= since || peer.Disk.FailedAt >= since);

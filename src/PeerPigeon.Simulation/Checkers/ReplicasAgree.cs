@@ -53,8 +53,10 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
                 return $"{members[i].Id} has {pending} changes that nobody is known to have";
             if (Difference(first.Documents, replica.Documents) is { } name)
                 return $"{members[0].Id} and {members[i].Id} do not have the same '{name}'";
-            if (Difference(OnDisk(members[i]), replica.Documents) is { } unwritten)
+            if (NotOnDisk(members[i], replica.Documents) is { } unwritten)
                 return $"{members[i].Id} lists another '{unwritten}' than is on its disk";
+            if (!IdsOnDisk(members[0]).SetEquals(IdsOnDisk(members[i])))
+                return $"{members[0].Id} and {members[i].Id} do not have the same conflicts and removals on their disks";
             if (replica.Unreadable is { } unreadable)
                 return $"{members[i].Id} cannot read '{unreadable}', which is for all";
             if (replica.Count != first.Count)
@@ -86,11 +88,15 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
         return new(documents.ToImmutable(), unreadable, await member.Mesh.Storage.Counter(CountsAddUp.Counter).GetAsync());
     }
 
-    private static ImmutableSortedDictionary<string, string> OnDisk(SimulatedPeer member) => member.Disk.Entries
-        .Select(kept => kept.Entry!.Entry)
-        .Where(entry => entry is { IsDeleted: false, Kind: DocumentKind.Document } && entry.Key.Network == member.Home)
-        .ToImmutableSortedDictionary(
-            entry => entry.Key.Name, entry => entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), StringComparer.Ordinal);
+    private static string? NotOnDisk(SimulatedPeer member, ImmutableSortedDictionary<string, string> listed)
+    {
+        ILookup<string, string> written = member.Disk.Entries.Select(kept => kept.Entry!.Entry)
+            .Where(entry => entry is { IsDeleted: false, Kind: DocumentKind.Document })
+            .ToLookup(entry => entry.Key.Name, entry => entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), StringComparer.Ordinal);
+        return listed.Keys.Union(written.Select(versions => versions.Key)).FirstOrDefault(name => !written[name].Contains(listed.GetValueOrDefault(name)));
+    }
+
+    private static HashSet<ulong> IdsOnDisk(SimulatedPeer member) => [.. member.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];
 
     private static string? Difference(ImmutableSortedDictionary<string, string> one, ImmutableSortedDictionary<string, string> other) =>
         one.Keys.Union(other.Keys).Order(StringComparer.Ordinal).FirstOrDefault(name => one.GetValueOrDefault(name) != other.GetValueOrDefault(name));

@@ -83,6 +83,7 @@ internal sealed class DocumentEditors
     {
         if (await peer.Mesh.Storage.GetAsync(name) is not { } document)
             return;
+        _checks.Ledger.BeginDeletion(KeyOf(peer, document.Name));
         // Meanwhile the peer may have got one of its own by that name.
         if (await peer.Mesh.Storage.DeleteAsync(document.Name, new() { Space = document.Space }))
             _checks.Writes.AcknowledgeDeletion(peer, KeyOf(peer, document.Name), document.Version);
@@ -135,7 +136,7 @@ internal sealed class DocumentEditors
         if (document is null)
             return;
         _checks.Readers.Written(document);
-        _checks.Writes.Acknowledge(peer, KeyOf(peer, document.Name), document);
+        _checks.Writes.Acknowledge(peer, KeyOf(peer, document.Name), document.Version);
     }
 
     private async Task ReadAsync(SimulatedPeer peer, string name)

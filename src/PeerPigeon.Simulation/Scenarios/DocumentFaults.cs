@@ -116,7 +116,7 @@ internal sealed class DocumentFaults
     private void SetClock(TimeSpan length)
     {
         SimulatedPeer peer = Other();
-        peer.ClockSkew = TimeSpan.FromSeconds(_story.Chance.Next(-240, 241));
+        peer.ClockSkew = TimeSpan.FromSeconds(_story.Chance.Next(-240, 241) * (_story.Chance.Next(2) == 0 ? 1 : 60));
         _story.World.Later(length, () => peer.ClockSkew = TimeSpan.Zero);
     }
 

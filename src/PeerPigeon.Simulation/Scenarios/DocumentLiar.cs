@@ -1,4 +1,5 @@
 using System.Globalization;
+using Newtonsoft.Json.Linq;
 using PeerPigeon.Actors;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -48,7 +49,8 @@ internal sealed class DocumentLiar
         _peer.Crash();
         for (var i = 0; i < members.Count; i++)
         {
-            if (DocumentEntry.TryRead(Lie(members[i]), out DocumentEntry? entry, out _) && entry.Key.Network == _peer.Home)
+            if (DocumentEntry.TryRead(Lie(members[i]), out DocumentEntry? entry, out _) && entry.Key.Network == _peer.Home
+                && entry.Kind == DocumentKind.Document)
                 _peer.Disk.Plant(entry.Key.Stored, new(entry, new(ProofLevel.Verified, entry.Writer)));
         }
 
@@ -63,7 +65,7 @@ internal sealed class DocumentLiar
         DhtKey shared = DhtKey.Plain(network, Label), owned = DhtKey.Owned(network, owner, Label);
         DhtKey frozen = DhtKey.Owned(network, owner, Label, frozen: true);
         RawJson value = RawJson.FromString(string.Create(CultureInfo.InvariantCulture, $"{OnlyOwnersWrite.Planted} {_next}"));
-        return (_next++ % 12) switch
+        return (_next++ % 14) switch
         {
             0 => Forbidden(
                 "the signature is of another entry", DocumentEntry.Create(shared, value, owner, now),
@@ -72,19 +74,25 @@ internal sealed class DocumentLiar
             2 => Forbidden("the owner did not delete it", DocumentEntry.Create(owned, default, owner, now)),
             3 => Forbidden("it was frozen earlier by its owner", DocumentEntry.Create(frozen, value, owner, 1)),
             4 => Forbidden("the owner did not delete what is frozen", DocumentEntry.Create(frozen, default, owner, now)),
-            5 => Forbidden("the time is a day ahead", DocumentEntry.Create(shared, value, _key.Id, now + 86_400_000)),
+            5 => Forbidden("the owner did not end its documents", RemovalOf(owned, now)),
             6 => Forbidden("the owner wrote no such life", DocumentEntry.Create(owned, value, owner, now, life: now + 1)),
             7 => Forbidden("the network is another", DocumentEntry.Create(DhtKey.Plain(NetworkName.Parse("elsewhere"), Label), value, _key.Id, now)),
             8 => Forbidden("the owner did not sign it", DocumentEntry.Create(owned, value, owner, now), signature: null),
             9 => RawJson.FromString("garbage"),
-            10 => Allowed(DocumentEntry.Create(shared, value, owner, now, life: now)),
-            _ => Old(shared) ?? Old(owned) ?? value,
+            10 => DocumentEntry.Create(shared, value, owner, now, life: now).Encode(),      // everybody may write it, and say that it had many lives
+            11 => Old(shared)?.Encode() ?? value,
+            12 => Old(owned)?.Encode() ?? value,
+            _ => Old(owned) is { } old ? old.With(old.Signature, causality: null).Encode() : value,
         };
     }
 
     private FrameSignature Sign(DocumentEntry entry) => _key.Sign(entry).Signature!;
 
-    private RawJson Forbidden(string lie, DocumentEntry entry) => Forbidden(lie, entry, Sign(entry));
+    private RawJson Forbidden(string lie, DocumentEntry entry)
+    {
+        DocumentEntry signed = _key.Sign(entry);
+        return Forbidden(lie, signed, signed.Signature);
+    }
 
     private RawJson Forbidden(string lie, DocumentEntry entry, FrameSignature? signature)
     {
@@ -92,12 +100,10 @@ internal sealed class DocumentLiar
         return entry.With(signature).Encode();
     }
 
-    // Everybody may write a shared document, and say that it had many lives.
-    private RawJson Allowed(DocumentEntry entry)
-    {
-        _ledger.End(entry.Key.Stored, entry.Life - 1);
-        return entry.Encode();
-    }
+    private DocumentEntry RemovalOf(DhtKey owned, long now) => DocumentEntry.Create(
+            DhtKey.Owned(owned.Network, owned.Owner!.Value, "removals"), RawJson.From(new JArray(1, 100)), _key.Id, now, kind: DocumentKind.Removal,
+            item: (Old(owned)?.Causality?.Origins[0].Replica ?? 0).ToString("x16", CultureInfo.InvariantCulture))
+        .With(signature: null, new(new(Replica: 1, _next), Clock: 0));
 
-    private RawJson? Old(DhtKey key) => _ledger.VersionsOf(key.Stored) is { Count: > 0 } versions ? versions[0].Encode() : null;
+    private DocumentEntry? Old(DhtKey key) => _ledger.VersionsOf(key.Stored).FirstOrDefault(version => !_owners.IsForbidden(version));
 }

@@ -4,7 +4,7 @@ namespace PeerPigeon.Simulation;
 
 /// <summary>
 /// Members of three networks edit documents in the same names, while they come and go, crash, are cut off and fall back, and a liar offers what
-/// nobody may write. In the end all have the same, and nothing is lost.
+/// nobody may write. In the end all have the same, and nothing is lost. A <see cref="DocumentHistory"/> follows.
 /// </summary>
 internal static class StorageScenario
 {
@@ -12,7 +12,10 @@ internal static class StorageScenario
     private static readonly TimeSpan Busy = TimeSpan.FromMinutes(6);
     private static readonly TimeSpan Agree = TimeSpan.FromMinutes(10);
 
-    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
+    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
+        ScenarioResults.Combine(RunCrowd(arguments, trace), DocumentHistory.Run(arguments, trace));
+
+    private static ScenarioResult RunCrowd(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace) { Pace = 0 };
         var checks = new DocumentChecks(story);
@@ -48,7 +51,7 @@ internal static class StorageScenario
         story.ExpectTravel(1);
         ReadOnlySpan<(string Name, double Value)> totals =
         [
-            ("writes", checks.Ledger.Writes), ("deletions", checks.Ledger.Deletions), ("reads", editors.Reads), ("grants", editors.Grants),
+            ("writes", checks.Ledger.Written.Count), ("deletions", checks.Ledger.Deleted.Count), ("reads", editors.Reads), ("grants", editors.Grants),
             ("additions", checks.Counts.Additions),
             ("refused", editors.Refused), ("lies", liar.Offered), .. faults.Totals,
         ];
@@ -71,7 +74,7 @@ internal sealed class DocumentChecks
         Counts = new(world, story.Findings);
         Replicas = new(world, story.Findings, Readers);
         world.Observers.Add(Ledger);
-        world.Observers.Add(new PendingTruthful(world, story.Findings));
+        world.Observers.Add(new PendingTruthful(world, story.Findings, Ledger));
         world.Observers.Add(Owners);
         foreach (string network in (string[])["team", "shop", "global"])
         {

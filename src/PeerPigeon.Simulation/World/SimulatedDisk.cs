@@ -7,13 +7,13 @@ namespace PeerPigeon.Simulation;
 /// <remarks>A crash loses what is not written yet. It may also come after a write, and before that is acknowledged.</remarks>
 internal sealed class SimulatedDisk(SimulatedPeer peer)
 {
-    private readonly Dictionary<(NetworkName Network, DocumentSlot Slot), StoredEntry> _written = [];
+    private Dictionary<(NetworkName Network, ulong Number), StoredEntry> _written = [];
     private int _run;
 
     /// <summary>How long reading and writing take; zero: no time.</summary>
     public TimeSpan Latency { get; set; }
 
-    /// <summary>Whether there is no room, so that writes fail.</summary>
+    /// <summary>Whether there is no room, so that all writes but deletions fail.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>When a write last came to nothing, by a crash or for lack of room.</summary>
@@ -22,9 +22,18 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     /// <summary>What is written of the home network.</summary>
     public IReadOnlyList<StoredEntry> Entries => Read(peer.Home);
 
-    /// <summary>A document of the home network, or the mark of its deletion; null: neither is written.</summary>
+    /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
     /// <param name="key">Its stored key.</param>
-    public DocumentEntry? Find(string key) => _written.GetValueOrDefault((peer.Home, new(key, DocumentKind.Document, "")))?.Entry?.Entry;
+    public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
+        [.. _written.Values.Where(row => row.Slot.Kind == DocumentKind.Document && row.Slot.Key == key).Select(row => row.Entry!.Entry)];
+
+    /// <summary>Copies what is written.</summary>
+    /// <returns>What puts that copy in the place of what is written by then.</returns>
+    public Action BackUp()
+    {
+        Dictionary<(NetworkName, ulong), StoredEntry> copy = new(_written);
+        return () => _written = new(copy);
+    }
 
     /// <summary>The disk for a process that begins.</summary>
     public IDocumentStorage Open() => new Session(this, peer.World, ++_run);
@@ -39,8 +48,12 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     /// <summary>Puts there what the peer would never write, or takes something away.</summary>
     /// <param name="key">The stored key of the document.</param>
     /// <param name="entry">What is there from now on; null: nothing.</param>
-    public void Plant(string key, ProvenEntry? entry) =>
-        Write(peer.Home, [new(new(key, DocumentKind.Document, ""), entry, IsPending: entry is not null)]);
+    public void Plant(string key, ProvenEntry? entry) => Write(
+        peer.Home,
+        [
+            .. VersionsOf(key).Select(version => new StoredEntry(version.Slot, Entry: null, IsPending: false)),
+            .. entry is null ? [] : (StoredEntry[])[new(entry.Entry.Slot, entry, IsPending: true)],
+        ]);
 
     /// <summary>The disk is another one from now on.</summary>
     public void Clear() => _written.Clear();
@@ -56,7 +69,7 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
 
     private string? Write(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
-        if (IsFull)
+        if (IsFull && !changes.All(change => change.IsDeletion))
         {
             FailedAt = peer.World.Now;
             return "no space left on the disk";
@@ -65,16 +78,23 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
         foreach (StoredEntry change in changes)
         {
             if (change.Entry is null)
-                _written.Remove((network, change.Slot));
+                _written.Remove((network, DocumentStore.NumberOf(change.Slot)));
             else
-                _written[(network, change.Slot)] = change;
+                _written[(network, DocumentStore.NumberOf(change.Slot))] = change;
         }
 
         return null;
     }
 
-    private sealed class Session(SimulatedDisk disk, SimulatedWorld world, int run) : IDocumentStorage
+    private sealed class Session(SimulatedDisk disk, SimulatedWorld world, int run) : IIndexedDocumentStorage
     {
+        public ValueTask<IReadOnlyList<IndexedRow>> LoadIndexAsync(NetworkName network) => Do<IReadOnlyList<IndexedRow>>(() =>
+            [.. disk._written.Where(row => row.Key.Network == network).Select(row => new IndexedRow(row.Key.Number, row.Value.Index, row.Value.IsPending))]);
+
+        public StoredEntry? Read(NetworkName network, ulong number) => disk._written.GetValueOrDefault((network, number));
+
+        public ValueTask<IReadOnlyList<ulong>> FindDamagedAsync(NetworkName network) => new([]);
+
         public ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => Do(() => disk.Read(network));
 
         public ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes)

@@ -108,6 +108,13 @@ public sealed class SimulatedPeer : Participant
         Host.Begin(() => Mesh.ConnectAsync());
     }
 
+    /// <summary>Starts its process, without connecting it.</summary>
+    internal void StartOffline()
+    {
+        if (!_runs)
+            Start();
+    }
+
     // Starting a process drives the world, so it cannot be done in its midst.
     internal void JoinIfRunning()
     {

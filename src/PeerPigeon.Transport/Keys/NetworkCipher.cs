@@ -143,6 +143,21 @@ public sealed class NetworkCipher : IDisposable
             && RawJson.TryParse(opened, ProtocolLimits.Default, out message, out _);
     }
 
+    /// <summary>From when on the newest message key is used, if that is still to come.</summary>
+    internal DateTimeOffset? NewestKeyDue => _secrets.Length > 1 && _secrets[0].From > _time.GetUtcNow() ? _secrets[0].From : null;
+
+    /// <summary>Whether JSON was encrypted with the newest message key, and so stays readable when the others are dropped.</summary>
+    internal bool UsesNewestKey(RawJson encrypted)
+    {
+        if (!encrypted.TryGetMember("sealed", out RawJson value) || !value.TryGetString(out string? text) || !Base64Url.IsValid(text))
+            return false;
+        byte[] bytes = Base64Url.DecodeFromChars(text);
+        if (bytes.Length < Overhead)
+            return false;
+        using Derived derived = new(_secrets[0].Secret, bytes.AsSpan(0, SaltBytes));
+        return bytes.AsSpan().StartsWith(derived.Head);
+    }
+
     /// <summary>What hides the name of a record: nobody without the network's key can find out or test a name.</summary>
     public byte[] NameOf(string record) => HMACSHA256.HashData(_names, Encoding.UTF8.GetBytes(record));
 

@@ -10,7 +10,11 @@ public static class DocumentSignatures
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(entry);
-        return entry.With(ContentSignatures.Make(key, entry.SignedBytes()));
+        // Two signatures: version 0.2.0 checks the first, and does not keep what the second covers.
+        DocumentEntry signed = entry.With(ContentSignatures.Make(key, entry.SignedBytes()));
+        return signed.Causality is { } causality
+            ? signed.With(signed.Signature, causality with { Signature = ContentSignatures.Make(key, signed.CausalSignedBytes()).Value })
+            : signed;
     }
 
     /// <summary>What the entry's signature proves. Without one nothing is computed.</summary>
@@ -18,6 +22,8 @@ public static class DocumentSignatures
     {
         ArgumentNullException.ThrowIfNull(verifier);
         ArgumentNullException.ThrowIfNull(entry);
-        return ContentSignatures.Prove(verifier, entry.Signature, entry.SignedBytes, entry.Writer);
+        return entry is { Causality: { } causality, Signature: { } first }
+            ? ContentSignatures.Prove(verifier, new(first.Key, causality.Signature ?? ""), entry.CausalSignedBytes, entry.Writer)
+            : ContentSignatures.Prove(verifier, entry.Signature, entry.SignedBytes, entry.Writer);
     }
 }

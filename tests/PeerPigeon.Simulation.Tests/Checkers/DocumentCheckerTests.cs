@@ -32,7 +32,7 @@ public sealed class DocumentCheckerTests : CheckerBench
 
         CheckAll();
 
-        Assert.Equal((5, 1), (_checks.Ledger.Writes, _checks.Ledger.Deletions));
+        Assert.Equal((5, 1), (_checks.Ledger.Written.Count, _checks.Ledger.Deleted.Count));
         AssertClean();
     }
 
@@ -45,21 +45,21 @@ public sealed class DocumentCheckerTests : CheckerBench
         _two.Disk.Plant(KeyOf(document).Stored, entry: null);
         _checks.Writes.Check([_one, _two]);
 
-        AssertFound(nameof(WritesSurvive), $"{_two.Id} has no 'sim.gaming:list'");
+        AssertFound(nameof(WritesSurvive), $"{_two.Id} lacks 'sim.gaming:list'");
     }
 
     [Fact]
     public void A_member_that_has_an_older_version_is_found()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
-        DocumentEntry old = _one.Disk.Find(KeyOf(document).Stored)!;
+        DocumentEntry old = _one.Disk.VersionsOf(KeyOf(document).Stored)[0];
         Store(_one, "list", DocumentSpace.Shared);
         Story.Pass(TimeSpan.FromSeconds(5));
 
         Plant(_two, old);
         _checks.Writes.Check([_one, _two]);
 
-        AssertFound(nameof(WritesSurvive), $"{_two.Id} has 'sim.gaming:list' of {_one.Id}");
+        AssertFound(nameof(WritesSurvive), $"{_two.Id} lacks 'sim.gaming:list' as {_one.Id} wrote it");
     }
 
     [Fact]
@@ -77,13 +77,13 @@ public sealed class DocumentCheckerTests : CheckerBench
     public void A_write_that_is_acknowledged_before_it_is_on_the_disk_is_found()
     {
         Document first = Store(_one, "list", DocumentSpace.Shared);
-        DocumentEntry old = _one.Disk.Find(KeyOf(first).Stored)!;
+        DocumentEntry old = _one.Disk.VersionsOf(KeyOf(first).Stored)[0];
         Document second = Store(_one, "list", DocumentSpace.Shared);
-        _checks.Writes.Acknowledge(_one, KeyOf(first), first);
+        _checks.Writes.Acknowledge(_one, KeyOf(first), first.Version);
         AssertClean();
 
         Plant(_one, old);
-        _checks.Writes.Acknowledge(_one, KeyOf(second), second);
+        _checks.Writes.Acknowledge(_one, KeyOf(second), second.Version);
 
         AssertFound(nameof(WritesSurvive), "that is not on its disk");
     }
@@ -103,24 +103,25 @@ public sealed class DocumentCheckerTests : CheckerBench
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
         Story.Pass(TimeSpan.FromSeconds(5));
+        DocumentEntry old = _one.Disk.VersionsOf(KeyOf(document).Stored)[0];
         Delete(_two, "list");
 
-        // Written by somebody who had not heard of the deletion, and later than that.
-        Plant(_one, DocumentEntry.Create(KeyOf(document), RawJson.FromString("late"), _one.Id, World.Now.ToUnixTimeMilliseconds() + 1000));
+        // An edit by somebody who had not heard of the deletion, and later than that.
+        Plant(_one, DocumentEntry.Create(old.Key, RawJson.FromString("late"), _one.Id, old.Time + 60_000).With(signature: null, old.Causality));
         _checks.Deletions.Check([_one, _two]);
 
-        AssertFound(nameof(DeletionsHold), $"which {_two.Id} deleted");
+        AssertFound(nameof(DeletionsHold), "which was deleted");
     }
 
     [Fact]
-    public void A_new_life_of_what_nobody_deleted_is_found()
+    public void A_removal_of_what_no_application_deleted_is_found()
     {
-        DhtKey key = KeyOf(Store(_one, "list", DocumentSpace.Shared));
+        Store(_one, "list", DocumentSpace.Shared);
 
-        Plant(_one, DocumentEntry.Create(key, RawJson.FromString("anew"), _one.Id, World.Now.ToUnixTimeMilliseconds(), life: 2));
-        _checks.Deletions.Check([_one, _two]);
+        World.Runtime.Run(() => _one.Mesh.Storage.DeleteAsync("list"), Answer);      // which the checkers do not hear of
+        _checks.Writes.Check([_one]);
 
-        AssertFound(nameof(DeletionsHold), "in life 2, and only 0 were ended");
+        AssertFound(nameof(WritesSurvive), "which no write or deletion has seen");
     }
 
     [Fact]
@@ -211,7 +212,7 @@ public sealed class DocumentCheckerTests : CheckerBench
             Document document = Store(_one, "list", DocumentSpace.Shared);
             Story.Pass(TimeSpan.FromSeconds(10));
             AssertClean();
-            Keep(_one, _one.Disk.Find(KeyOf(document).Stored)!);
+            Keep(_one, _one.Disk.VersionsOf(KeyOf(document).Stored)[0]);
             Story.Pass(TimeSpan.FromSeconds(10));
         }
 
@@ -253,13 +254,14 @@ public sealed class DocumentCheckerTests : CheckerBench
         string value = space == DocumentSpace.Private ? $"{OnlyReadersRead.Private}, {peer.Id}" : $"at {World.Now:O}";
         Document document = World.Runtime.Run(() => peer.Mesh.Storage.StoreAsync(name, new JValue(value), new() { Space = space }), Answer);
         _checks.Readers.Written(document);
-        _checks.Writes.Acknowledge(peer, KeyOf(document), document);
+        _checks.Writes.Acknowledge(peer, KeyOf(document), document.Version);
         return document;
     }
 
     private void Delete(SimulatedPeer peer, string name)
     {
         Document before = World.Runtime.Run(() => peer.Mesh.Storage.GetAsync(name), Answer)!;
+        _checks.Ledger.BeginDeletion(KeyOf(before));
         Assert.True(World.Runtime.Run(() => peer.Mesh.Storage.DeleteAsync(name), Answer));
         _checks.Writes.AcknowledgeDeletion(peer, KeyOf(before), before.Version);
     }

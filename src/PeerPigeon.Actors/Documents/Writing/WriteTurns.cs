@@ -1,4 +1,3 @@
-using Akka.Actor;
 using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
@@ -10,11 +9,11 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
     private readonly Dictionary<string, Turns> _names = new(StringComparer.Ordinal);
 
     /// <summary>Carries a call out, now or when those before it have ended.</summary>
-    public void Add(string name, IWrite call, IActorRef asker)
+    public void Add(string name, IWrite call, Action<object> reply)
     {
         if (!_names.TryGetValue(name, out Turns? turns))
             _names[name] = turns = new();
-        turns.Waiting.Enqueue((call, asker));
+        turns.Waiting.Enqueue((call, reply));
         GoOn(name, turns);
     }
 
@@ -25,8 +24,8 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
         _names.Clear();
         foreach (Turns turns in all)
         {
-            while (turns.Waiting.TryDequeue(out (IWrite, IActorRef Asker) call))
-                call.Asker.Tell(refused);
+            while (turns.Waiting.TryDequeue(out (IWrite, Action<object> Reply) call))
+                call.Reply(refused);
         }
     }
 
@@ -36,12 +35,12 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
         if (turns.IsGoingOn)
             return;
         turns.IsGoingOn = true;
-        while (!turns.IsBusy && turns.Waiting.TryDequeue(out (IWrite Call, IActorRef Asker) next))
+        while (!turns.IsBusy && turns.Waiting.TryDequeue(out (IWrite Call, Action<object> Reply) next))
         {
             turns.IsBusy = true;
             run(next.Call, answer =>
             {
-                next.Asker.Tell(answer);
+                next.Reply(answer);
                 turns.IsBusy = false;
                 GoOn(name, turns);
             });
@@ -54,7 +53,7 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
 
     private sealed class Turns
     {
-        public Queue<(IWrite Call, IActorRef Asker)> Waiting { get; } = new();
+        public Queue<(IWrite Call, Action<object> Reply)> Waiting { get; } = new();
 
         /// <summary>Whether a call is under way.</summary>
         public bool IsBusy { get; set; }

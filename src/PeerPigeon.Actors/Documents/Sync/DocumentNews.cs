@@ -23,10 +23,14 @@ internal sealed class DocumentNews(NetworkName network, IActorRef networks, IAct
 
     private void TellAll()
     {
-        foreach (ImmutableArray<RawJson> entries in DocumentBatches.Of(_untold))
+        foreach (IGrouping<bool, DocumentEntry> kinds in _untold.GroupBy(entry => entry.Kind > DocumentKind.Part).OrderBy(kinds => kinds.Key))
         {
-            RawJson content = new DocumentMessage(DocumentStep.Entries, [], [], entries).Encode();
-            networks.Tell(new NetworkProtocol.ToRouter(network, new NetworkRouterProtocol.Flood(Subtypes.Document, content)), ActorRefs.NoSender);
+            foreach (ImmutableArray<RawJson> entries in DocumentBatches.Of(kinds))
+            {
+                DocumentMessage message = new(DocumentStep.Entries, [], [], kinds.Key ? [] : entries) { IsCausal = true, More = kinds.Key ? entries : [] };
+                networks.Tell(
+                    new NetworkProtocol.ToRouter(network, new NetworkRouterProtocol.Flood(Subtypes.Document, message.Encode())), ActorRefs.NoSender);
+            }
         }
 
         _untold.Clear();

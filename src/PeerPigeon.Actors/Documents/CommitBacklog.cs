@@ -1,0 +1,93 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Rows that differ from the book, oldest first. The rows of one document stay together, so that the disk always has a whole version.</summary>
+/// <param name="network">The network.</param>
+internal sealed class CommitBacklog(NetworkName network)
+{
+    private readonly Dictionary<ulong, LinkedListNode<Group>> _groups = [];
+    private readonly LinkedList<Group> _order = [];
+
+    /// <summary>Places with changes.</summary>
+    public int Count => _groups.Count;
+
+    /// <summary>Of the entries that wait in memory to be written.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The row of a version is to be written, or erased.</summary>
+    public void Set(EntryHead head, bool isKept)
+    {
+        ulong place = head.DocumentPlaceIn(network);
+        if (!_groups.TryGetValue(place, out LinkedListNode<Group>? node))
+            _groups[place] = node = _order.AddLast(new Group(place));
+        DocumentSlot slot = head.SlotIn(network);
+        Row row = new(head, isKept, isKept && !head.IsOnDisk ? head.Size : 0);
+        Bytes += row.Bytes - (node.Value.Rows.GetValueOrDefault(slot)?.Bytes ?? 0);
+        node.Value.Rows[slot] = row;
+    }
+
+    /// <summary>The row of a version is as it should be.</summary>
+    public void Remove(EntryHead head)
+    {
+        if (_groups.Count == 0 || !_groups.TryGetValue(head.DocumentPlaceIn(network), out LinkedListNode<Group>? node)
+            || !node.Value.Rows.Remove(head.SlotIn(network), out Row? row))
+            return;
+        Bytes -= row.Bytes;
+        if (node.Value.Rows.Count == 0)
+            Remove(node);
+    }
+
+    /// <summary>Takes out the changes of some places.</summary>
+    /// <param name="places">How many at most.</param>
+    /// <param name="bytes">No place is added beyond so many bytes.</param>
+    /// <param name="except">Places that stay.</param>
+    /// <param name="deletionsFirst">Whether to take only changes that make room, if there are any.</param>
+    public List<(EntryHead Head, bool IsKept)> Take(int places, long bytes, HashSet<ulong> except, bool deletionsFirst)
+    {
+        bool onlyDeletions = deletionsFirst && _order.Any(group => group.IsDeletion);
+        List<(EntryHead, bool)> taken = [];
+        for (LinkedListNode<Group>? node = _order.First, next; node is not null && places > 0 && bytes > 0; node = next)
+        {
+            next = node.Next;
+            if (except.Contains(node.Value.Place) || (onlyDeletions && !node.Value.IsDeletion))
+                continue;
+            Remove(node);
+            places--;
+            foreach (Row row in node.Value.Rows.Values)
+            {
+                taken.Add((row.Head, row.IsKept));
+                (Bytes, bytes) = (Bytes - row.Bytes, bytes - (row.IsKept ? row.Head.Size : 0));
+            }
+        }
+
+        return taken;
+    }
+
+    /// <summary>Puts changes back behind all others, unless their rows have changed again.</summary>
+    public void Return(IEnumerable<(EntryHead Head, bool IsKept)> changes)
+    {
+        foreach ((EntryHead head, bool isKept) in changes)
+        {
+            if (_groups.GetValueOrDefault(head.DocumentPlaceIn(network))?.Value.Rows.ContainsKey(head.SlotIn(network)) != true)
+                Set(head, isKept);
+        }
+    }
+
+    private void Remove(LinkedListNode<Group> node)
+    {
+        _groups.Remove(node.Value.Place);
+        _order.Remove(node);
+    }
+
+    private sealed record Row(EntryHead Head, bool IsKept, int Bytes);
+
+    private sealed class Group(ulong place)
+    {
+        public ulong Place => place;
+
+        public Dictionary<DocumentSlot, Row> Rows { get; } = [];
+
+        public bool IsDeletion => Rows.Values.All(row => !row.IsKept || row.Head.IsDeletion);
+    }
+}

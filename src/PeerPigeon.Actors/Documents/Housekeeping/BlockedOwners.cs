@@ -1,0 +1,77 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Owners whose documents this peer does not keep. Each is a note in the store that no other member gets.</summary>
+internal sealed class BlockedOwners
+{
+    private const string Label = "blocked";
+    private const int Most = 1024;
+
+    private readonly MeshContext _mesh;
+    private readonly DocumentBook _book;
+    private readonly Writers _writers;
+    private readonly SortedDictionary<PeerIdentity, EntryHead> _notes = [];
+
+    public BlockedOwners(MeshContext mesh, DocumentBook book, Writers writers)
+    {
+        (_mesh, _book, _writers) = (mesh, book, writers);
+        book.Replica.Added += head => Update(head, isBlocked: true);
+        book.Replica.Dropped += head => Update(head, isBlocked: false);
+    }
+
+    /// <inheritdoc cref="IComparisonHost.Blocked" />
+    public ImmutableArray<ulong> Prefixes { get; private set; } = [];
+
+    public ImmutableArray<PeerId> Owners => [.. _notes.Keys.Select(owner => owner.Id)];
+
+    public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label };
+
+    public bool Blocks(EntryHead head) => _notes.Count > 0 && head.Owner is { } owner && _notes.ContainsKey(owner);
+
+    /// <summary>Blocks an owner and drops what it owns, or ends that. Ends with <see cref="Total"/>: the documents that were dropped.</summary>
+    /// <exception cref="MeshException">It is this peer, or there are too many.</exception>
+    public void Set(Block block, Action<object> end)
+    {
+        bool isBlocked = _notes.TryGetValue(block.Owner, out EntryHead? note);
+        if (note is not null && !block.IsBlocked)
+            _book.Replica.Drop(note);
+        if (isBlocked || !block.IsBlocked)
+        {
+            end(new Total(0));
+            return;
+        }
+
+        if (_mesh.Ports.Key?.Id.SameBytes(block.Owner) == true)
+            throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is this one; delete its documents instead");
+        if (_notes.Count >= Most)
+            throw new MeshException(MeshErrors.StoreFull, $"{Most} owners are blocked, which is the most; unblock those that no member keeps any more");
+        // First, because the note may not fit before.
+        int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
+        note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
+            DhtKey.Plain(_book.Network, Label), RawJson.From(1), _mesh.Self, time: 0, kind: DocumentKind.Note, item: block.Name));
+        _writers.Entries.Write(Label, [note], deleted: [], refused => end(refused ?? (object)new Total(dropped + Drop(Blocks))));
+    }
+
+    /// <summary>Drops what is still here of blocked owners.</summary>
+    public void Sweep() => Drop(Blocks);
+
+    private int Drop(Func<EntryHead, bool> isBlocked)
+    {
+        _book.Abandon(isBlocked);
+        EntryHead[] heads = [.. _book.Table.All.Where(isBlocked)];
+        foreach (EntryHead head in heads)
+            _book.Replica.Drop(head);
+        return heads.Count(head => head is { Kind: DocumentKind.Document, IsDeleted: false });
+    }
+
+    private void Update(EntryHead head, bool isBlocked)
+    {
+        if (!IsNote(head) || !PeerId.TryParse(head.Item, out PeerId owner))
+            return;
+        _ = isBlocked ? _notes.TryAdd(owner, head) : _notes.Remove(owner);
+        Prefixes = [.. Owners.Select(DocumentViews.PrefixOf).Distinct().Order()];
+    }
+}

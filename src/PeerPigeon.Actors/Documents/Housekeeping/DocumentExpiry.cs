@@ -1,0 +1,101 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Ends documents whose time to live is over, and forgets old tombstones.</summary>
+/// <remarks>
+/// Every member hides an expired document by its own clock, and lets it go a day later. Only its writer deletes it for all, so a member whose clock
+/// is far ahead harms nobody else.
+/// </remarks>
+internal sealed class DocumentExpiry
+{
+    private const long KeptMilliseconds = 24 * 60 * 60 * 1000, LongestPause = 60_000;
+
+    private readonly MeshContext _mesh;
+    private readonly DocumentBook _book;
+    private readonly Writers _writers;
+    private readonly IActorClock _clock;
+    private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];
+    private bool _isOver;
+
+    public DocumentExpiry(MeshContext mesh, DocumentBook book, Writers writers, IActorClock clock)
+    {
+        (_mesh, _book, _writers, _clock) = (mesh, book, writers, clock);
+        book.Replica.Added += OnAdded;
+        book.Replica.Dropped += OnDropped;
+    }
+
+    /// <summary>Whether this peer has let an entry go for its age, or would. Others may do so later, and still offer it.</summary>
+    public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires }
+        ? _writers.Run.Now >= expires + KeptMilliseconds
+        : IsForgettable(head) && _book.Table.At(head.Place).Count == 0;
+
+    /// <summary>Forgets old tombstones, if they take the room of documents.</summary>
+    /// <remarks>A member of version 0.2.0 that was away for longer brings back what was deleted. That is better than losing what was not.</remarks>
+    public void ForgetTombstones(PendingEntries pending)
+    {
+        foreach (EntryHead old in _book.Replica.IsHalfFull ? _book.Table.All.Where(head => IsForgettable(head) && !pending.Contains(head)).ToArray() : [])
+            _book.Replica.Drop(old);
+    }
+
+    public void End() => _isOver = true;
+
+    // Of a frozen document the first value wins, so only its tombstone keeps another from taking its name.
+    private bool IsForgettable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } && _book.Replica.IsHalfFull
+        && head.Time < (_clock.Now - _mesh.Settings.Documents.DeletionsKept).ToUnixTimeMilliseconds();
+
+    private void OnAdded(EntryHead head)
+    {
+        if (head is not { Kind: DocumentKind.Document, Causality.Expires: > 0 and var expires })
+            return;
+        head.IsExpired = _writers.Run.Now >= expires;
+        _due.Add((expires, head.Place, head.Id));
+        if (_due.Min.Id == head.Id)
+            Schedule();
+    }
+
+    private void OnDropped(EntryHead head)
+    {
+        if (head.Causality is not { Expires: > 0 and var expires })
+            return;
+        _due.Remove((expires, head.Place, head.Id));
+        _due.Remove((expires + KeptMilliseconds, head.Place, head.Id));
+    }
+
+    // Not for long, because the wall clock may be set meanwhile.
+    private void Schedule() => _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(_due.Min.Due - _writers.Run.Now, 0, LongestPause)), ExpireAll);
+
+    private void ExpireAll()
+    {
+        while (!_isOver && _due.Count > 0 && _due.Min is var next && next.Due <= _writers.Run.Now)
+        {
+            _due.Remove(next);
+            EntryHead head = _book.Table.At(next.Place).First(held => held.Id == next.Id);
+            if (next.Due > head.Causality!.Expires)
+            {
+                _book.Replica.Drop(head);
+                continue;
+            }
+
+            _due.Add(next with { Due = next.Due + KeptMilliseconds });
+            _book.Expire(head);
+            if (head.Writer.SameBytes(_mesh.Self) && _book.Replica.Visible(head.Place).Count == 0)
+                TryDelete(head);
+        }
+
+        if (!_isOver && _due.Count > 0)
+            Schedule();
+    }
+
+    private void TryDelete(EntryHead head)
+    {
+        try
+        {
+            _writers.Removals.Delete(head.Name, _book.Cache.Load(head).Entry.Key, _book.Table.At(head.Place), with: [], static _ => { });
+        }
+        catch (MeshException)
+        {
+            // It is hidden, and every member lets it go in a day.
+        }
+    }
+}

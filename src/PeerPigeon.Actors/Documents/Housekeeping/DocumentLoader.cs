@@ -1,0 +1,58 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Reads what an earlier run left into the book.</summary>
+/// <param name="mesh">Has the storage, and checks signatures.</param>
+/// <param name="book">The documents.</param>
+/// <param name="index">Reads heads.</param>
+internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryIndex index)
+{
+    /// <param name="rows">Each an <see cref="IndexedRow"/> or a <see cref="StoredEntry"/>.</param>
+    /// <param name="onPending">Hears of each version that no other member is known to have.</param>
+    /// <param name="commits">Write the indexes that are missing, and erase what is not needed.</param>
+    /// <returns>How many entries were dropped because their signatures no longer fit.</returns>
+    /// <exception cref="IOException">The storage cannot be read.</exception>
+    public int Restore(IReadOnlyList<object> rows, Action<EntryHead> onPending, DocumentCommits commits)
+    {
+        Row[] read = [.. rows.Select(Read).OfType<Row>()];
+        // Parts before their documents, which are described by them. Nothing is judged again: lowered bounds must not lose anything.
+        foreach (Row row in read.OrderBy(row => row.Head.Kind != DocumentKind.Part))
+        {
+            if (!row.IsIndexed)
+                book.Describe(row.Head);
+            if (row.IsForged || !book.Restore(row.Head))
+                commits.OnDropped(row.Head);
+            else if (!row.IsIndexed && mesh.Ports.Documents is IIndexedDocumentStorage)
+                commits.Rewrite(row.Head);
+        }
+
+        // Parts may be left by a process that was killed while a large document arrived.
+        book.EndRestore(read.Where(row => row.Head.Kind == DocumentKind.Part).Select(row => row.Head.Name).Distinct(StringComparer.Ordinal));
+        foreach (Row row in read.Where(row => row.IsPending && row.Head.IsHeld))
+            onPending(row.Head);
+        return read.Count(row => row.IsForged);
+    }
+
+    private Row? Read(object row)
+    {
+        if (row is IndexedRow indexed && index.Decode(indexed.Index) is { } known)
+        {
+            known.IsOnDisk = true;
+            return new(known, indexed.IsPending, IsIndexed: true, IsForged: false);
+        }
+
+        StoredEntry? stored = row as StoredEntry ?? ((IIndexedDocumentStorage)mesh.Ports.Documents).Read(book.Network, ((IndexedRow)row).Number);
+        if (stored?.Entry is not { } entry)
+            return null;
+        EntryHead head = EntryHead.Of(entry);
+        book.Cache.OnDisk(head);
+        // Layout 1 had no checksums, so a changed byte shows by the signature alone.
+        bool isForged = row is IndexedRow { Index.Length: 0 } && mesh.Ports.Verifier.Prove(entry.Entry).Level == ProofLevel.Forged;
+        return new(head, stored.IsPending, IsIndexed: false, isForged || !DocumentReplica.IsWellFormed(head, entry.Entry.Key));
+    }
+
+    private sealed record Row(EntryHead Head, bool IsPending, bool IsIndexed, bool IsForged);
+}

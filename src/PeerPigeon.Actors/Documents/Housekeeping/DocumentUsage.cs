@@ -1,0 +1,32 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What fills the store.</summary>
+internal static class DocumentUsage
+{
+    public static StorageUsage Of(DocumentReplica replica, ImmutableArray<PeerId> blocked)
+    {
+        EntryTable table = replica.Table;
+        IEnumerable<StorageShare> shares = table.All.GroupBy(ShareOf).Select(heads => new StorageShare(
+            heads.Key.Kind, heads.Key.Name is null ? null : heads.Select(head => head.Description.Label).FirstOrDefault(label => label is not null),
+            heads.Key.Owner?.Id, heads.Count(head => head.Kind != DocumentKind.Part), heads.Sum(head => (long)head.Size)));
+        return new(
+            table.Count - table.Deletions, replica.Bounds.MaxRecords, table.Bytes, replica.Bounds.MaxBytes,
+            [.. shares.OrderByDescending(share => share.Bytes)], blocked);
+    }
+
+    /// <summary>What health says of a store that is nearly full; null: it is not.</summary>
+    public static string? Shortage(DocumentReplica replica) => replica.IsNearlyFull
+        ? $"documents take {replica.Table.Bytes} of {replica.Bounds.MaxBytes} bytes and {replica.Table.Count - replica.Table.Deletions} of "
+            + $"{replica.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store"
+        : null;
+
+    private static (DocumentKind Kind, string? Name, PeerIdentity? Owner) ShareOf(EntryHead head) => head switch
+    {
+        { IsDeleted: true } or { Kind: DocumentKind.Removal or DocumentKind.Note } => (DocumentKind.Removal, null, null),
+        { Kind: DocumentKind.Document or DocumentKind.Part } => (DocumentKind.Document, null, head.Owner is { } owner ? owner : default(PeerIdentity?)),
+        _ => (head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, head.Name, null),
+    };
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The replicated state of one network's documents: it merges versions and removals, in whatever order they come.</summary>
+/// <param name="bounds">How much there may be.</param>
+internal sealed class DocumentReplica(StoreBounds bounds)
+{
+    /// <summary>The label of the key under which removals are stored.</summary>
+    public const string Removals = "removals";
+
+    private const double NearlyFull = 0.8;
+
+    private readonly SortedSet<ulong> _stripped = [];      // places that an owner's removals may empty without naming them
+
+    /// <summary>Raised for each version that goes, before <see cref="Added"/> for the one that replaces it.</summary>
+    public event Action<EntryHead>? Dropped;
+
+    public event Action<EntryHead>? Added;
+
+    /// <summary>Raised after the versions of a place have changed, with those before and after.</summary>
+    public event Action<IReadOnlyList<EntryHead>, IReadOnlyList<EntryHead>>? Changed;
+
+    public EntryTable Table { get; } = new();
+
+    public Origins Origins { get; } = new();
+
+    public StoreBounds Bounds => bounds;
+
+    public bool IsHalfFull => Table.Bytes > bounds.MaxBytes / 2;
+
+    public bool IsNearlyFull => Table.Bytes >= bounds.MaxBytes * NearlyFull || Table.Count - Table.Deletions >= bounds.MaxRecords * NearlyFull;
+
+    /// <summary>The item under which the removals of a replica's origins are stored.</summary>
+    public static string ItemOf(ulong replica) => replica.ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <summary>Whether an entry is one that a peer of this version can have written.</summary>
+    public static bool IsWellFormed(EntryHead head, DhtKey key) => head.Kind switch
+    {
+        DocumentKind.Removal => head is { Causality.Origins.IsEmpty: true, Ended: not null, IsFrozen: false } && key.Label == Removals
+            && ReplicaOf(head) is { } replica && head.Item == ItemOf(replica),
+        DocumentKind.Cleared or DocumentKind.Note => head is { Causality: not null, IsDeleted: false },
+        DocumentKind.Part => head.Causality is null,
+        _ => head.Causality is null || head is { IsDeleted: false, IsFrozen: false, Causality.Origins.IsEmpty: false },
+    };
+
+    /// <summary>The values of a place, the winner first.</summary>
+    public IReadOnlyList<EntryHead> Visible(ulong place) => VersionRules.Visible(Table.At(place));
+
+    /// <summary>What would go if a version came. Nothing changes.</summary>
+    /// <returns>Null if it would not be kept.</returns>
+    public IReadOnlyList<EntryHead>? Replaces(EntryHead incoming)
+    {
+        IReadOnlyList<EntryHead> held = Table.At(incoming.Place);
+        // Two names with one number are as unlikely as two versions with one id.
+        if (held.Any(version => version.Id == incoming.Id || version.Name != incoming.Name || version.Kind != incoming.Kind))
+            return null;
+        IReadOnlyList<EntryHead> kept = VersionRules.Keep([.. held, incoming], Origins);
+        return kept.Contains(incoming) ? [.. held.Except(kept)] : null;
+    }
+
+    /// <summary>Merges a version, whether there is room or not.</summary>
+    /// <returns>Whether it is kept.</returns>
+    public bool Add(EntryHead incoming)
+    {
+        if (Replaces(incoming) is not { } replaced)
+            return false;
+        Change(incoming.Place, replaced, incoming);
+        if (incoming.Kind != DocumentKind.Removal)
+            return true;
+        foreach (ulong place in Origins.End(incoming, ReplicaOf(incoming)!.Value).Concat(incoming.Owner is null ? [] : _stripped).ToArray())
+        {
+            IReadOnlyList<EntryHead> held = Table.At(place);
+            if (held.Except(VersionRules.Keep(held, Origins)).ToArray() is { Length: > 0 } dead)
+                Change(place, dead, added: null);
+        }
+
+        return true;
+    }
+
+    /// <summary>Lets a version go. It is no deletion: others still have it.</summary>
+    public void Drop(EntryHead head)
+    {
+        if (head.IsHeld)
+            Change(head.Place, [head], added: null);
+    }
+
+    /// <summary>Whether entries fit. What takes no more room than what goes for it always does.</summary>
+    /// <param name="coming">What comes.</param>
+    /// <param name="leaving">What goes for it.</param>
+    /// <param name="reserved">Bytes that are taken elsewhere.</param>
+    public bool HasRoom(IReadOnlyCollection<EntryHead> coming, IReadOnlyCollection<EntryHead> leaving, long reserved = 0)
+    {
+        int more = coming.Count(head => !head.IsDeletion) - leaving.Count(head => !head.IsDeletion);
+        long bytes = coming.Sum(head => (long)head.Size) - leaving.Sum(head => (long)head.Size);
+        // Deletions may exceed the bound, but not without end: anybody can make up removals.
+        long most = coming.All(head => head.IsDeletion) ? 2 * bounds.MaxBytes : bounds.MaxBytes;
+        return (more <= 0 || Table.Count - Table.Deletions + more <= bounds.MaxRecords) && (bytes <= 0 || Table.Bytes + reserved + bytes <= most);
+    }
+
+    private static ulong? ReplicaOf(EntryHead removal) =>
+        ulong.TryParse(removal.Item, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong replica) ? replica : null;
+
+    private void Change(ulong place, IReadOnlyList<EntryHead> dropped, EntryHead? added)
+    {
+        IReadOnlyList<EntryHead> before = Table.At(place);
+        foreach (EntryHead head in dropped)
+        {
+            Table.Remove(head);
+            Dropped?.Invoke(head);
+        }
+
+        if (added is not null)
+        {
+            Table.Add(added);
+            Added?.Invoke(added);
+        }
+
+        IReadOnlyList<EntryHead> after = Table.At(place);
+        Origins.Move(before, after);
+        _ = after.Any(head => head.IsStripped) ? _stripped.Add(place) : _stripped.Remove(place);
+        Changed?.Invoke(before, after);
+    }
+}

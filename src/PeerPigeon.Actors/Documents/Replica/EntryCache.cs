@@ -1,0 +1,65 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Gives heads their entries. Those that were last read or written stay in memory, up to a bound.</summary>
+/// <param name="storage">Where the others are; null: it cannot return single entries, so all stay in memory.</param>
+/// <param name="network">The network.</param>
+/// <param name="maxBytes">The bound.</param>
+/// <param name="onLost">Hears of an entry that is damaged, or missing from the storage.</param>
+internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName network, long maxBytes, Action<EntryHead> onLost)
+{
+    private readonly Queue<EntryHead> _cached = new();
+    private long _bytes;
+
+    /// <summary>The entry of a head.</summary>
+    /// <exception cref="MeshException">It cannot be read.</exception>
+    public ProvenEntry Load(EntryHead head) => TryLoad(head, out string? error) ?? throw (error is null
+        ? new MeshException(MeshErrors.Busy, "the document is damaged on this disk, and is being fetched from another member; read it again soon")
+        : new MeshException(MeshErrors.StoreFull, $"the documents cannot be used: {error}"));
+
+    /// <summary>The entry of a head; null if it cannot be read.</summary>
+    public ProvenEntry? Find(EntryHead head) => TryLoad(head, out _);
+
+    /// <summary>The entry is on the disk, so it may leave the memory.</summary>
+    public void OnDisk(EntryHead head)
+    {
+        head.IsOnDisk = true;
+        if (storage is null || head.Entry is null)
+            return;
+        _cached.Enqueue(head);
+        _bytes += head.Size;
+        while (_bytes > maxBytes && _cached.Count > 1)
+        {
+            EntryHead oldest = _cached.Dequeue();
+            _bytes -= oldest.Size;
+            if (oldest.IsOnDisk)
+                oldest.Entry = null;
+        }
+    }
+
+    private ProvenEntry? TryLoad(EntryHead head, out string? error)
+    {
+        error = null;
+        if (head.Entry is { } cached)
+            return cached;
+        try
+        {
+            if (storage!.Read(network, DocumentStore.NumberOf(head.SlotIn(network)))?.Entry is { } found && found.Entry.Time == head.Time)
+            {
+                head.Entry = found;
+                OnDisk(head);
+                return found;
+            }
+
+            onLost(head);
+        }
+        catch (IOException fault)
+        {
+            error = fault.Message;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,160 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What stays in memory of one version of an entry: enough to order, compare and list it. Its value may be on the disk alone.</summary>
+internal sealed class EntryHead
+{
+    /// <summary>The least life of an owned document with causality, which marks its copies without causality.</summary>
+    public const long CausalLife = 1 << 20;
+
+    private const ulong BelowLeaf = ulong.MaxValue / HashTree.Leaves;
+
+    /// <summary>The name as other members see it, with its owner.</summary>
+    public required string Name { get; init; }
+
+    public required DocumentKind Kind { get; init; }
+
+    public required string Item { get; init; }
+
+    /// <summary>The number of name, kind and item in the hash tree. All versions of an entry share it.</summary>
+    public required ulong Place { get; init; }
+
+    public required PeerId Writer { get; init; }
+
+    public required long Time { get; init; }
+
+    public required long Life { get; init; }
+
+    public required ulong Fingerprint { get; init; }
+
+    /// <inheritdoc cref="DocumentEntry.Id" />
+    public required ulong Id { get; init; }
+
+    /// <summary>Identifies the first version of its history. Version 0.2.0 preserves that, and drops <see cref="Causality"/>.</summary>
+    public required ulong Lineage { get; init; }
+
+    /// <summary>Identifies the version before it; 0: it names none.</summary>
+    public required ulong Parent { get; init; }
+
+    /// <summary>What it counts for in <c>storage.bytes</c>.</summary>
+    public required int Size { get; init; }
+
+    public required int Parts { get; init; }
+
+    public required EntryTraits Traits { get; init; }
+
+    /// <summary>Without its signature; null in the format of version 0.2.0.</summary>
+    public required Causality? Causality { get; init; }
+
+    /// <summary>Of a removal: the origins that it ends.</summary>
+    public required RangeSet? Ended { get; init; }
+
+    /// <summary>What this peer's keys reveal of it.</summary>
+    public EntryDescription Description { get; set; }
+
+    /// <summary>The whole entry, while it is cached or not on the disk.</summary>
+    public ProvenEntry? Entry { get; set; }
+
+    /// <summary>Whether it is in the table.</summary>
+    public bool IsHeld { get; set; }
+
+    public bool IsOnDisk { get; set; }
+
+    public bool IsExpired { get; set; }
+
+    public bool IsDeleted => Traits.HasFlag(EntryTraits.Deleted);
+
+    public bool IsPrivate => Traits.HasFlag(EntryTraits.Private);
+
+    public bool IsFrozen => Traits.HasFlag(EntryTraits.Frozen);
+
+    /// <summary>Whether it records a deletion, and so is accepted by a full store.</summary>
+    public bool IsDeletion => IsDeleted || Kind is DocumentKind.Removal or DocumentKind.Cleared;
+
+    /// <summary>Whether version 0.2.0 knows its kind.</summary>
+    public bool IsLegacyKind => Kind <= DocumentKind.Part;
+
+    /// <summary>Whether it is an owned document that had causality, until a peer of version 0.2.0 or a liar took that away.</summary>
+    public bool IsStripped => Causality is null && Kind == DocumentKind.Document && !IsDeleted && Life >= CausalLife && Owner is not null;
+
+    public PeerId? Owner => Traits.HasFlag(EntryTraits.Owned) ? PeerId.Parse(Name.Substring(1, PeerId.TextLength)) : null;
+
+    /// <summary>The name in full, as people know it; null if it cannot be read here.</summary>
+    public string? ShownName => Description.Label is not { } label ? null
+        : Traits.HasFlag(EntryTraits.Owned) ? string.Concat(Name.AsSpan(0, PeerId.TextLength + 2), label)
+        : label;
+
+    /// <summary>Names it in a comparison of causal entries. It is in the leaf of its place.</summary>
+    public ulong Number => Causality is null ? Place : InLeafOf(Place, Id);
+
+    /// <summary>The hybrid logical clock. An entry without causality has its time.</summary>
+    public long Clock => Causality?.Clock ?? Math.Min(Time, Causality.MaxClock >> (Causality.LogicalBits + 1)) << Causality.LogicalBits;
+
+    public string Version => Fingerprint.ToString("x16", CultureInfo.InvariantCulture);
+
+    public DocumentOrder.Position Position => new(Life, Time, IsDeleted, Writer, Fingerprint);
+
+    public static EntryHead Of(ProvenEntry proven)
+    {
+        DocumentEntry entry = proven.Entry;
+        return new()
+        {
+            Name = entry.Key.Name, Kind = entry.Kind, Item = entry.Item, Place = PlaceOf(entry.Key, entry.Kind, entry.Item), Writer = entry.Writer,
+            Time = entry.Time, Life = entry.Life, Fingerprint = entry.Fingerprint, Id = entry.Id, Lineage = IdOf(entry.First),
+            Parent = entry.Past.IsEmpty ? 0 : IdOf(entry.Past[0]), Size = (int)DocumentStore.SizeOf(entry), Parts = entry.Parts,
+            Traits = (entry.IsDeleted ? EntryTraits.Deleted : 0) | (entry.IsPrivate ? EntryTraits.Private : 0)
+                | (entry.Key.IsOwned ? EntryTraits.Owned : 0) | (entry.Key.IsFrozen ? EntryTraits.Frozen : 0),
+            Causality = entry.Causality is { } causality ? causality with { Signature = null } : null,
+            Ended = entry.Kind == DocumentKind.Removal ? RangeSet.Read(entry.Value) : null,
+            Entry = proven,
+        };
+    }
+
+    public static ulong PlaceOf(DhtKey key, DocumentKind kind = DocumentKind.Document, string item = "") =>
+        DocumentStore.NumberOf(new(key.Stored, kind, item));
+
+    /// <summary>An id, moved into the leaf of a place.</summary>
+    public static ulong InLeafOf(ulong place, ulong id) => (place & ~BelowLeaf) | (id & BelowLeaf);
+
+    /// <summary>A number for a version's writer and time. Its top bit is set, which that of a replica never is.</summary>
+    public static ulong IdOf(PastVersion version)
+    {
+        Span<byte> writer = stackalloc byte[PeerId.ByteLength];
+        version.Writer.CopyTo(writer);
+        return (BinaryPrimitives.ReadUInt64BigEndian(writer) + unchecked((ulong)version.Time * 0x9E3779B97F4A7C15)) | (1UL << 63);
+    }
+
+    /// <summary>Whether a member of a version vector is a <see cref="Lineage"/>, and no replica.</summary>
+    public static bool IsLineage(ulong replica) => replica >> 63 == 1;
+
+    /// <summary>Its row in the storage.</summary>
+    public DocumentSlot SlotIn(NetworkName network) =>
+        new($"{network.WireName}:{Name}", Kind, Causality is null ? Item : DocumentEntry.VersionedItem(Item, Id));
+
+    /// <summary>The place of the document that a part belongs to; of anything else its own.</summary>
+    public ulong DocumentPlaceIn(NetworkName network) =>
+        Kind == DocumentKind.Part ? DocumentStore.NumberOf(new($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
+}
+
+[Flags]
+internal enum EntryTraits : byte
+{
+    None = 0,
+    Deleted = 1,
+    Private = 2,
+    Owned = 4,
+    Frozen = 8,
+}
+
+/// <summary>What lists need of an entry's value.</summary>
+/// <param name="Label">The name without its owner; null if it is encrypted with a network key that this peer lacks.</param>
+/// <param name="Number">Of a document the length of its value; of a sum, and of what was cleared of one, the amount.</param>
+/// <param name="IsReadable">Whether this peer can read the value.</param>
+/// <param name="HasOtherReaders">Whether a private document is granted to any peer.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct EntryDescription(string? Label, long Number, bool IsReadable, bool HasOtherReaders = false);

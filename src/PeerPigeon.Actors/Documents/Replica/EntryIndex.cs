@@ -1,0 +1,112 @@
+using System.Collections.Immutable;
+using System.Text;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The binary form of a head, which is stored beside its entry so that a start reads no value.</summary>
+/// <remarks>It is derived data: one of another format, or made with other keys, is made again from the entry.</remarks>
+/// <param name="secrecy">Encrypts names and amounts in a private network.</param>
+internal sealed class EntryIndex(DocumentSecrecy secrecy)
+{
+    private const byte Format = 1;
+
+    public byte[] Encode(EntryHead head) => Write(output =>
+    {
+        output.Write(Format);
+        output.Write(secrecy.KeysId);
+        output.Write(head.Name);
+        output.Write((byte)head.Kind);
+        output.Write(head.Item);
+        Span<byte> writer = stackalloc byte[PeerId.ByteLength];
+        head.Writer.CopyTo(writer);
+        output.Write(writer);
+        output.Write(head.Writer == head.Writer.ToLowerCase() ? "" : head.Writer.ToString());
+        foreach (ulong number in (ReadOnlySpan<ulong>)[head.Place, head.Fingerprint, head.Id, head.Lineage, head.Parent])
+            output.Write(number);
+        foreach (long number in (ReadOnlySpan<long>)[head.Time, head.Life, head.Size, head.Parts])
+            output.Write7BitEncodedInt64(number);
+        output.Write((byte)head.Traits);
+        Write(output, head.Causality);
+        Write(output, [.. (head.Ended?.Ranges ?? []).Select(range => new Dot((ulong)range.From, range.To))]);
+        byte[] description = secrecy.SealIndex(Write(inner =>
+        {
+            inner.Write(head.Description.Label ?? "");
+            inner.Write7BitEncodedInt64(head.Description.Number);
+            inner.Write(head.Description.IsReadable);
+            inner.Write(head.Description.HasOtherReaders);
+        }));
+        output.Write(description);
+    });
+
+    /// <returns>Null if the entry has to be read instead.</returns>
+    public EntryHead? Decode(byte[] index)
+    {
+        using BinaryReader input = new(new MemoryStream(index), Encoding.UTF8);
+        if (index.Length == 0 || input.ReadByte() != Format || input.ReadUInt64() != secrecy.KeysId)
+            return null;
+        EntryHead head = new()
+        {
+            Name = input.ReadString(), Kind = (DocumentKind)input.ReadByte(), Item = input.ReadString(), Writer = ReadPeer(input),
+            Place = input.ReadUInt64(), Fingerprint = input.ReadUInt64(), Id = input.ReadUInt64(), Lineage = input.ReadUInt64(),
+            Parent = input.ReadUInt64(), Time = input.Read7BitEncodedInt64(), Life = input.Read7BitEncodedInt64(),
+            Size = (int)input.Read7BitEncodedInt64(), Parts = (int)input.Read7BitEncodedInt64(), Traits = (EntryTraits)input.ReadByte(),
+            Causality = ReadCausality(input),
+            Ended = ReadDots(input) is { IsEmpty: false } ranges ? new(ranges.Select(range => new NumberRange((long)range.Replica, range.Number))) : null,
+        };
+        if (secrecy.OpenIndex(index[(int)input.BaseStream.Position..]) is not { } description)
+            return null;
+        using BinaryReader inner = new(new MemoryStream(description), Encoding.UTF8);
+        string label = inner.ReadString();
+        head.Description = new(
+            label.Length == 0 ? null : label == head.Name ? head.Name : label, inner.Read7BitEncodedInt64(), inner.ReadBoolean(), inner.ReadBoolean());
+        return head;
+    }
+
+    private static byte[] Write(Action<BinaryWriter> write)
+    {
+        using MemoryStream bytes = new();
+        using (BinaryWriter output = new(bytes, Encoding.UTF8, leaveOpen: true))
+            write(output);
+        return bytes.ToArray();
+    }
+
+    private static void Write(BinaryWriter output, Causality? causality)
+    {
+        output.Write(causality is not null);
+        if (causality is null)
+            return;
+        Write(output, [causality.Dot]);
+        output.Write7BitEncodedInt64(causality.Clock);
+        Write(output, causality.Seen);
+        Write(output, causality.Origins);
+        output.Write7BitEncodedInt64(causality.Since);
+        output.Write(causality.IsProvisional);
+        output.Write7BitEncodedInt64(causality.Expires);
+    }
+
+    private static void Write(BinaryWriter output, ImmutableArray<Dot> dots)
+    {
+        output.Write7BitEncodedInt(dots.Length);
+        foreach (Dot dot in dots)
+        {
+            output.Write7BitEncodedInt64(unchecked((long)dot.Replica));
+            output.Write7BitEncodedInt64(dot.Number);
+        }
+    }
+
+    private static PeerId ReadPeer(BinaryReader input) =>
+        (PeerId.FromBytes(input.ReadBytes(PeerId.ByteLength)), input.ReadString()) is var (id, spelling) && spelling.Length == 0
+            ? id
+            : PeerId.Parse(spelling);
+
+    private static Causality? ReadCausality(BinaryReader input) => !input.ReadBoolean() ? null : new(ReadDots(input)[0], input.Read7BitEncodedInt64())
+    {
+        Seen = ReadDots(input), Origins = ReadDots(input), Since = input.Read7BitEncodedInt64(), IsProvisional = input.ReadBoolean(),
+        Expires = input.Read7BitEncodedInt64(),
+    };
+
+    private static ImmutableArray<Dot> ReadDots(BinaryReader input) => input.Read7BitEncodedInt() is > 0 and var count
+        ? [.. Enumerable.Range(0, count).Select(_ => new Dot(unchecked((ulong)input.Read7BitEncodedInt64()), input.Read7BitEncodedInt64()))]
+        : [];
+}

@@ -1,0 +1,79 @@
+using System.Runtime.InteropServices;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The heads of all entries that a peer holds of one network, by place.</summary>
+internal sealed class EntryTable
+{
+    private static readonly Comparer<EntryHead> Order =
+        Comparer<EntryHead>.Create(static (left, right) => (left.Place, left.Id).CompareTo((right.Place, right.Id)));
+
+    private readonly List<EntryHead>?[] _leaves = new List<EntryHead>?[HashTree.Leaves];
+    private readonly Dictionary<(string Name, DocumentKind Kind), SortedSet<ulong>> _items = [];
+
+    /// <summary>All entries.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Entries that record deletions. They take bytes, and do not count against <c>storage.documents</c>.</summary>
+    public int Deletions { get; private set; }
+
+    /// <summary>What all entries count for in <c>storage.bytes</c>.</summary>
+    public long Bytes { get; private set; }
+
+    public IEnumerable<EntryHead> All => _leaves.SelectMany(leaf => leaf ?? []);
+
+    public IReadOnlyList<EntryHead> InLeaf(int leaf) => _leaves[leaf] ?? (IReadOnlyList<EntryHead>)[];
+
+    /// <summary>A copy of the versions in a place.</summary>
+    public IReadOnlyList<EntryHead> At(ulong place)
+    {
+        ReadOnlySpan<EntryHead> leaf = CollectionsMarshal.AsSpan(_leaves[DocumentStore.LeafOf(place)]);
+        int first = ~leaf.BinarySearch(new Before(place)), end = first;
+        while (end < leaf.Length && leaf[end].Place == place)
+            end++;
+        return leaf[first..end].ToArray();
+    }
+
+    /// <summary>The places of the items of a map, set or counter, or of the parts of a document, that are not deleted.</summary>
+    public IReadOnlyCollection<ulong> PlacesOf(string name, DocumentKind kind) => _items.GetValueOrDefault((name, kind)) ?? (IReadOnlyCollection<ulong>)[];
+
+    public void Add(EntryHead head)
+    {
+        List<EntryHead> leaf = _leaves[DocumentStore.LeafOf(head.Place)] ??= [];
+        leaf.Insert(~leaf.BinarySearch(head, Order), head);
+        Account(head, 1);
+        if (!IsItem(head))
+            return;
+        if (!_items.TryGetValue((head.Name, head.Kind), out SortedSet<ulong>? places))
+            _items[(head.Name, head.Kind)] = places = [];
+        places.Add(head.Place);
+    }
+
+    public void Remove(EntryHead head)
+    {
+        List<EntryHead> leaf = _leaves[DocumentStore.LeafOf(head.Place)]!;
+        leaf.RemoveAt(leaf.BinarySearch(head, Order));
+        Account(head, -1);
+        if (IsItem(head) && !At(head.Place).Any(IsItem) && _items[(head.Name, head.Kind)] is var places && places.Remove(head.Place)
+            && places.Count == 0)
+            _items.Remove((head.Name, head.Kind));
+    }
+
+    private static bool IsItem(EntryHead head) => head.Kind is not (DocumentKind.Document or DocumentKind.Removal) && !head.IsDeleted;
+
+    private void Account(EntryHead head, int sign)
+    {
+        head.IsHeld = sign > 0;
+        Count += sign;
+        Deletions += head.IsDeletion ? sign : 0;
+        Bytes += sign * head.Size;
+    }
+
+    // Never equal, so that the search ends at the first version of the place.
+    private readonly struct Before(ulong place) : IComparable<EntryHead>
+    {
+        public int CompareTo(EntryHead? other) => place <= other!.Place ? -1 : 1;
+    }
+}

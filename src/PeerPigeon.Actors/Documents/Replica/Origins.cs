@@ -1,0 +1,83 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Which creations have been ended by removals, and where those are that have not.</summary>
+/// <remarks>
+/// A replica numbers its creations without gaps, so the ended ones make few ranges: one more than there are live ones. Origins of shared entries
+/// and those of each owner are apart, because only an owner may end its own.
+/// </remarks>
+internal sealed class Origins
+{
+    private readonly Dictionary<(PeerIdentity? Owner, ulong Replica), Run> _runs = [];
+    private readonly Dictionary<PeerIdentity, long> _lastRemovals = [];
+
+    /// <summary>What has ended of a replica's creations. Not to be changed.</summary>
+    public RangeSet EndedOf(PeerId? owner, ulong replica) => _runs.GetValueOrDefault(KeyOf(owner, replica))?.Ended ?? new();
+
+    public bool HasEnded(PeerId? owner, Dot origin) => _runs.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Ended.Contains(origin.Number) == true;
+
+    /// <summary>Whether a version is deleted: all of its origins have ended.</summary>
+    public bool IsDead(EntryHead head)
+    {
+        PeerId? owner = head.Owner;
+        return head.Causality is { Origins: { IsEmpty: false } origins } && origins.All(origin => HasEnded(owner, origin));
+    }
+
+    /// <summary>Whether an owner has deleted anything that was written at this time or later.</summary>
+    public bool HasRemovalSince(PeerId owner, long time) => _lastRemovals.TryGetValue(owner, out long last) && last >= time;
+
+    /// <summary>Notes the origins of all versions that are in a place now, instead of those before.</summary>
+    public void Move(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    {
+        foreach (EntryHead head in before)
+        {
+            foreach (Dot origin in head.Causality?.Origins ?? [])
+            {
+                (PeerIdentity?, ulong) key = KeyOf(head.Owner, origin.Replica);
+                if (_runs.TryGetValue(key, out Run? run) && run.Live.Remove((origin.Number, head.Place))
+                    && run is { Live.Count: 0, Ended.Ranges.Count: 0 })
+                    _runs.Remove(key);
+            }
+        }
+
+        foreach (EntryHead head in after)
+        {
+            foreach (Dot origin in head.Causality?.Origins ?? [])
+                RunOf(head.Owner, origin.Replica).Live.Add((origin.Number, head.Place));
+        }
+    }
+
+    /// <summary>Takes a removal.</summary>
+    /// <returns>The places that have a version with one of its origins.</returns>
+    public IReadOnlyList<ulong> End(EntryHead removal, ulong replica)
+    {
+        if (removal.Owner is { } owner)
+            _lastRemovals[owner] = Math.Max(removal.Time, _lastRemovals.GetValueOrDefault(owner));
+        Run run = RunOf(removal.Owner, replica);
+        List<ulong> places = [];
+        foreach (NumberRange range in removal.Ended!.Ranges.Where(range => !run.Ended.Covers(range)))
+        {
+            run.Ended.Add(range);
+            places.AddRange(run.Live.GetViewBetween((range.From, 0), (range.To, ulong.MaxValue)).Select(live => live.Place));
+        }
+
+        return places;
+    }
+
+    private static (PeerIdentity?, ulong) KeyOf(PeerId? owner, ulong replica) => (owner is { } id ? id : default(PeerIdentity?), replica);
+
+    private Run RunOf(PeerId? owner, ulong replica)
+    {
+        if (!_runs.TryGetValue(KeyOf(owner, replica), out Run? run))
+            _runs[KeyOf(owner, replica)] = run = new();
+        return run;
+    }
+
+    private sealed class Run
+    {
+        public RangeSet Ended { get; } = new();
+
+        public SortedSet<(long Number, ulong Place)> Live { get; } = [];
+    }
+}

@@ -1,0 +1,97 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Whether this peer has what the network has, and who waits for that.</summary>
+/// <param name="memory">Knows the members.</param>
+/// <param name="view">Shows the state.</param>
+/// <param name="timeout">How long a peer waits while nothing comes.</param>
+/// <param name="clock">The time.</param>
+internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan timeout, IActorClock clock)
+{
+    // Members that have all just started cannot vouch for each other; so many of them together do.
+    private const int EnoughNewcomers = 3;
+
+    private readonly HashSet<PeerId> _compared = [];
+    private readonly List<IActorRef> _waiting = [];
+
+    public CatchUpState State => view.DocumentCatchUp;
+
+    /// <summary>Whether this run has compared with a member that had compared itself, or with several that had not.</summary>
+    public bool HasCompared { get; private set; }
+
+    public bool HasComparedWith(PeerId member) => _compared.Contains(member);
+
+    /// <summary>The documents are loaded, or the peer has entered its network: the time to wait begins.</summary>
+    public void Begin()
+    {
+        if (State == CatchUpState.TimedOut)
+            view.DocumentCatchUp = CatchUpState.Pending;
+        OnProgress();
+        if (memory.IsAlone)
+            OnAlone();
+    }
+
+    /// <summary>Entries have come, so more may follow.</summary>
+    public void OnProgress()
+    {
+        if (State == CatchUpState.Pending)
+            clock.Once(this, timeout, () => Reach(CatchUpState.TimedOut));
+    }
+
+    /// <summary>The hub reports no other member.</summary>
+    public void OnAlone() => Reach(CatchUpState.Alone);
+
+    /// <summary>Something was lost from the disk, so this peer cannot tell what does not exist until it has compared again.</summary>
+    public void OnLost() => HasCompared = false;
+
+    /// <inheritdoc cref="IComparisonHost.OnCompared" />
+    public void OnCompared(PeerId other, bool isOtherSettled)
+    {
+        if (HasCompared)
+            return;
+        _compared.Add(other);
+        if (!isOtherSettled && _compared.Count < EnoughNewcomers && !memory.Holders.Keys.All(_compared.Contains))
+            return;
+        HasCompared = true;
+        _compared.Clear();
+        Reach(CatchUpState.Compared);
+    }
+
+    /// <summary>Answers with the state once it is not pending, or after a time.</summary>
+    public void Wait(IActorRef asker, TimeSpan within)
+    {
+        _waiting.Add(asker);
+        if (State != CatchUpState.Pending)
+            AnswerAll(new StorageProtocol.CaughtUp(State));
+        else
+            clock.Once(asker, within, () => Answer(asker, new StorageProtocol.CaughtUp(State)));
+    }
+
+    public void End(MeshProtocol.Refused refused)
+    {
+        clock.Cancel(this);
+        AnswerAll(refused);
+    }
+
+    private void Reach(CatchUpState state)
+    {
+        if (State == CatchUpState.Pending || state == CatchUpState.Compared)
+            view.DocumentCatchUp = state;
+        AnswerAll(new StorageProtocol.CaughtUp(State));
+    }
+
+    private void AnswerAll(object answer)
+    {
+        foreach (IActorRef asker in _waiting.ToArray())
+            Answer(asker, answer);
+    }
+
+    private void Answer(IActorRef asker, object answer)
+    {
+        clock.Cancel(asker);
+        if (_waiting.Remove(asker))
+            asker.Tell(answer);
+    }
+}

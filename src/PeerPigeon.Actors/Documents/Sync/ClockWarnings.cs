@@ -1,0 +1,37 @@
+using System.Globalization;
+using Akka.Event;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Logs members whose clocks are far from this peer's, each once an hour.</summary>
+/// <param name="mesh">Has this peer's clock.</param>
+/// <param name="log">Where to.</param>
+/// <param name="clock">The time.</param>
+internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActorClock clock)
+{
+    // If this peer's clock is the wrong one, a few lines say so.
+    private const int MostPerHour = 16;
+
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(2), Every = TimeSpan.FromHours(1);
+
+    private readonly HashSet<PeerIdentity> _warned = [];
+    private DateTimeOffset _since = DateTimeOffset.MinValue;
+
+    /// <param name="member">Whose clock.</param>
+    /// <param name="time">What it showed a moment ago, in milliseconds since 1970.</param>
+    public void Compare(PeerId member, long time)
+    {
+        double seconds = (time - (double)mesh.Stamp(clock.Now)) / 1000;
+        if (Math.Abs(seconds) < Tolerance.TotalSeconds)
+            return;
+        if (clock.Now - _since >= Every)
+        {
+            _since = clock.Now;
+            _warned.Clear();
+        }
+
+        if (_warned.Count < MostPerHour && _warned.Add(member))
+            MeshLog.ClockDiffers.To(log, member, Math.Abs(seconds).ToString("0", CultureInfo.InvariantCulture), seconds > 0 ? "ahead of" : "behind");
+    }
+}

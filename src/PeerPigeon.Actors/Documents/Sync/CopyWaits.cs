@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Callers that wait until this peer's writes are on the disks of other members, and the answers to members that wait.</summary>
+/// <remarks>A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor.</remarks>
+/// <param name="book">The documents.</param>
+/// <param name="pending">Knows what was written here.</param>
+/// <param name="memory">Knows the members.</param>
+/// <param name="isDurable">Whether this peer has a disk.</param>
+/// <param name="say">Tells a member something.</param>
+/// <param name="onLacking">Hears of a member that gossip has not served.</param>
+/// <param name="clock">The time.</param>
+/// <param name="random">Chooses members.</param>
+internal sealed class CopyWaits(
+    DocumentBook book, PendingEntries pending, StorageMemory memory, bool isDurable, Action<PeerId, DocumentMessage> say, Action<PeerId> onLacking,
+    IActorClock clock, Random random)
+{
+    // Members that are asked beyond the number that is needed, and rounds for which gossip is trusted to bring the writes.
+    private const int Spare = 3, RoundsOfGossip = 4;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromSeconds(1);
+
+    private readonly Dictionary<int, Wait> _waits = [];
+    private readonly Dictionary<int, long> _confirmed = [];      // for a number of members, the last write that so many have
+    private int _nextId = random.Next(1 << 20);
+
+    /// <summary>Answers with <see cref="StorageProtocol.Done"/>, or refuses after a time.</summary>
+    public void Begin(IActorRef asker, int members, TimeSpan within)
+    {
+        long since = _confirmed.Where(known => known.Key >= members).Select(known => known.Value).DefaultIfEmpty().Max();
+        Wait wait = new(_nextId = (_nextId + 1) % (1 << 20), asker, members, pending.LastWrite, [.. pending.PlacesSince(since)]);
+        if (wait.Places.IsEmpty)
+        {
+            asker.Tell(new StorageProtocol.Done());
+            return;
+        }
+
+        _waits[wait.Id] = wait;
+        clock.Once(asker, within, () => End(wait, new MeshProtocol.Refused(
+            MeshErrors.NotAcknowledged,
+            $"{wait.Copies} of {members} other members have confirmed the writes on their disks within {within.TotalSeconds:0.###} s; only members "
+            + "with a state directory and a version after 0.2.0 confirm. The writes stay, and still spread")));
+        AskAll(wait);
+    }
+
+    /// <summary>Another member asks, or answers.</summary>
+    public void On(PeerId from, DocumentMessage message)
+    {
+        if (message.Step == DocumentStep.Confirm)
+            say(from, message with { Step = DocumentStep.Confirmed, Numbers = isDurable ? [.. OnDisk(message.Numbers)] : [], IsSettled = isDurable });
+        else if (message.Request is { } id && _waits.TryGetValue(id, out Wait? wait) && wait.Remaining.TryGetValue(from, out SortedSet<ulong>? places))
+            OnConfirmed(wait, from, places, message);
+    }
+
+    public void End(MeshProtocol.Refused refused)
+    {
+        foreach (Wait wait in _waits.Values.ToArray())
+            End(wait, refused);
+    }
+
+    private IEnumerable<ulong> OnDisk(ImmutableArray<ulong> numbers) => numbers.GroupBy(DocumentStore.LeafOf)
+        .SelectMany(leaf => book.Table.InLeaf(leaf.Key).Where(head => head.IsOnDisk).Select(NumberOf).Intersect(leaf));
+
+    // Unlike the number in a comparison, it tells two versions without causality apart.
+    private static ulong NumberOf(EntryHead head) => EntryHead.InLeafOf(head.Place, head.Id);
+
+    private void AskAll(Wait wait)
+    {
+        // Neighbours come first; later all take turns.
+        IEnumerable<PeerId> members = memory.Holders.Where(member => member.Value && !wait.WithoutDisk.Contains(member.Key))
+            .Select(member => member.Key).Where(member => wait.Remaining.GetValueOrDefault(member) is not { Count: 0 })
+            .OrderBy(member => wait.Round < RoundsOfGossip && !memory.Links.Contains(member)).ThenBy(_ => random.Next());
+        foreach (PeerId member in members.Take(wait.Members - wait.Copies + Spare).ToArray())
+            Ask(wait, member);
+        clock.Once(wait, TimeSpan.FromTicks(Math.Min(LongestPause.Ticks, FirstPause.Ticks << Math.Min(wait.Round++, 10))), () => AskAll(wait));
+    }
+
+    private void Ask(Wait wait, PeerId member)
+    {
+        if (!wait.Remaining.TryGetValue(member, out SortedSet<ulong>? places))
+            wait.Remaining[member] = places = [.. wait.Places];
+        ImmutableArray<ulong> numbers = [.. places.SelectMany(book.Table.At).Select(NumberOf).Take(DocumentMessage.MaxNumbers)];
+        say(member, new(DocumentStep.Confirm, [], numbers, []) { IsCausal = true, Request = wait.Id });
+    }
+
+    private void OnConfirmed(Wait wait, PeerId member, SortedSet<ulong> places, DocumentMessage message)
+    {
+        if (!message.IsSettled)
+        {
+            wait.WithoutDisk.Add(member);
+            return;
+        }
+
+        HashSet<ulong> confirmed = [.. message.Numbers];
+        ulong[] done = [.. places.Take(DocumentMessage.MaxNumbers).Where(place => book.Table.At(place).All(head => confirmed.Contains(NumberOf(head))))];
+        places.ExceptWith(done);
+        pending.OnShared(done.SelectMany(book.Table.At));
+        if (wait.Copies >= wait.Members)
+        {
+            _confirmed[wait.Members] = Math.Max(wait.LastWrite, _confirmed.GetValueOrDefault(wait.Members));
+            End(wait, new StorageProtocol.Done());
+        }
+        else if (places.Count > 0 && done.Length > 0)
+            Ask(wait, member);
+        else if (places.Count > 0 && wait.Round > RoundsOfGossip)
+            onLacking(member);
+    }
+
+    private void End(Wait wait, object answer)
+    {
+        clock.Cancel(wait);
+        clock.Cancel(wait.Asker);
+        if (_waits.Remove(wait.Id))
+            wait.Asker.Tell(answer);
+    }
+
+    private sealed class Wait(int id, IActorRef asker, int members, long lastWrite, ImmutableArray<ulong> places)
+    {
+        public int Id => id;
+
+        public IActorRef Asker => asker;
+
+        public int Members => members;
+
+        public long LastWrite => lastWrite;
+
+        public ImmutableArray<ulong> Places => places;
+
+        public int Round { get; set; }
+
+        /// <summary>For each member that was asked, the places that it has not confirmed.</summary>
+        public Dictionary<PeerIdentity, SortedSet<ulong>> Remaining { get; } = [];
+
+        public HashSet<PeerIdentity> WithoutDisk { get; } = [];
+
+        public int Copies => Remaining.Count(member => member.Value.Count == 0);
+    }
+}

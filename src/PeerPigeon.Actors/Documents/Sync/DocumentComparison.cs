@@ -1,0 +1,233 @@
+using System.Collections.Immutable;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Compares the documents with another member, and exchanges what differs.</summary>
+/// <remarks>
+/// The peer that begins drives it, step by step (<see cref="DocumentMessage"/>), and begins again until nothing differs. The other side only
+/// answers, and remembers nothing but whom it asked for entries. So a lost message costs a while, and nobody makes this peer take what it did not
+/// ask for.
+/// </remarks>
+/// <param name="book">The documents.</param>
+/// <param name="views">The same, as they are compared.</param>
+/// <param name="pending">Hears what the other member has.</param>
+/// <param name="host">Carries the messages, and takes the entries.</param>
+/// <param name="clock">The time.</param>
+/// <param name="random">Where to begin.</param>
+internal sealed class DocumentComparison(
+    DocumentBook book, DocumentViews views, PendingEntries pending, IComparisonHost host, IActorClock clock, Random random)
+{
+    /// <summary>How long an answer is awaited.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private const int Width = HashTree.Width, MostBranches = 8, MostVersions = 512, MostOfLeaf = DocumentMessage.MaxNumbers / 4, MostAsked = 256;
+
+    private readonly SortedDictionary<PeerId, DateTimeOffset> _asked = [];
+    private Round? _round;
+
+    /// <summary>Whether a comparison that we began is under way.</summary>
+    public bool IsUnderWay => _round is not null && clock.Now < _round.Until;
+
+    /// <summary>Begins to compare with a member. Elsewhere each time: what one side refuses must not hide what comes behind it.</summary>
+    public void Begin(PeerId other, bool isCausal) => GoOn(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
+
+    /// <summary>Another member said something.</summary>
+    public void On(PeerId from, DocumentMessage message)
+    {
+        Round? round = _round?.Other == from && _round.IsCausal == message.IsCausal ? _round : null;
+        switch (message.Step)
+        {
+            case DocumentStep.Branches when message.Numbers.Length == Width: AnswerBranches(from, message); break;
+            case DocumentStep.Leaves when round is not null: OnLeaves(round, message); break;
+            case DocumentStep.Versions: AnswerVersions(from, message); break;
+            case DocumentStep.Entries: OnEntries(from, round, message); break;
+        }
+    }
+
+    private void GoOn(Round round)
+    {
+        if (round != _round)
+            return;
+        DocumentView view = views.For(round.IsCausal, round.Without);
+        (round.Until, round.Offered) = (clock.Now + Timeout, [.. pending.All.Where(view.Includes)]);
+        Say(round.Other, view, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
+    }
+
+    private void AnswerBranches(PeerId from, DocumentMessage message)
+    {
+        DocumentView view = ViewFor(message);
+        IReadOnlyList<ulong> ours = view.Tree.Branches();
+        ImmutableArray<int> differing = [.. From(message.Places.FirstOrDefault()).Where(branch => ours[branch] != message.Numbers[branch])];
+        Say(from, view, new(DocumentStep.Leaves, differing, [.. differing.Take(MostBranches).SelectMany(view.Tree.LeavesOf)], [])
+        {
+            IsSettled = message.IsCausal && host.HasCompared,
+        });
+    }
+
+    private void OnLeaves(Round round, DocumentMessage message)
+    {
+        DocumentView view = ViewFor(message);
+        if (!view.Without.SequenceEqual(round.Without) && round.Restarts++ == 0)
+        {
+            round.Without = view.Without;      // the other blocks more owners, so the hashes that it got say nothing
+            GoOn(round);
+            return;
+        }
+
+        (round.Until, round.IsOtherSettled) = (clock.Now + Timeout, message.IsSettled || !round.IsCausal);
+        // Where nothing differs the other has what we have.
+        pending.OnShared(round.Offered.Where(head => !message.Places.Contains(DocumentStore.LeafOf(head.Place) / Width)));
+        var leaves = ImmutableArray.CreateBuilder<int>();
+        var versions = ImmutableArray.CreateBuilder<ulong>();
+        for (var i = 0; i < message.Places.Length && (i + 1) * Width <= message.Numbers.Length && message.Places[i] < Width; i++)
+        {
+            IReadOnlyList<ulong> ours = view.Tree.LeavesOf(message.Places[i]);
+            foreach (int leaf in From(round.Start / Width).TakeWhile(_ => versions.Count < MostVersions))
+            {
+                int place = (message.Places[i] * Width) + leaf;
+                if (ours[leaf] == message.Numbers[(i * Width) + leaf])
+                    continue;
+                leaves.Add(place);
+                IReadOnlyList<(ulong, ulong)> held = view.InLeaf(place);
+                foreach ((ulong number, ulong version) in held.Skip(round.Start % Math.Max(1, held.Count - MostOfLeaf + 1)).Take(MostOfLeaf))
+                    versions.AddRange(number, version);
+            }
+        }
+
+        if (leaves.Count == 0)
+        {
+            End(round);
+            return;
+        }
+
+        Ask(round.Other);
+        Say(round.Other, view, new(DocumentStep.Versions, leaves.ToImmutable(), versions.ToImmutable(), []));
+    }
+
+    private void AnswerVersions(PeerId from, DocumentMessage message)
+    {
+        DocumentView view = ViewFor(message);
+        var theirs = new Dictionary<ulong, ulong>();
+        for (var i = 0; i + 1 < message.Numbers.Length; i += 2)
+            theirs[message.Numbers[i]] = message.Numbers[i + 1];
+        HashSet<ulong> ours = [];
+        List<ulong> lacking = [];
+        var wanted = ImmutableArray.CreateBuilder<ulong>();
+        foreach ((ulong number, ulong version) in message.Places.Where(leaf => leaf < HashTree.Leaves).SelectMany(view.InLeaf))
+        {
+            ours.Add(number);
+            if (theirs.TryGetValue(number, out ulong other))
+            {
+                if (other == version)
+                    continue;
+                wanted.Add(number);
+            }
+
+            lacking.Add(number);
+        }
+
+        wanted.AddRange(theirs.Keys.Where(number => !ours.Contains(number) && book.Wants(number)));
+        if (wanted.Count > 0)
+            Ask(from);
+        Say(from, view, new(DocumentStep.Entries, [], [.. wanted.Take(DocumentMessage.MaxEntries)], Pack(view, lacking)));
+    }
+
+    private void OnEntries(PeerId from, Round? round, DocumentMessage message)
+    {
+        if (!_asked.TryGetValue(from, out DateTimeOffset until) || clock.Now > until)
+            return;
+        int taken = host.Take(from, message);
+        if (round is null)
+            return;
+        round.Until = clock.Now + Timeout;
+        DocumentView view = views.For(round.IsCausal, round.Without);
+        ImmutableArray<RawJson> entries = Pack(view, message.Numbers);
+        if (!entries.IsEmpty)
+            Say(from, view, new(DocumentStep.Entries, [], [], entries));
+        // What one side refuses, for lack of room, would be exchanged for ever.
+        bool isNews = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
+        round.LastWanted = message.Numbers;
+        if (isNews)
+            clock.Once("compare-on", TimeSpan.Zero, () => GoOn(round));
+        else
+            End(round);
+    }
+
+    private void End(Round round)
+    {
+        _round = null;
+        host.OnCompared(round.Other, round.IsOtherSettled);
+    }
+
+    // Both sides leave out the owners that either of them blocks.
+    private DocumentView ViewFor(DocumentMessage message) =>
+        views.For(message.IsCausal, message.IsCausal ? [.. message.Without.Union(host.Blocked).Order().Take(DocumentMessage.MaxNumbers)] : []);
+
+    private void Say(PeerId to, DocumentView view, DocumentMessage message) => host.Say(
+        to, message with { IsCausal = view.IsCausal, Without = message.Step == DocumentStep.Entries ? [] : view.Without });
+
+    private static IEnumerable<int> From(int first) => Enumerable.Range(0, Width).Select(step => (int)(((uint)first + (uint)step) % Width));
+
+    // What fits into one message. A document comes before its parts, which nobody takes without it.
+    private ImmutableArray<RawJson> Pack(DocumentView view, IEnumerable<ulong> numbers)
+    {
+        EntryHead[] heads = [.. view.Find(numbers).OrderBy(head => head.Kind == DocumentKind.Part).ThenBy(_ => random.Next())];
+        HashSet<EntryHead> told = [];
+        return DocumentBatches.Of(heads.SelectMany(WithDocument).Select(book.Cache.Find).OfType<ProvenEntry>()
+            .Select(found => view.IsCausal ? found.Entry : found.Entry.With(found.Entry.Signature, causality: null))).FirstOrDefault([]);
+
+        IEnumerable<EntryHead> WithDocument(EntryHead head) => book.ArrivingWith(head) is { } document && told.Add(document) ? [document, head] : [head];
+    }
+
+    private void Ask(PeerId peer)
+    {
+        if (_asked.Count >= MostAsked)
+            _asked.Clear();
+        _asked[peer] = clock.Now + Timeout;
+    }
+
+    // A comparison that this peer drives. Start says where it looks first.
+    private sealed class Round(PeerId other, bool isCausal, int start)
+    {
+        public PeerId Other => other;
+
+        public bool IsCausal => isCausal;
+
+        public int Start => start;
+
+        public required ImmutableArray<ulong> Without { get; set; }
+
+        public int Restarts { get; set; }
+
+        public DateTimeOffset Until { get; set; }
+
+        public bool IsOtherSettled { get; set; }
+
+        public ImmutableArray<ulong> LastWanted { get; set; } = [];
+
+        /// <summary>What was pending when the hashes were sent.</summary>
+        public ImmutableArray<EntryHead> Offered { get; set; } = [];
+    }
+}
+
+/// <summary>What a <see cref="DocumentComparison"/> needs of its peer.</summary>
+internal interface IComparisonHost
+{
+    /// <summary>The owners that this peer blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</summary>
+    ImmutableArray<ulong> Blocked { get; }
+
+    /// <inheritdoc cref="CatchUp.HasCompared" />
+    bool HasCompared { get; }
+
+    void Say(PeerId to, DocumentMessage message);
+
+    /// <returns>How many of the message's entries were news.</returns>
+    int Take(PeerId from, DocumentMessage message);
+
+    /// <summary>A comparison that this peer began has found nothing more to exchange.</summary>
+    /// <param name="other">With whom.</param>
+    /// <param name="isOtherSettled">Whether that member had compared itself.</param>
+    void OnCompared(PeerId other, bool isOtherSettled);
+}

@@ -1,0 +1,178 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>What keeps the documents of one network the same at every member: gossip, comparisons and confirmations.</summary>
+internal sealed class DocumentSync : IComparisonHost
+{
+    private readonly StorageContext _context;
+    private readonly DocumentBook _book;
+    private readonly PendingEntries _pending;
+    private readonly Writers _writers;
+    private readonly BlockedOwners _blocked;
+    private readonly Func<bool> _isDiskBehind;
+    private readonly DocumentViews _views;
+    private readonly DocumentIntake _intake;
+    private readonly DocumentComparison _comparison;
+    private readonly DocumentNews _news;
+    private readonly ClockWarnings _clocks;
+    private readonly LegacyMembers _legacy;
+    private readonly ReaderRepair _readers;
+    private bool _isOver;
+
+    public DocumentSync(
+        StorageContext context, DocumentBook book, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
+        BlockedOwners blocked, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind, Action<IWrite, Action<object>> enqueue)
+    {
+        (_context, _book, _pending, _writers, CatchUp, _blocked, _isDiskBehind) = (context, book, pending, writers, catchUp, blocked, isDiskBehind);
+        (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
+        (_views, _clocks) = (new(book), new(mesh, context.Log, clock));
+        _intake = new(mesh, book, pending, isUnwanted, _clocks, context.Log, clock);
+        _comparison = new(book, _views, pending, this, clock, context.Random);
+        Turns = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents.CompareAfter, clock, context.Random);
+        Copies = new(book, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Say, Turns.SoonWith, clock, context.Random);
+        _news = new(book.Network, context.Networks, clock, Turns.Soon);
+        _legacy = new(mesh, book, context.Memory, _views.IsOffered, _news.Add, clock);
+        _readers = new(book, _views, writes, enqueue, Turns.Soon);
+        book.Replica.Changed += (_, after) => OnChanged(after);
+    }
+
+    public CatchUp CatchUp { get; }
+
+    public ComparisonTurns Turns { get; }
+
+    public CopyWaits Copies { get; }
+
+    /// <inheritdoc cref="DocumentIntake.Rules" />
+    public DocumentRules Rules => _intake.Rules;
+
+    /// <inheritdoc cref="LegacyMembers.AreAny" />
+    public bool HasLegacyMembers => _legacy.AreAny;
+
+    ImmutableArray<ulong> IComparisonHost.Blocked => _blocked.Prefixes;
+
+    bool IComparisonHost.HasCompared => CatchUp.HasCompared;
+
+    /// <summary>Entries that were written here are in the book.</summary>
+    public void OnWritten(IReadOnlyList<EntryHead> heads)
+    {
+        foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Note))
+            OnPending(head);
+        // Members fetch parts at their own pace.
+        foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Part && _views.IsOffered(head)))
+            _news.Add(head.Entry!.Entry);
+    }
+
+    /// <summary>No other member is known to have a version.</summary>
+    public void OnPending(EntryHead head)
+    {
+        _pending.Add(head);
+        if (!CatchUp.HasCompared)
+            _readers.Withhold(head);
+    }
+
+    /// <summary>The members or links have changed, or time has passed.</summary>
+    public void OnMembers(bool isAnyNew)
+    {
+        _legacy.Review(_writers);
+        if (isAnyNew)
+            Turns.Soon();
+    }
+
+    /// <summary>An entry was lost from the disk.</summary>
+    public void OnLost()
+    {
+        CatchUp.OnLost();
+        Turns.Soon();
+    }
+
+    /// <summary>A member has flooded entries. Each has its writer's signature, so that of the frame is not looked at.</summary>
+    public void OnHeard(NetworkRouterProtocol.Heard heard, RequestShares shares)
+    {
+        if (!DocumentMessage.TryRead(heard.Frame.Content, out DocumentMessage? message, out _))
+            _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
+        else if (shares.TryTake(heard.Via, message.Entries.Length + message.More.Length, out _))
+            _intake.Take(message);
+        else
+            _context.Mesh.Counters.Drop(DropReason.DhtBusy);
+    }
+
+    /// <summary>A member says something to this peer.</summary>
+    public void OnSaid(Said said)
+    {
+        if (!DocumentMessage.TryRead(said.Content, out DocumentMessage? message, out _))
+        {
+            _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
+            return;
+        }
+
+        if (message.Now is { } now)
+            _clocks.Compare(said.From, now);
+        if (message.Step is DocumentStep.Confirm or DocumentStep.Confirmed)
+            Copies.On(said.From, message);
+        else
+            _comparison.On(said.From, message);
+    }
+
+    public void End(MeshProtocol.Refused refused)
+    {
+        _isOver = true;
+        Turns.End();
+        CatchUp.End(refused);
+        Copies.End(refused);
+    }
+
+    public void Say(PeerId to, DocumentMessage message)
+    {
+        long? now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves } ? _writers.Run.Now : null;
+        RawJson content = new RecordMessage.Documents((message with { Now = now }).Encode()).Encode();
+        _context.Networks.Tell(
+            new NetworkProtocol.ToRouter(_book.Network, new NetworkRouterProtocol.SendRouted(to, Subtypes.Dht, content)), ActorRefs.NoSender);
+    }
+
+    int IComparisonHost.Take(PeerId from, DocumentMessage message)
+    {
+        int taken = _intake.Take(message);
+        if (taken > 0)
+        {
+            Turns.OnTaken(from);
+            CatchUp.OnProgress();
+        }
+
+        return taken;
+    }
+
+    void IComparisonHost.OnCompared(PeerId other, bool isOtherSettled)
+    {
+        // Entries were refused until the disk has caught up, so there may be more.
+        if (!_isDiskBehind())
+            CatchUp.OnCompared(other, isOtherSettled);
+        if (CatchUp.HasCompared)
+            _readers.RepairAll();
+        else if (!_isDiskBehind())
+            Turns.Soon();
+    }
+
+    // Later, because both write, and the book is in the middle of a change.
+    private void OnChanged(IReadOnlyList<EntryHead> versions)
+    {
+        if (_legacy.OnChanged(versions))
+            Later(() => _legacy.Review(_writers));
+        if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head.IsPrivate) && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
+        {
+            _readers.Note(first.Place);
+            if (CatchUp.HasCompared)
+                Later(_readers.RepairAll);
+        }
+    }
+
+    private void Later(Action then) => _context.Clock.Next(() =>
+    {
+        if (!_isOver)
+            then();
+    });
+}

@@ -1,0 +1,122 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Counters. Each run of a writer has a sum of its own, and a clearing marks how much of each sum it has seen.</summary>
+/// <remarks>A run never continues an earlier sum: its state directory may be a backup that lacks the last additions.</remarks>
+/// <param name="mesh">Who writes.</param>
+/// <param name="book">The documents.</param>
+/// <param name="names">Finds them.</param>
+/// <param name="writers">Write what is ours.</param>
+/// <param name="hasLegacyMembers">Whether members of version 0.2.0 count too. They know no marks, so sums are deleted for them.</param>
+internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers)
+{
+    // An addition moves a sum's time on by two, and a re-encryption by one: that of a stale copy must not outrank an addition.
+    private const int AdditionStep = 2;
+
+    /// <summary>Whether a mark is about the sum as it is now, or about a later version.</summary>
+    public static bool IsCleared(EntryHead sum, EntryHead? mark) => mark?.Time >= sum.Time;
+
+    /// <summary>The number.</summary>
+    /// <exception cref="MeshException">The name is none, or a sum cannot be read.</exception>
+    public Total Get(string name)
+    {
+        DhtKey key = names.CollectionKey(name);
+        return new(SumsOf(key).Where(one => !IsCleared(one.Sum, one.Mark))
+            .Sum(one => AmountOf(one.Sum, name) - (one.Mark is null ? 0 : AmountOf(one.Mark, name))));
+    }
+
+    /// <summary>Adds to a counter, and ends with <see cref="Total"/>.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Count(Count count, Action<object> end)
+    {
+        if (mesh.Ports.Key is not { } own)
+            throw new MeshException(
+                MeshErrors.NotOwner, "this peer's id was given to it and is proven by no key, so it cannot count; leave the id out, or use a map");
+        long total = Get(count.Name).Value;      // before the write, so that a counter that cannot be read is not changed
+        DhtKey key = names.CollectionKey(count.Name);
+        writers.Run.Evade([], book.Replica.Origins.EndedOf(owner: null, writers.Run.Replica), isOwned: false);
+        (EntryHead? sum, EntryHead? mark) = SumsOf(key).FirstOrDefault(one => IsOwn(one.Sum));
+        // Only its writer knows that a sum will not grow any more, so it is the one that removes a sum that has been cleared.
+        EntryHead[] spent = sum is not null && IsCleared(sum, mark) ? [sum] : [];
+        sum = spent.Length > 0 ? null : sum;
+        if (Math.Abs((decimal)(sum?.Description.Number ?? 0) + count.Amount) > JsonNumber.MaxSafeInteger)
+            throw new MeshException(MeshErrors.BadContent, $"counter '{count.Name}' cannot go beyond 2^53 - 1; clear it, or use another");
+        ImmutableArray<Dot> origins = sum?.Causality!.Origins ?? [writers.Run.NextOrigin(isOwned: false)];
+        EntryHead next = Make(
+            key, new(count.Name, sum?.Item ?? $"{own.Id}.{origins[0]}", RawJson.From((sum?.Description.Number ?? 0) + count.Amount)),
+            DocumentKind.Counter, (sum is null ? Math.Max(writers.Run.Now, 0) : Math.Max(writers.Run.Now, sum.Time + AdditionStep), 1),
+            new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = origins });
+        writers.Removals.Delete(count.Name, key, spent, with: [next], refused => end(refused ?? (object)GetOr(count.Name, total + count.Amount)));
+    }
+
+    /// <summary>Subtracts what is here, and ends with <see cref="Changed"/>.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Clear(string name, Action<object> end)
+    {
+        DhtKey key = names.CollectionKey(name);
+        List<EntryHead> deleted = [], marks = [];
+        foreach ((EntryHead sum, EntryHead? mark) in SumsOf(key))
+        {
+            if (IsOwn(sum) || hasLegacyMembers() || !sum.Description.IsReadable)
+                deleted.Add(sum);
+            else if (!IsCleared(sum, mark))
+                marks.Add(Make(
+                    key, new(name, sum.Item, RawJson.From(sum.Description.Number)), DocumentKind.Cleared, (sum.Time, 1),
+                    new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = sum.Causality?.Origins ?? [] }));
+        }
+
+        if (deleted.Count + marks.Count == 0)
+            end(new Changed(WasThere: false));
+        else
+            writers.Removals.Delete(name, key, deleted, marks, refused => end(refused ?? (object)new Changed(WasThere: true)));
+    }
+
+    /// <summary>Writes a sum of this peer, or any mark, again under the current network key.</summary>
+    /// <exception cref="MeshException">It cannot be read or written.</exception>
+    public void Rewrite(EntryHead head, Action<object> end)
+    {
+        OpenedEntry opened = book.Open(head) ?? throw SharedWrites.Unreadable(head.Name);
+        EntryHead again = Make(
+            book.Cache.Load(head).Entry.Key, opened with { Item = head.Item }, head.Kind,
+            (head.Kind == DocumentKind.Counter ? head.Time + 1 : head.Time, head.Life),
+            head.Causality is { } causality ? causality with { Dot = writers.Run.NextWrite(), Clock = causality.Clock + 1 } : null);
+        writers.Entries.Write(opened.Label, [again], deleted: [], refused => end(refused ?? (object)new Done()));
+    }
+
+    private static long AmountOf(EntryHead head, string name) =>
+        head.Description.IsReadable ? head.Description.Number : throw SharedWrites.Unreadable(name);
+
+    // The addition is durable, so it is not refused for a sum that came meanwhile and cannot be read.
+    private Total GetOr(string name, long total)
+    {
+        try
+        {
+            return Get(name);
+        }
+        catch (MeshException)
+        {
+            return new(total);
+        }
+    }
+
+    private bool IsOwn(EntryHead sum) => sum.Causality is { Origins: [var origin] } && origin.Replica == writers.Run.Replica
+        && sum.Item == $"{mesh.Ports.Key?.Id}.{origin}";
+
+    private IEnumerable<(EntryHead Sum, EntryHead? Mark)> SumsOf(DhtKey key)
+    {
+        Dictionary<string, EntryHead> marks = book.Table.PlacesOf(key.Name, DocumentKind.Cleared).SelectMany(book.Table.At)
+            .ToDictionary(mark => mark.Item, StringComparer.Ordinal);
+        return book.Table.PlacesOf(key.Name, DocumentKind.Counter).SelectMany(book.Table.At).Select(sum => (sum, marks.GetValueOrDefault(sum.Item)));
+    }
+
+    private EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)
+    {
+        EntryHead head = writers.Entries.Make(amount.Label, causality, () => DocumentEntry.Create(
+            key, book.Secrecy.Seal(key, amount), mesh.Self, rank.Time, rank.Life, kind: kind, item: amount.Item));
+        book.Describe(head);
+        return head;
+    }
+}

@@ -1,0 +1,96 @@
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Which document a name of the application means.</summary>
+/// <param name="mesh">Who asks.</param>
+/// <param name="book">The documents.</param>
+/// <param name="clock">The time.</param>
+internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorClock clock)
+{
+    private readonly IPeerKey? _key = mesh.Ports.Key;
+
+    /// <inheritdoc cref="DocumentBook.Current" />
+    public EntryHead? Held(DhtKey key) => book.Current(key, clock.Now);
+
+    /// <summary>The document that a name means: one spelled out, one of the owner's, ours, or a shared one. Null: there is none.</summary>
+    /// <exception cref="MeshException">It is no name.</exception>
+    public DhtKey? Find(string name, PeerId? owner, DocumentSpace? space = null)
+    {
+        DhtKey spelled = Parse(name);
+        (PeerId? Owner, bool IsFrozen)[] places = spelled.Owner is { } of ? [(of, spelled.IsFrozen)]
+            : space == DocumentSpace.Shared ? [(null, false)]
+            : owner is { } given ? [(given, false), (given, true)]
+            : _key is { Id: var own } && name.Length <= DocumentBook.MaxOwnedLabel ? [(own, false), (own, true), (null, false)]
+            : [(null, false)];
+        return places.Select(place => book.KeyOf(spelled.Label, place.Owner, place.IsFrozen))
+            .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentFacts.SpaceOf(held) == space));
+    }
+
+    /// <summary>Reads a name as the application gives it.</summary>
+    /// <exception cref="MeshException">It is none.</exception>
+    public DhtKey Parse(string name) =>
+        DhtKey.TryName(book.Network, name, out DhtKey? key, out string? error)
+            ? key
+            : throw new MeshException(MeshErrors.BadKey, error.Replace("key ", "name ", StringComparison.Ordinal));
+
+    /// <summary>The key of a map, a set or a counter.</summary>
+    /// <exception cref="MeshException">It is no name of one.</exception>
+    public DhtKey CollectionKey(string name) => Parse(name).IsOwned
+        ? throw new MeshException(MeshErrors.BadKey, $"'{name}' is spelled as a document of an owner; what merges has none")
+        : book.KeyOf(name, owner: null, isFrozen: false);
+
+    public bool MayWrite(PeerId? owner) => owner is not { } id || _key?.Id.SameBytes(id) == true;
+
+    /// <exception cref="MeshException">It is another peer's.</exception>
+    public void RequireOwner(DhtKey key, string name)
+    {
+        if (!MayWrite(key.Owner))
+            throw new MeshException(MeshErrors.NotOwner, $"document '{name}' belongs to peer {key.Owner}, which alone may write it");
+    }
+
+    /// <summary>Where a write goes: to this peer's document that is there, unless another space is asked for.</summary>
+    /// <exception cref="MeshException">There is no such place.</exception>
+    public (DhtKey Key, string Label, DocumentSpace Space) Target(string name, StoreOptions options)
+    {
+        DocumentSpace? asked = options.Space;
+        DhtKey spelled = Parse(name);
+        DhtKey? found = Find(name, owner: null);
+        EntryHead? held = found is null ? null : Held(found);
+        bool isThere = held is { IsDeleted: false };
+        // What somebody means for itself must not become everybody's. Who names the version has read it.
+        if (asked is null && isThere && !found!.IsOwned && _key is not null && options.IfVersion != held!.Version)
+            throw new MeshException(
+                MeshErrors.Conflict,
+                $"there is a shared document '{name}', which everybody reads; name the space: shared for that one, or private for one of this peer's own");
+        DocumentSpace space = asked ?? (isThere ? DocumentFacts.SpaceOf(held!)
+            : spelled.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private);
+        if (spelled.Owner is not null)
+        {
+            RequireOwner(spelled, name);
+            if (space == DocumentSpace.Shared || (space == DocumentSpace.Frozen) != spelled.IsFrozen)
+                throw new MeshException(
+                    MeshErrors.BadKey, $"name '{name}' is not that of a {space.ToString().ToLowerInvariant()} document; write the name without its owner");
+            return (book.KeyOf(spelled.Label, spelled.Owner, spelled.IsFrozen), spelled.Label, space);
+        }
+
+        if (space == DocumentSpace.Shared)
+        {
+            if (isThere && found!.IsOwned && Find(name, owner: null, DocumentSpace.Shared) is null)
+                throw new MeshException(
+                    MeshErrors.Conflict,
+                    $"this peer has a document '{name}' of its own, which would hide the shared one; delete it first, or choose another name");
+            return (book.KeyOf(name, owner: null, isFrozen: false), name, space);
+        }
+
+        if (_key is null)
+            throw new MeshException(
+                MeshErrors.NotOwner,
+                "this peer's id was given to it and is proven by no key, so it can own nothing; leave the id out, or write a shared document");
+        DhtKey key = book.KeyOf(name, _key.Id, space == DocumentSpace.Frozen);
+        return !isThere || !found!.IsOwned || found.Equals(key) ? (key, name, space) : throw new MeshException(
+            MeshErrors.Conflict,
+            $"this peer has a {DocumentFacts.SpaceOf(held!).ToString().ToLowerInvariant()} document '{name}'; delete it first, or choose another name");
+    }
+}

@@ -1,0 +1,227 @@
+using Akka.Event;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>The application's writes and deletions of documents.</summary>
+/// <remarks>A call that writes says when it has ended, and what its asker gets.</remarks>
+/// <param name="mesh">Who writes.</param>
+/// <param name="book">The documents.</param>
+/// <param name="names">Finds them.</param>
+/// <param name="catalogue">Reads them.</param>
+/// <param name="writers">Write what is ours.</param>
+/// <param name="catchUp">Knows whether this peer has compared.</param>
+/// <param name="log">Hears of writes that will be orphaned.</param>
+internal sealed class DocumentWrites(
+    MeshContext mesh, DocumentBook book, DocumentNames names, DocumentCatalogue catalogue, Writers writers, CatchUp catchUp, ILoggingAdapter log)
+{
+    // Names of own documents that this run has deleted, so that a repeated call does not delete the shared one of that name.
+    private const int MostDeleted = 4096;
+
+    private readonly HashSet<string> _deleted = new(StringComparer.Ordinal);
+    private bool _hasWarnedOfOrphans;
+
+    /// <summary>Writes a document, and ends with <see cref="Found"/>.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Store(Store store, Action<object> end)
+    {
+        (DhtKey key, string label, DocumentSpace space) = names.Target(store.Name, store.Options);
+        EntryHead? held = names.Held(key);
+        RequireVersion(store.Name, held, store.Options.IfVersion);
+        if (store.Options.TimeToLive is null)
+            WarnOfOrphans(key, store.Name);
+        if (space == DocumentSpace.Frozen)
+        {
+            StoreFrozen(store, key, label, held, end);
+            return;
+        }
+
+        VersionRequest request = new(key)
+        {
+            IsProvisional = !catchUp.HasCompared && (store.Options.IfVersion == "" || held?.Causality?.IsProvisional == true),
+            Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
+        };
+        // Tabs go on reading what began as theirs.
+        RawJson value = held is { IsDeleted: false } && BrowserDocument.TryRead(book.Cache.Load(held).Entry.Value, out BrowserDocument? browsers)
+            ? browsers.With(store.Value, writers.Run.Now)
+            : store.Value;
+        Write(request, label, store.Name, value, space == DocumentSpace.Private ? GrantsOf(key, store.Name) : null, end);
+    }
+
+    /// <summary>Writes a private document again for other readers, and ends with <see cref="Found"/>.</summary>
+    /// <exception cref="MeshException">There is none, or it cannot be written.</exception>
+    public void SetReader(SetReader set, Action<object> end)
+    {
+        if (names.Find(set.Name, owner: null) is not { } key || names.Held(key) is not { IsPrivate: true } held)
+            throw new MeshException(MeshErrors.NotFound, $"there is no private document '{set.Name}' of this peer; others are read by everybody");
+        names.RequireOwner(key, set.Name);
+        Grants grants = GrantsOf(key, set.Name);
+        Document document = catalogue.Read(key)!;
+        // A restored state directory may lack the grant that is being revoked.
+        bool isSo = grants.Keys.ContainsKey(set.Reader) == set.MayRead && document.Readers.Any(set.Reader.SameBytes) == set.MayRead
+            && (set.MayRead || catchUp.HasCompared);
+        if (isSo || set.Reader.SameBytes(mesh.Self))
+        {
+            end(new Found(document));
+            return;
+        }
+
+        grants = set.MayRead ? grants.Grant(set.Reader, PublicKeyOf(set.Reader)) : grants.Revoke(set.Reader, writers.Run.Now);
+        // As a rewrite: the value is not the caller's, and must not win over a later one that this peer has not heard of.
+        Write(VersionRequest.Again(key, held), held.Description.Label!, set.Name, ApplicationJson.Write(document.Value), grants, end);
+    }
+
+    /// <summary>Writes a version again with the same value: under the current network key, and for those who may read the document now.</summary>
+    /// <exception cref="MeshException">It cannot be read or written.</exception>
+    public void Rewrite(EntryHead head, Action<object> end)
+    {
+        DhtKey key = book.Cache.Load(head).Entry.Key;
+        if (book.Open(head) is not { Value.IsAbsent: false } opened)
+            throw new MeshException(MeshErrors.NotReadable, $"document '{head.ShownName}' cannot be read here, or is not complete");
+        Write(VersionRequest.Again(key, head), opened.Label, head.ShownName!, opened.Value, head.IsPrivate ? GrantsOf(key, head.ShownName!) : null, end);
+    }
+
+    /// <summary>A version of an own private document that is encrypted for a revoked reader, or a winner that lacks a granted one.</summary>
+    /// <exception cref="MeshException">The versions cannot be read.</exception>
+    public EntryHead? FindWrongReaders(ulong place)
+    {
+        if (book.Replica.Visible(place) is not [var winner, _, ..] visible)
+            return null;
+        ICollection<PeerIdentity> readers = [.. GrantsOf(book.Cache.Load(winner).Entry.Key, winner.Name).Keys.Keys];
+        return visible.FirstOrDefault(head => head.IsPrivate && book.Open(head)?.Grants is { } grants
+            && (head == winner ? !grants.Keys.Keys.SequenceEqual(readers) : grants.Keys.Keys.Except(readers).Any()));
+    }
+
+    /// <summary>Deletes a document, and ends with what there was.</summary>
+    /// <exception cref="MeshException">It cannot be deleted.</exception>
+    public void Delete(Delete delete, Action<object> end)
+    {
+        DhtKey? key = names.Find(delete.Name, delete.Options.Owner, delete.Options.Space);
+        if (key is { IsOwned: false } && delete.Options is { Owner: null, Space: null } && IsOwnDeleted(delete.Name))
+            throw new MeshException(
+                MeshErrors.Conflict,
+                $"this peer's own document '{delete.Name}' is deleted already; to delete the shared one, which is everybody's, name the space (shared)");
+        EntryHead? held = key is null ? null : names.Held(key);
+        RequireVersion(delete.Name, held, delete.Options.IfVersion);
+        if (key is null || held is null)
+        {
+            end(new Changed(WasThere: false));
+            return;
+        }
+
+        names.RequireOwner(key, delete.Name);
+        if (_deleted.Count == MostDeleted)
+            _deleted.Clear();
+        if (key.IsOwned)
+            _deleted.Add(names.Parse(delete.Name).Label);
+        writers.Removals.Delete(
+            delete.Name, key, [.. book.Table.At(held.Place), .. book.Arriving(held.Place)], with: [],
+            refused => end(refused ?? (object)new Changed(WasThere: true)));
+    }
+
+    private static void RequireVersion(string name, EntryHead? held, string? asked)
+    {
+        string there = held is { IsDeleted: false } ? held.Version : "";
+        if (asked is not null && asked != there)
+            throw new MeshException(
+                MeshErrors.Conflict,
+                there.Length == 0 ? $"document '{name}' is not there; write it without naming a version"
+                : asked.Length == 0 ? $"document '{name}' is there already, as version {there}"
+                : $"document '{name}' is version {there} by now, not {asked}; read it and change that");
+    }
+
+    private void StoreFrozen(Store store, DhtKey key, string label, EntryHead? held, Action<object> end)
+    {
+        if (store.Options.TimeToLive is not null)
+            throw new MeshException(MeshErrors.BadContent, $"document '{store.Name}' is frozen, so it cannot expire; leave the time to live out");
+        if (held is null)
+            Write(new(key), label, store.Name, store.Value, grants: null, end);
+        else if (held.IsDeleted || !CanonicalJson.AreEqual(ApplicationJson.Write(catalogue.Read(key)!.Value), store.Value))
+            throw new MeshException(
+                MeshErrors.Frozen, $"document '{store.Name}' is frozen{(held.IsDeleted ? " and was deleted" : "")}; choose another name");
+        else if (book.Secrecy.UsesOldKey(book.Cache.Load(held).Entry))
+            Rewrite(held, end);
+        else
+            end(new Found(catalogue.Read(key)));
+    }
+
+    private void WarnOfOrphans(DhtKey key, string name)
+    {
+        if (_hasWarnedOfOrphans || !key.IsOwned || mesh.Ports.Documents is not MemoryDocumentStorage)
+            return;
+        _hasWarnedOfOrphans = true;
+        MeshLog.DocumentsOrphaned.To(log, name);
+    }
+
+    private bool IsOwnDeleted(string name) => _deleted.Contains(name) || (mesh.Ports.Key is { Id: var own } && name.Length <= DocumentBook.MaxOwnedLabel
+        && ((bool[])[false, true]).Any(isFrozen => names.Held(book.KeyOf(name, own, isFrozen)) is { IsDeleted: true }));
+
+    private string PublicKeyOf(PeerId peer)
+    {
+        string? key = mesh.PublicKeys.Find(peer)
+            ?? book.Table.All.Where(head => head.Writer.SameBytes(peer)).Select(book.Cache.Find)
+                .FirstOrDefault(found => found?.Proof.Level == ProofLevel.Verified)?.Entry.Signature?.Key;
+        return key is not null && mesh.Ports.Verifier.TryGetId(key, out PeerId id) && id.SameBytes(peer) ? key : throw new MeshException(
+            MeshErrors.NotEncrypted,
+            $"peer {peer} has not been seen here with a key of its own, so nothing can be encrypted for it; try again when it is in the network");
+    }
+
+    // Who can read what is written over a private document: what all its concurrent versions say together.
+    private Grants GrantsOf(DhtKey key, string name)
+    {
+        Grants grants = mesh.Ports.Key is { } own ? Grants.None.Grant(own.Id, own.PublicKey) : Grants.None;
+        foreach (EntryHead head in book.Replica.Visible(EntryHead.PlaceOf(key)).Append(names.Held(key)).Distinct().OfType<EntryHead>())
+        {
+            if (head is { IsPrivate: true, IsDeleted: false } && book.Open(head) is { } opened)
+                grants = grants.Merge(opened.Grants ?? throw new MeshException(
+                    MeshErrors.Busy, $"document '{name}' is still arriving, and with it who can read it; write it again soon, or delete it first"));
+        }
+
+        return grants;
+    }
+
+    private void Write(VersionRequest request, string label, string name, RawJson value, Grants? grants, Action<object> end)
+    {
+        DhtKey key = request.Key;
+        RawJson whole = book.Secrecy.SealFor(key, value, grants);
+        int room = book.Secrecy.Room(mesh.Settings.Documents.ValueBytes);
+        request = request with { HasParts = whole.Utf8.Length > room };
+        Found? written = null;
+        writers.Versions.Write(name, request, Make, refused => end(refused ?? (object)written!));
+
+        IReadOnlyList<EntryHead> Make(VersionStamp stamp)
+        {
+            IReadOnlyList<EntryHead> parts = request.HasParts ? MakeParts(key, label, name, whole, stamp.Time, room) : [];
+            EntryHead document = writers.Entries.Make(name, stamp.Causality, () => DocumentEntry.Create(
+                key, book.Secrecy.Seal(key, new(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole)), mesh.Self, stamp.Time,
+                stamp.Life, grants is not null, parts: parts.Count, past: stamp.Past));
+            document.Description = new(
+                label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
+                IsReadable: true, grants?.Keys.Count > 1);
+            // What was written, and not what is there by then.
+            written = new(DocumentFacts.Of(book.Network, document.Entry!, new(label, "", value) { Grants = grants }));
+            return [.. parts, document];
+        }
+    }
+
+    private IReadOnlyList<EntryHead> MakeParts(DhtKey key, string label, string name, RawJson whole, long time, int room)
+    {
+        long most = mesh.Settings.Documents.DocumentBytes;
+        return whole.Utf8.Length > most
+            ? throw new MeshException(
+                MeshErrors.TooLarge,
+                $"document '{name}' of {whole.Utf8.Length} bytes, encrypted if it is private, exceeds the {most} bytes that one may have (storage.document-bytes); split it")
+            : [.. DocumentParts.Cut(whole, (room - 64) / 4 * 3).Select((part, number) =>
+            {
+                string item = DocumentParts.ItemOf(time, mesh.Self, number);
+                RawJson content = book.Secrecy.Seal(key, new(label, item, part));
+                return writers.Entries.Make(
+                    name, causality: null, () => DocumentEntry.Create(key, content, mesh.Self, time, kind: DocumentKind.Part, item: item));
+            })];
+    }
+}
+
+/// <summary>What writes this peer's entries.</summary>
+internal sealed record Writers(RunClock Run, OwnEntries Entries, OwnRemovals Removals, OwnVersions Versions);

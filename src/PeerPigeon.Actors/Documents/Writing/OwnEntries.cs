@@ -1,0 +1,102 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Entries that are written here: signed, made durable, and only then shown and told to the others.</summary>
+/// <param name="mesh">Who writes.</param>
+/// <param name="book">The documents.</param>
+/// <param name="commits">Write them down.</param>
+/// <param name="publish">Hears of the entries of a write that are in the book.</param>
+/// <param name="makeRoom">Forgets what need not be kept.</param>
+internal sealed class OwnEntries(
+    MeshContext mesh, DocumentBook book, DocumentCommits commits, Action<IReadOnlyList<EntryHead>> publish, Action makeRoom)
+{
+    private readonly IPeerKey? _key = mesh.Ports.Key;
+
+    /// <summary>Makes an entry and signs it.</summary>
+    /// <exception cref="MeshException">Its value cannot be written.</exception>
+    public EntryHead Make(string name, Causality? causality, Func<DocumentEntry> make)
+    {
+        DocumentEntry entry;
+        try
+        {
+            entry = make().With(signature: null, causality);
+        }
+        catch (ArgumentException error)
+        {
+            throw new MeshException(MeshErrors.BadContent, $"document '{name}' cannot be written: {Without(error)}");
+        }
+
+        long most = mesh.Settings.Documents.ValueBytes;
+        if (entry.Value.Utf8.Length > most)
+            throw new MeshException(
+                MeshErrors.TooLarge,
+                $"document '{name}' of {entry.Value.Utf8.Length} bytes exceeds the {most} bytes that one may have (storage.value-bytes); split it");
+        return EntryHead.Of(_key is null
+            ? new(entry, RecordProof.Unsigned)
+            : new(_key.Sign(entry), new(_key.Id.SameBytes(mesh.Self) ? ProofLevel.Verified : ProofLevel.Unproven, _key.Id)));
+    }
+
+    /// <summary>Writes entries, all or none.</summary>
+    /// <param name="name">What people call the document.</param>
+    /// <param name="entries">What <see cref="Make"/> gave; the parts of a document before it.</param>
+    /// <param name="deleted">The versions that removals among them end.</param>
+    /// <param name="then">Called when they are durable, with null, or with why they are not.</param>
+    /// <exception cref="MeshException">There is no room.</exception>
+    public void Write(string name, IReadOnlyList<EntryHead> entries, IEnumerable<EntryHead> deleted, Action<MeshProtocol.Refused?> then)
+    {
+        EntryHead[] replaced = [.. entries.SelectMany(head => book.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
+        replaced = [.. replaced.Union(replaced.SelectMany(book.PartsOf))];
+        if (!entries.All(head => head.IsDeletion) && !book.Replica.HasRoom(entries, replaced))
+        {
+            makeRoom();
+            if (!book.Replica.HasRoom(entries, replaced))
+                throw new MeshException(
+                    MeshErrors.StoreFull,
+                    $"there is no room for document '{name}': {book.Table.Count - book.Table.Deletions} documents, items and parts, {book.Table.Bytes} "
+                    + "bytes in all, are here (storage.documents, storage.bytes); delete some (pigeon store usage shows what fills the store), or raise "
+                    + "the bound at every member");
+        }
+
+        commits.Write(entries, replaced, refused =>
+        {
+            try
+            {
+                if (refused is null)
+                    Show(entries);
+            }
+            catch (Exception fault)
+            {
+                then(new(MeshErrors.Internal, $"an internal fault ended this call ({fault.GetType().Name}: {fault.Message}); read the document again"));
+                throw;
+            }
+
+            then(refused is null ? null : new(refused.Code, $"document '{name}' was not written: {refused.Message}"));
+        });
+    }
+
+    // The name of a parameter is no use to the caller of something else.
+    private static string Without(ArgumentException error)
+    {
+        int name = error.ParamName is null ? -1 : error.Message.LastIndexOf($" (Parameter '{error.ParamName}')", StringComparison.Ordinal);
+        return name < 0 ? error.Message : error.Message[..name];
+    }
+
+    // A deletion that loses says nothing new. A value must not be acknowledged and then vanish.
+    private static EntryHead[] Losing(EntryHead head, string name) => head.IsDeletion
+        ? []
+        : throw new MeshException(MeshErrors.Conflict, $"document '{name}' was not written: a version that is here outranks it; delete it first");
+
+    // Somebody else's version may have come meanwhile, and win.
+    private void Show(IReadOnlyList<EntryHead> entries)
+    {
+        foreach (EntryHead head in entries)
+            book.Replica.Add(head);
+        book.DropParts(entries[0].Name);
+        if (entries.Any(head => head.IsDeletion))
+            book.Abandon(static _ => false);
+        publish([.. entries.Where(head => head.IsHeld)]);
+    }
+}

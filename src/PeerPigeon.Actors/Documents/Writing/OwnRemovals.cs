@@ -1,0 +1,86 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Deletes versions by ending their origins, and merges the removals of a replica into a summary as it goes.</summary>
+/// <param name="mesh">Who deletes.</param>
+/// <param name="book">The documents.</param>
+/// <param name="entries">Writes.</param>
+/// <param name="run">Numbers the writes.</param>
+/// <param name="hasLegacyMembers">Whether members of version 0.2.0 may have a copy.</param>
+internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntries entries, RunClock run, Func<bool> hasLegacyMembers)
+{
+    // A summary of so few ranges is written with every deletion. A larger one is written after so many deletions for each of its entries.
+    private const int Few = 16;
+
+    private readonly Dictionary<ulong, int> _sinceSummary = [];      // by place; deletions that are under way are not in the book yet
+
+    /// <summary>Deletes versions of one document, map, set or counter.</summary>
+    /// <param name="name">What people call it.</param>
+    /// <param name="key">Its key.</param>
+    /// <param name="versions">All that are in their places, or on their way there.</param>
+    /// <param name="with">More entries for the same commit.</param>
+    /// <param name="then">As in <see cref="OwnEntries.Write"/>.</param>
+    /// <exception cref="MeshException">They cannot be deleted.</exception>
+    public void Delete(string name, DhtKey key, IReadOnlyList<EntryHead> versions, IReadOnlyList<EntryHead> with, Action<MeshProtocol.Refused?> then)
+    {
+        bool isMixed = hasLegacyMembers();
+        IEnumerable<EntryHead> tombstones = versions.GroupBy(head => head.Place)
+            .Where(place => place.Any(head => !head.IsDeleted && (isMixed || HasLegacyCopies(head)))).Select(place => Tombstone(name, key, [.. place]));
+        IEnumerable<EntryHead> removals = Make(
+            name, key.Owner, versions.SelectMany(head => head.Causality?.Origins ?? []), versions.Select(head => head.Time).DefaultIfEmpty().Max());
+        entries.Write(name, [.. tombstones, .. removals, .. with], versions.Where(head => !head.IsDeleted), then);
+    }
+
+    /// <summary>The removals that end some origins.</summary>
+    /// <param name="name">What people call the document.</param>
+    /// <param name="owner">Whose origins they are; null: of shared entries.</param>
+    /// <param name="origins">The origins.</param>
+    /// <param name="time">When the last of the versions was written that they delete.</param>
+    public IReadOnlyList<EntryHead> Make(string name, PeerId? owner, IEnumerable<Dot> origins, long time)
+    {
+        List<EntryHead> removals = [];
+        foreach (IGrouping<ulong, Dot> replica in origins.GroupBy(origin => origin.Replica))
+        {
+            DhtKey key = owner is { } id ? DhtKey.Owned(book.Network, id, DocumentReplica.Removals) : DhtKey.Plain(book.Network, DocumentReplica.Removals);
+            string item = DocumentReplica.ItemOf(replica.Key);
+            ulong place = EntryHead.PlaceOf(key, DocumentKind.Removal, item);
+            IReadOnlyList<EntryHead> held = book.Table.At(place);
+            RangeSet ended = book.Replica.Origins.EndedOf(owner, replica.Key);
+            RangeSet ranges = new(replica.Select(origin => new NumberRange(origin.Number, origin.Number)).OrderBy(range => range.From));
+            if (IsSummaryDue(place, held.Count, ended.Ranges.Count))
+                ranges = new(ended.Ranges.Concat(ranges.Ranges));
+            long later = Math.Min(held.Select(head => head.Time + 1).Append(time).Max(), JsonNumber.MaxSafeInteger - 1);
+            removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
+                name, new(run.NextWrite(), Clock: 0),
+                () => DocumentEntry.Create(key, RangeSet.Encode(chunk), mesh.Self, later, kind: DocumentKind.Removal, item: item))));
+        }
+
+        return removals;
+    }
+
+    /// <summary>The deletion of a place as version 0.2.0 understands it.</summary>
+    public EntryHead Tombstone(string name, DhtKey key, IReadOnlyList<EntryHead> place)
+    {
+        // A version without causality has no origin to end, so the tombstone has to name its history.
+        IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);
+        EntryHead deleted = visible.FirstOrDefault(head => head.Causality is null) ?? visible.Concat(place).First(head => !head.IsDeleted);
+        (long time, long life) = run.Over(VersionRules.LegacyWinner(place));
+        DocumentEntry entry = book.Cache.Load(deleted).Entry;
+        return entries.Make(name, causality: null, () => DocumentEntry.Create(
+            key, default, mesh.Self, time, life, kind: deleted.Kind, item: deleted.Item, past: OwnVersions.PastOver(entry)));
+    }
+
+    // It, or a version that it replaced, was written without causality; a member that was away may still hold that.
+    private static bool HasLegacyCopies(EntryHead head) => head.Causality?.Seen.Any(dot => EntryHead.IsLineage(dot.Replica)) ?? true;
+
+    private bool IsSummaryDue(ulong place, int removals, int ranges)
+    {
+        if (ranges <= Few)
+            return true;
+        int since = _sinceSummary.GetValueOrDefault(place, Few);
+        bool isDue = since >= Few && removals >= Few * (2 + (ranges / RangeSet.MaxInRemoval));
+        _sinceSummary[place] = isDue ? 0 : since + 1;
+        return isDue;
+    }
+}

@@ -1,0 +1,138 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Writes a version of a document, a field or an element over the versions that are here, and records which those were.</summary>
+/// <param name="book">The documents.</param>
+/// <param name="entries">Writes.</param>
+/// <param name="removals">Ends origins.</param>
+/// <param name="run">Numbers the writes.</param>
+internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemovals removals, RunClock run)
+{
+    // Replicas that a version vector keeps. A version of one that was dropped from it shows as a conflict, should it still turn up.
+    private const int KeptSeen = 32;
+
+    private long _lastPartsTime;
+
+    /// <summary>The history that a version over another one names. The first version stays: it identifies the history.</summary>
+    public static ImmutableArray<PastVersion> PastOver(DocumentEntry held) => held.Kind switch
+    {
+        DocumentKind.Document =>
+            [new(held.Writer, held.Time), .. held.Past.Take(DocumentEntry.MaxPast - 2), .. held.Past.Skip(DocumentEntry.MaxPast - 2).TakeLast(1)],
+        DocumentKind.Map or DocumentKind.Set => [held.First],
+        _ => [],
+    };
+
+    /// <param name="name">What people call it.</param>
+    /// <param name="request">Where, and how.</param>
+    /// <param name="make">Makes the entry, its parts before it.</param>
+    /// <param name="then">As in <see cref="OwnEntries.Write"/>.</param>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Write(string name, VersionRequest request, Func<VersionStamp, IReadOnlyList<EntryHead>> make, Action<MeshProtocol.Refused?> then)
+    {
+        ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
+        run.Evade(book.Table.At(place), book.Replica.Origins.EndedOf(request.Key.Owner, run.Replica), request.Key.IsOwned);
+        (long, long) creations = run.Creations;
+        try
+        {
+            List<Dot> surplus = [];
+            VersionStamp stamp = request.Key.IsFrozen ? StampFrozen(request) : Stamp(name, request, place, surplus);
+            _lastPartsTime = request.HasParts ? Math.Max(_lastPartsTime, stamp.Time) : _lastPartsTime;
+            entries.Write(name, [.. make(stamp), .. removals.Make(name, request.Key.Owner, surplus, time: 0)], deleted: [], then);
+        }
+        catch (MeshException)
+        {
+            run.Creations = creations;      // an origin that nobody ends would stay a gap in the removals
+            throw;
+        }
+    }
+
+    // The earliest value of a frozen document wins, so the same value under a new key is dated a millisecond earlier.
+    private VersionStamp StampFrozen(VersionRequest request) => new(request.Rewritten?.Time - 1 ?? Math.Max(run.Now, 1), Life: 1, [], Causality: null);
+
+    private VersionStamp Stamp(string name, VersionRequest request, ulong place, List<Dot> surplus)
+    {
+        IReadOnlyList<EntryHead> held = book.Table.At(place), visible = VersionRules.Visible(held);
+        EntryHead[] known = [.. held, .. book.Arriving(place)];
+        EntryHead[] replaced = [.. held.Where(head => !head.IsDeleted && (request.Rewritten is null || head == request.Rewritten || !visible.Contains(head)))];
+        // An addition to a set stands by itself, so that a removal of the earlier ones does not take it along.
+        bool isAddition = request is { Kind: DocumentKind.Set, Rewritten: null };
+        EntryHead? edited = request.Rewritten ?? (visible is [var winner, ..] && !isAddition ? winner : null);
+        // So does a write over what expires: the expiry is a deletion, by a writer that may not have heard of this.
+        bool isRenewal = request.Rewritten is null && replaced.Any(head => head.Causality?.Expires > 0);
+
+        EntryHead? top = VersionRules.LegacyWinner(known);
+        (long time, long life) = run.Over(top);
+        life = Math.Max(life, top is { IsDeleted: true } || isRenewal ? top!.Life + 1 : 1);
+        life = Math.Max(life, request.Key.IsOwned ? EntryHead.CausalLife : 1);
+        time = Math.Max(time, Math.Max(life, request.HasParts && _lastPartsTime - time is >= 0 and < 60_000 ? _lastPartsTime + 1 : 0));
+
+        // A rewrite changes no value, so it must not win over a concurrent edit for being later.
+        long clock = request.Rewritten is null ? run.After(known) : replaced.Max(head => head.Clock) + 1;
+        if (clock > Causality.MaxClock)
+            throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version that is dated at the end of time; delete it first");
+        return new(time, life, edited is null ? [] : PastOver(book.Cache.Load(edited).Entry), new(run.NextWrite(), clock)
+        {
+            Seen = SeenOf(replaced),
+            Origins = OriginsOf(request.Key, replaced, isNew: edited is null || isRenewal, surplus),
+            Since = edited is null || isRenewal ? life : edited.Causality?.Since ?? edited.Life,
+            IsProvisional = request.IsProvisional,
+            Expires = request.Expires,
+        });
+    }
+
+    private static ImmutableArray<Dot> SeenOf(EntryHead[] replaced)
+    {
+        Dot[] direct = [.. replaced.Select(head => head.Causality?.Dot ?? new(head.Lineage, head.Time))];
+        // The latest writers come first. Histories of version 0.2.0 are never dropped: they tell that a deletion needs a tombstone.
+        return
+        [
+            .. direct.Concat(replaced.SelectMany(head => head.Causality?.Seen ?? [])).GroupBy(dot => dot.Replica)
+                .Select(dots => new Dot(dots.Key, dots.Max(dot => dot.Number))).OrderBy(dot => !EntryHead.IsLineage(dot.Replica))
+                .Take(Math.Clamp(direct.Length, KeptSeen, Causality.MaxSeen)),
+        ];
+    }
+
+    private ImmutableArray<Dot> OriginsOf(DhtKey key, EntryHead[] replaced, bool isNew, List<Dot> surplus)
+    {
+        const int Kept = Causality.MaxOrigins / 2;
+        List<Dot> origins =
+            [.. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct().Where(origin => !book.Replica.Origins.HasEnded(key.Owner, origin))];
+        if (!isNew && origins.Count > 0)
+            return [.. origins.Take(Causality.MaxOrigins)];
+        // The first origins keep the earlier versions alive at peers that get the removal of the others before they get this one.
+        if (origins.Count >= Causality.MaxOrigins)
+        {
+            surplus.AddRange(origins[Kept..]);
+            origins = origins[..Kept];
+        }
+
+        return [.. origins, run.NextOrigin(key.IsOwned)];
+    }
+}
+
+/// <summary>A version that is to be written.</summary>
+internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKind.Document, string Item = "")
+{
+    /// <summary>The one version that it replaces, with the same value; null: it replaces all that are here.</summary>
+    public EntryHead? Rewritten { get; init; }
+
+    /// <inheritdoc cref="Causality.IsProvisional" />
+    public bool IsProvisional { get; init; }
+
+    /// <inheritdoc cref="Causality.Expires" />
+    public long Expires { get; init; }
+
+    /// <summary>Whether it has parts. They are named by its time, which therefore no other version may have.</summary>
+    public bool HasParts { get; init; }
+
+    /// <summary>The request to write a version again.</summary>
+    public static VersionRequest Again(DhtKey key, EntryHead head) => new(key, head.Kind, head.Item)
+    {
+        Rewritten = head, IsProvisional = head.Causality?.IsProvisional == true, Expires = head.Causality?.Expires ?? 0,
+    };
+}
+
+/// <summary>What places a version among the others.</summary>
+internal sealed record VersionStamp(long Time, long Life, ImmutableArray<PastVersion> Past, Causality? Causality);

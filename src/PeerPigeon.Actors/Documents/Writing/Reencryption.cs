@@ -1,0 +1,33 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Finds the versions that would become unreadable if the earlier network keys were dropped.</summary>
+/// <param name="mesh">Who we are.</param>
+/// <param name="book">The documents.</param>
+/// <param name="names">Knows who may write.</param>
+internal sealed class Reencryption(MeshContext mesh, DocumentBook book, DocumentNames names)
+{
+    /// <summary>Those of one branch of the hash tree, so that other calls get their turn in between.</summary>
+    /// <exception cref="MeshException">The newest key is not in use yet, or the disk cannot be read.</exception>
+    public Stale Find(int branch)
+    {
+        if (book.Secrecy.NewestKeyDue is { } due)
+            throw new MeshException(MeshErrors.Conflict, $"the newest network key is not used before {due:u}; re-encrypt after that");
+        IEnumerable<EntryHead> heads = Enumerable.Range(branch * HashTree.Width, HashTree.Width).SelectMany(book.Table.InLeaf)
+            .Where(head => head.Kind is not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note)).GroupBy(head => head.Place)
+            .SelectMany(place => VersionRules.Visible([.. place]));
+        return new([.. heads.Where(head => IsCounted(head) && book.Secrecy.UsesOldKey(book.Cache.Load(head).Entry)).Select(head => (
+            new StaleEntry(head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, head.ShownName, head.Owner ?? head.Writer),
+            MayRewrite(head) ? new Rewrite(head.Description.Label!, head.Place, head.Id) : null))]);
+    }
+
+    // A sum that has been cleared as a whole is not read any more.
+    private bool IsCounted(EntryHead head) => head.Kind != DocumentKind.Counter || !book.Table.PlacesOf(head.Name, DocumentKind.Cleared)
+        .SelectMany(book.Table.At).Any(mark => mark.Item == head.Item && CounterWrites.IsCleared(head, mark));
+
+    private bool MayRewrite(EntryHead head) => head.Description.IsReadable && names.MayWrite(head.Owner)
+        && (head.Kind != DocumentKind.Counter || (mesh.Ports.Key is { } own && head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase)));
+}

@@ -1,0 +1,82 @@
+using PeerPigeon.Protocol;
+using static PeerPigeon.Actors.StorageProtocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Maps and sets: each item is an entry of its own, so changes of different items never collide.</summary>
+/// <param name="mesh">Who writes.</param>
+/// <param name="book">The documents.</param>
+/// <param name="names">Finds them.</param>
+/// <param name="writers">Write what is ours.</param>
+internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, DocumentNames names, Writers writers)
+{
+    /// <summary>What is said of items that are encrypted with a key that this peer lacks.</summary>
+    public static MeshException Unreadable(string name) => new(
+        MeshErrors.NotReadable,
+        $"'{name}' has items that were encrypted with a network key that this peer does not have; start it with a key file that has that key, "
+        + "or write them again, or clear it");
+
+    /// <summary>What is there.</summary>
+    /// <exception cref="MeshException">The name is none, or an item cannot be read.</exception>
+    public Items Get(GetItems get)
+    {
+        DhtKey key = names.CollectionKey(get.Name);
+        return new([.. (get.Places ?? book.Table.PlacesOf(key.Name, get.Kind)).SelectMany(place => book.Replica.Visible(place).Take(1))
+            .Select(head => Read(head, get.Name))]);
+    }
+
+    /// <summary>The concurrent values of a field that lose to the one that is read.</summary>
+    /// <exception cref="MeshException">As for all items.</exception>
+    public Items Get(GetConflicts get) => new([.. book.Replica.Visible(
+            EntryHead.PlaceOf(names.CollectionKey(get.Name), DocumentKind.Map, book.Secrecy.HideItem(get.Field)))
+        .Select(head => Read(head, get.Name)).DistinctBy(item => item.Value).Skip(1)]);
+
+    /// <summary>Writes or removes an item, and ends with <see cref="Changed"/>.</summary>
+    /// <remarks>An element that is there is added again: that addition outlives a removal that this peer has not heard of.</remarks>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Set(SetItem set, Action<object> end)
+    {
+        VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, book.Secrecy.HideItem(set.Item));
+        ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
+        Changed changed = new(WasThere: book.Replica.Visible(place).Count > 0);
+        if (!set.Value.IsAbsent)
+            Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
+        else if (changed.WasThere)
+            writers.Removals.Delete(set.Name, request.Key, book.Table.At(place), with: [], refused => end(refused ?? (object)changed));
+        else
+            end(changed);
+    }
+
+    /// <summary>Writes a version again under the current network key.</summary>
+    /// <exception cref="MeshException">It cannot be read or written.</exception>
+    public void Rewrite(EntryHead head, Action<object> end) => Write(
+        VersionRequest.Again(book.Cache.Load(head).Entry.Key, head), book.Open(head) ?? throw Unreadable(head.Name),
+        refused => end(refused ?? (object)new Done()));
+
+    /// <summary>Removes every item, and ends with <see cref="Changed"/>.</summary>
+    /// <exception cref="MeshException">It cannot be written.</exception>
+    public void Clear(Clear clear, Action<object> end)
+    {
+        DhtKey key = names.CollectionKey(clear.Name);
+        EntryHead[] versions = [.. book.Table.PlacesOf(key.Name, clear.Kind).SelectMany(book.Table.At)];
+        if (versions.Length == 0)
+            end(new Changed(WasThere: false));
+        else
+            writers.Removals.Delete(clear.Name, key, versions, with: [], refused => end(refused ?? (object)new Changed(WasThere: true)));
+    }
+
+    private Item Read(EntryHead head, string name) =>
+        book.Open(head) is { } opened ? new(head.Place, opened.Item, opened.Value) : throw Unreadable(name);
+
+    private void Write(VersionRequest request, OpenedEntry item, Action<MeshProtocol.Refused?> then) => writers.Versions.Write(
+        item.Label, request,
+        stamp =>
+        {
+            EntryHead head = writers.Entries.Make(item.Label, stamp.Causality, () => DocumentEntry.Create(
+                request.Key, book.Secrecy.Seal(request.Key, item), mesh.Self, stamp.Time, stamp.Life, kind: request.Kind, item: request.Item,
+                past: stamp.Past));
+            head.Description = new(item.Label, Number: 0, IsReadable: true);
+            return [head];
+        },
+        then);
+}

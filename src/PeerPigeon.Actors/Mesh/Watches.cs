@@ -1,0 +1,49 @@
+using System.Runtime.CompilerServices;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Subscriptions that begin with the present state. Each has subscribed before it reads that, so it misses nothing in between.</summary>
+internal static class Watches
+{
+    private const int PageSize = 500;
+
+    public static async IAsyncEnumerable<DocumentChange> Documents(
+        IMeshStorage storage, string prefix, IAsyncEnumerable<DocumentChange> changes, [EnumeratorCancellation] CancellationToken stop)
+    {
+        for (DocumentQuery? query = new() { Prefix = prefix, Limit = PageSize }; query is not null;)
+        {
+            DocumentPage page = await storage.ListAsync(query, stop);
+            foreach (DocumentInfo listed in page.Documents.Where(listed => listed.Arrived == listed.Bytes))
+            {
+                if (await ReadAsync(storage, listed, stop) is { } change)
+                    yield return change;
+            }
+
+            query = page.Next is null ? null : query with { After = page.Next };
+        }
+
+        await foreach (DocumentChange change in changes.WithCancellation(stop))
+            yield return change;
+    }
+
+    public static async IAsyncEnumerable<T> Value<T>(ISharedValue<T> value, IAsyncEnumerable<T> changes, [EnumeratorCancellation] CancellationToken stop)
+    {
+        yield return await value.GetAsync(stop);
+        await foreach (T change in changes.WithCancellation(stop))
+            yield return change;
+    }
+
+    // Null: it has changed since it was listed, and the subscription tells of that.
+    private static async Task<DocumentChange?> ReadAsync(IMeshStorage storage, DocumentInfo listed, CancellationToken stop)
+    {
+        try
+        {
+            Document? document = await storage.GetAsync(listed.Name, new() { Space = listed.Space }, stop);
+            return document is null ? null : new(listed.Name, document, IsDeleted: false);
+        }
+        catch (MeshException refused) when (refused.Code == MeshErrors.NotReadable)
+        {
+            return new(listed.Name, Document: null, IsDeleted: false);
+        }
+    }
+}

@@ -1,0 +1,163 @@
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.AspNetCore;
+
+// Maps, sets and counters, and the upkeep of the store. Their paths are not below /api/storage/, where every name is a document's.
+internal sealed partial class NodeApiEndpoints
+{
+    private static readonly (string, string, string)[] Copies =
+    [
+        ("copies", "integer", "Answer only when so many other members have the write on their disks; else not_acknowledged. The write stays."),
+        ("timeout", "integer", $"Seconds to wait for `copies`, 1 to {DocumentFields.MaxTimeoutSeconds}; else {DocumentFields.TimeoutSeconds}."),
+    ];
+
+    private ApiRoute[] CollectionRoutes() =>
+    [
+        .. RoutesOf(
+            "maps", "map", http => _commands.Storage.Map(NameIn(http, "maps")), map => new JObject(map.Select(field => new JProperty(field.Key, field.Value)))),
+        new("PUT", "/api/maps/{**name}", "Write a field of a map", SetFieldAsync)
+        {
+            Description = "The body is the value, any JSON.",
+            Body = typeof(JsonNode),
+            Query = [("field", "string", "The field."), .. Copies],
+            Answers = [(200, typeof(CollectionChangedBody), Json)],
+            Problems = [400, 413, 504, 507],
+        },
+        .. RoutesOf("sets", "set", http => _commands.Storage.Set(NameIn(http, "sets")), set => new JArray(set)),
+        new("POST", "/api/sets/{**name}", "Add an element to a set, or remove it", ChangeSetAsync)
+        {
+            Description = "The body is the element, any JSON.",
+            Body = typeof(JsonNode),
+            Query = [("remove", "boolean", "Remove it."), .. Copies],
+            Answers = [(200, typeof(CollectionChangedBody), Json)],
+            Problems = [400, 413, 504, 507],
+        },
+        .. RoutesOf("counters", "counter", http => _commands.Storage.Counter(NameIn(http, "counters")), count => count),
+        new("POST", "/api/counters/{**name}", "Add to a counter", CountAsync)
+        {
+            Query = [("amount", "integer", "What is added, also negative; else 1."), .. Copies],
+            Answers = [(200, typeof(CollectionBody), Json)],
+            Problems = [400, 403, 409, 504, 507],
+        },
+        new("GET", "/api/store", "Say what fills the store of documents, and whether it has caught up", UsageAsync)
+        {
+            Query = [("wait", "integer", $"Seconds to wait while `catchUp` is pending, 1 to {DocumentFields.MaxTimeoutSeconds}; else none.")],
+            Answers = [(200, typeof(StoreBody), Json)],
+            Problems = [400, 507],
+        },
+        new("PUT", "/api/store/blocked/{owner}", "Drop an owner's documents from this peer, and take none again", async http =>
+            await Answer(http, new JObject { ["dropped"] = await _commands.Storage.BlockOwnerAsync(OwnerIn(http), http.RequestAborted) }))
+        {
+            Answers = [(200, typeof(OwnerBlockedBody), Json)],
+            Problems = [400, 507],
+        },
+        new("DELETE", "/api/store/blocked/{owner}", "Take an owner's documents again", async http =>
+        {
+            await _commands.Storage.UnblockOwnerAsync(OwnerIn(http), http.RequestAborted);
+            await Answer(http, new JObject { ["dropped"] = 0 });
+        })
+        {
+            Answers = [(200, typeof(OwnerBlockedBody), Json)],
+            Problems = [400, 507],
+        },
+        new("POST", "/api/store/reencrypt", "Encrypt all that this peer may write with the newest network key", async http =>
+            await Answer(http, MeshJson.Of(await _commands.Storage.ReencryptAsync(http.RequestAborted))))
+        {
+            Answers = [(200, typeof(ReencryptedBody), Json)],
+            Problems = [409, 507],
+        },
+    ];
+
+    private static string NameIn(HttpContext http, string path) => PathText.After(http, $"/api/{path}/", "name");
+
+    private static PeerId OwnerIn(HttpContext http) =>
+        CommandFields.Of(new JObject { ["owner"] = (string?)http.Request.RouteValues["owner"] }).Peer("owner");
+
+    private static Task AnswerChangedAsync(HttpContext http, bool isChanged) => Answer(http, new JObject { ["changed"] = isChanged });
+
+    private static JObject ValueOf(string name, JToken value) => new() { ["name"] = name, ["value"] = value };
+
+    // What all three have: reading, watching and clearing.
+    private ApiRoute[] RoutesOf<T>(string path, string what, Func<HttpContext, ISharedValue<T>> find, Func<T, JToken> toJson) =>
+    [
+        new("GET", $"/api/{path}/{{**name}}", $"Read a {what}, or watch it", async http =>
+        {
+            (ISharedValue<T> shared, CommandFields fields) = (find(http), QueryFields.Of(http.Request));
+            if (shared is ISharedMap map && fields.OptionalText("field") is { } field)
+                await Answer(http, await FieldAsync(map, field, http.RequestAborted));
+            else if (await shared.GetAsync(http.RequestAborted) is var value && !fields.OptionalFlag("watch"))
+                await Answer(http, ValueOf(shared.Name, toJson(value)));
+            else
+                await _documents.ServeAsync(http, shared.WatchAsync, changed => ValueOf(shared.Name, toJson(changed)));
+        })
+        {
+            IsEndless = IsWatch,
+            Description = "With `watch` the answer is text/event-stream: one event with the value now, and one after each change.",
+            Query = [("watch", "boolean", "Tell of changes too."), .. FieldOf(what, "Read only this field, and its conflicts.")],
+            Answers = [(200, typeof(CollectionBody), Json)],
+            Problems = [400, 404, 409, 507],
+        },
+        new("DELETE", $"/api/{path}/{{**name}}", $"Clear a {what}", async http => await AnswerChangedAsync(http, await WithCopiesAsync(http, async () =>
+        {
+            string? field = QueryFields.Of(http.Request).OptionalText("field");
+            if (field is not null)
+                return find(http) is ISharedMap map ? await map.RemoveAsync(field, http.RequestAborted) : throw new MeshException(
+                    MeshErrors.BadCommand, $"a {what} has no fields; leave 'field' out to clear it");
+            await find(http).ClearAsync(http.RequestAborted);
+            return true;
+        })))
+        {
+            Description = "What others add at the same time stays.",
+            Query = [.. FieldOf(what, "Remove only this field."), .. Copies],
+            Answers = [(200, typeof(CollectionChangedBody), Json)],
+            Problems = [400, 504, 507],
+        },
+    ];
+
+    private static (string, string, string)[] FieldOf(string what, string meaning) => what == "map" ? [("field", "string", meaning)] : [];
+
+    private static async Task<JObject> FieldAsync(ISharedMap map, string field, CancellationToken stop)
+    {
+        JObject json = (await map.GetAsync(stop)).TryGetValue(field, out JToken? value) ? ValueOf(map.Name, value) : throw new MeshException(
+            MeshErrors.NotFound, $"map '{Printable.Brief(map.Name)}' has no field '{Printable.Brief(field)}'");
+        json["conflicts"] = new JArray(await map.GetConflictsAsync(field, stop));
+        return json;
+    }
+
+    private async Task SetFieldAsync(HttpContext http)
+    {
+        (string field, JToken value) = (QueryFields.Of(http.Request).Text("field"), await RequestGuard.ReadValueAsync(http));
+        await AnswerChangedAsync(http, await WithCopiesAsync(http, async () =>
+        {
+            await _commands.Storage.Map(NameIn(http, "maps")).SetAsync(field, value, http.RequestAborted);
+            return true;
+        }));
+    }
+
+    private async Task ChangeSetAsync(HttpContext http)
+    {
+        (bool removes, JToken element) = (QueryFields.Of(http.Request).OptionalFlag("remove"), await RequestGuard.ReadValueAsync(http));
+        ISharedSet set = _commands.Storage.Set(NameIn(http, "sets"));
+        await AnswerChangedAsync(
+            http, await WithCopiesAsync(http, () => removes ? set.RemoveAsync(element, http.RequestAborted) : set.AddAsync(element, http.RequestAborted)));
+    }
+
+    private async Task CountAsync(HttpContext http)
+    {
+        const long Most = (1L << 53) - 1;
+        long amount = QueryFields.Of(http.Request).OptionalNumber("amount", -Most, Most) ?? 1;
+        ISharedCounter counter = _commands.Storage.Counter(NameIn(http, "counters"));
+        await Answer(http, ValueOf(counter.Name, await WithCopiesAsync(http, () => counter.AddAsync(amount, http.RequestAborted))));
+    }
+
+    private async Task UsageAsync(HttpContext http)
+    {
+        if (QueryFields.Of(http.Request).OptionalNumber("wait", 1, DocumentFields.MaxTimeoutSeconds) is { } seconds)
+            await _commands.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromSeconds(seconds), http.RequestAborted);
+        await Answer(http, MeshJson.Of(await _commands.Storage.GetUsageAsync(http.RequestAborted), _commands.Storage));
+    }
+}

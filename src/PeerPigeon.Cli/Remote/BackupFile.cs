@@ -1,0 +1,145 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.CommandLine;
+using PeerPigeon.Cli.Commands;
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Cli.Remote;
+
+/// <summary>The file of <c>pigeon store export</c>: JSON Lines between a header and an end line, which shows that it is whole.</summary>
+internal static class BackupFile
+{
+    private const string Format = "peerpigeon-store";
+    private const int Version = 1;
+
+    private static readonly string[] Kinds = ["document", "map", "set", "counter"];
+
+    /// <summary>Writes the items. A file that is there stays until the new one is whole.</summary>
+    /// <returns>How many.</returns>
+    /// <exception cref="CliException">It cannot be written.</exception>
+    public static async Task<int> WriteAsync(string path, IAsyncEnumerable<JObject> items)
+    {
+        string partial = $"{path}.{Environment.ProcessId}.partial";
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var count = 0;
+        try
+        {
+            await using (FileStream file = new(partial, options))
+            {
+                await file.WriteAsync(LineOf(new() { ["format"] = Format, ["version"] = Version }));
+                await foreach (JObject item in items)
+                {
+                    await file.WriteAsync(LineOf(item));
+                    count++;
+                }
+
+                await file.WriteAsync(LineOf(new() { ["end"] = count }));
+                file.Flush(flushToDisk: true);
+            }
+
+            File.Move(partial, path, overwrite: true);
+            return count;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new CliException(
+                ExitCodes.Unusable,
+                $"pigeon store export: '{Values.Shown(path)}' cannot be written: {Printable.Of(error.Message.TrimEnd('.'))}; name another file", error);
+        }
+        finally
+        {
+            if (File.Exists(partial))
+                File.Delete(partial);
+        }
+    }
+
+    /// <summary>Reads the items, each with its kind, name and value.</summary>
+    /// <exception cref="CliException">It is no such file, or not whole.</exception>
+    public static async IAsyncEnumerable<JObject> ReadAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
+    {
+        await using Stream utf8 = Open(file);
+        LineReader lines = new(utf8, NodeClient.MaxAnswerBytes);
+        (int number, int items, bool hasEnded) = (0, -1, false);
+        while (await lines.ReadAsync(stop) is { Kind: not LineKind.End } line)
+        {
+            number++;
+            string text = line.Kind == LineKind.TooLong ? throw Bad(file, $"line {number} is too long") : Encoding.UTF8.GetString(line.Utf8);
+            if (string.IsNullOrWhiteSpace(text))
+                continue;
+            JObject json = Parse(text) ?? throw Bad(file, $"line {number} is no JSON object");
+            if (items++ < 0)
+                CheckHeader(file, json);
+            else if (hasEnded)
+                throw Bad(file, $"line {number} follows its end line");
+            else if (json.ContainsKey("end"))
+                hasEnded = true;
+            else
+                yield return IsItem(json) ? json : throw Bad(file, $"line {number} is no document, field, element or counter");
+        }
+
+        if (!hasEnded)
+            throw Bad(file, "it has no end line, so a part of it is missing");
+    }
+
+    private static byte[] LineOf(JObject json) => Encoding.UTF8.GetBytes(JsonText.Of(json) + "\n");
+
+    // An editor or a shell may have saved it with a byte-order mark, or as UTF-16.
+    private static Stream Open(FileInfo file)
+    {
+        try
+        {
+            FileStream stream = file.Open(FileMode.Open, FileAccess.Read, FileShare.Read);
+            Span<byte> start = stackalloc byte[4];
+            start = start[..stream.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+            foreach (Encoding encoding in (Encoding[])[Encoding.UTF8, Encoding.UTF32, Encoding.Unicode, Encoding.BigEndianUnicode])
+            {
+                if (!start.StartsWith(encoding.Preamble))
+                    continue;
+                stream.Position = encoding.Preamble.Length;
+                return Encoding.CreateTranscodingStream(stream, encoding, Encoding.UTF8);
+            }
+
+            stream.Position = 0;
+            return stream;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or NotSupportedException)
+        {
+            throw Bad(file, $"it cannot be read twice ({Printable.Of(error.Message.TrimEnd('.'))})");
+        }
+    }
+
+    private static JObject? Parse(string text)
+    {
+        try
+        {
+            return JsonText.Parse(text) as JObject;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static void CheckHeader(FileInfo file, JObject header)
+    {
+        if (NodeAnswer.Raw(header["format"]) != Format)
+            throw Bad(file, "it does not begin as an export does");
+        if (NodeAnswer.Number(header["version"]) != Version)
+            throw Bad(file, $"it has another format than {Version}, which this version reads");
+    }
+
+    private static bool IsItem(JObject json) => Kinds.Contains(NodeAnswer.Raw(json["kind"])) && NodeAnswer.Raw(json["name"]) is not null
+        && json.ContainsKey("value") && NodeAnswer.Raw(json["kind"]) switch
+        {
+            "document" => DocumentFields.Spaces.Contains(NodeAnswer.Raw(json["space"])),
+            "map" => NodeAnswer.Raw(json["field"]) is not null,
+            "counter" => NodeAnswer.Number(json["value"]) is not null,
+            _ => true,
+        };
+
+    private static CliException Bad(FileInfo file, string fault) => new(
+        ExitCodes.Unusable, $"pigeon store import: nothing was taken from '{Values.Shown(file.Name)}': {fault}; give a file that pigeon store export wrote");
+}

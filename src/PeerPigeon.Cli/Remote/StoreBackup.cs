@@ -1,0 +1,179 @@
+using System.Globalization;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Cli.Remote;
+
+/// <summary>Copies the values of a running peer into a <see cref="BackupFile"/>, and back, by the requests that any client has.</summary>
+/// <param name="node">The peer.</param>
+/// <param name="time">Says what is left of a time to live.</param>
+/// <param name="onSkipped">Hears of each that is left out: its name, and why.</param>
+internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<string, string> onSkipped)
+{
+    // Writes that are under way together share a commit.
+    private const int AtOnce = 16;
+
+    /// <summary>All that were left out.</summary>
+    public int Skipped { get; private set; }
+
+    /// <summary>Those of them that should have been copied.</summary>
+    public int Failed { get; private set; }
+
+    /// <summary>Waits until the peer has what its network has.</summary>
+    /// <returns>What it says of its store then.</returns>
+    /// <exception cref="CliException">Documents are still arriving after a minute.</exception>
+    public static async Task<JObject> AwaitCatchUpAsync(NodeClient node)
+    {
+        JObject store = await node.GetAsync($"api/store?wait={DocumentFields.MaxTimeoutSeconds}", ("shares", JTokenType.Array));
+        return NodeAnswer.Raw(store["catchUp"]) != "pending"
+            ? store
+            : throw new CliException(ExitCodes.Failed, "pigeon store: the peer is still catching up with its network; try again when it is ready");
+    }
+
+    /// <returns>How many documents, fields, elements and counters were written.</returns>
+    public Task<int> ExportAsync(string path) => BackupFile.WriteAsync(path, ItemsAsync());
+
+    /// <returns>How many documents, fields, elements and counters were written.</returns>
+    public async Task<int> ImportAsync(FileInfo file)
+    {
+        _ = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(node.Stopping);      // a damaged file changes nothing
+        await AwaitCatchUpAsync(node);
+        var count = 0;
+        await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Chunk(AtOnce))
+        {
+            // Shared documents come first: one cannot be created while an own document has its name.
+            foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeAnswer.Raw(item["space"]) == "shared"))
+            {
+                JObject[] due = [.. group.Where(IsDue)];
+                string?[] refusals = await Task.WhenAll(due.Select(item => RefusalOfAsync(() => WriteAsync(item))));
+                foreach ((JObject item, string? refusal) in due.Zip(refusals))
+                    count += Note((string)item["name"]!, refusal) ? 1 : 0;
+            }
+        }
+
+        return count;
+    }
+
+    private static string Escaped(JToken? text) => Uri.EscapeDataString((string)text!);
+
+    private static async Task<string?> RefusalOfAsync(Func<Task> request)
+    {
+        try
+        {
+            await request();
+            return null;
+        }
+        catch (CliException refused) when (refused.Refusal is not null)
+        {
+            return refused.Message[(refused.Message.IndexOf(": ", StringComparison.Ordinal) + 2)..];
+        }
+    }
+
+    private bool Note(string name, string? refusal)
+    {
+        Failed += refusal is null ? 0 : 1;
+        return refusal is null || Skip(name, refusal);
+    }
+
+    private bool Skip(string name, string reason)
+    {
+        Skipped++;
+        onSkipped(name, reason);
+        return false;
+    }
+
+    private bool IsDue(JObject item) => SecondsLeft(item) is null or > 0 || Skip((string)item["name"]!, "its time to live is over");
+
+    private long? SecondsLeft(JObject item) => (NodeAnswer.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
+
+    private async IAsyncEnumerable<JObject> ItemsAsync()
+    {
+        JObject store = await AwaitCatchUpAsync(node);
+        string self = (string)(await node.GetAsync("api/status", ("peerId", JTokenType.String)))["peerId"]!;
+        foreach (string space in (string[])["shared", "private", "public", "frozen"])
+        {
+            await foreach (string name in NamesAsync(space))
+            {
+                if (space != "shared" && !name.AsSpan(1).StartsWith(self, StringComparison.OrdinalIgnoreCase))
+                    Skip(name, "it belongs to another peer");
+                else if (await ReadAsync(name, $"api/storage/{Escaped(name)}?space={space}") is { } document)
+                    yield return DocumentOf(document, space == "shared" ? name : name[(self.Length + 2)..], self);
+            }
+        }
+
+        foreach (JObject share in NodeAnswer.Objects(store["shares"]).Where(share => NodeAnswer.Raw(share["kind"]) is "map" or "set" or "counter"))
+        {
+            string kind = (string)share["kind"]!;
+            if (NodeAnswer.Raw(share["name"]) is not { } name)
+                Note($"a {kind}", "it is encrypted with a network key that this peer lacks");
+            else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}") is { } collection)
+            {
+                foreach (JObject item in ItemsOf(kind, name, collection["value"]!))
+                    yield return item;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<string> NamesAsync(string space)
+    {
+        for (string? after = ""; after is not null;)
+        {
+            JObject page = await node.GetAsync($"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}", ("documents", JTokenType.Array));
+            if ((space, after) is ("shared", "") && NodeAnswer.Number(page["unreadable"]) is > 0 and var unreadable)
+                Note(string.Create(CultureInfo.InvariantCulture, $"{unreadable} documents"), "they are encrypted with a network key that this peer lacks");
+            foreach (JObject listed in NodeAnswer.Objects(page["documents"]))
+                yield return (string)listed["name"]!;
+            after = NodeAnswer.Raw(page["next"]);
+        }
+    }
+
+    // Null also for what was deleted since it was listed.
+    private async Task<JObject?> ReadAsync(string name, string path)
+    {
+        JObject? read = null;
+        string? refusal = await RefusalOfAsync(async () => read = await node.GetAsync(path, ("name", JTokenType.String)));
+        Note(name, refusal?.EndsWith("(not_found)", StringComparison.Ordinal) == true ? null : refusal);
+        return read;
+    }
+
+    private static JObject DocumentOf(JObject document, string label, string self)
+    {
+        JObject item = new() { ["kind"] = "document", ["name"] = label, ["space"] = document["space"], ["value"] = document["value"] };
+        if (document["expires"] is { } expires)
+            item["expires"] = expires;
+        if (document["readers"]?.Where(reader => (string?)reader != self).ToArray() is { Length: > 0 } readers)
+            item["readers"] = new JArray(readers);
+        return item;
+    }
+
+    private static IEnumerable<JObject> ItemsOf(string kind, string name, JToken value) => value switch
+    {
+        JObject map => map.Properties().Select(field => new JObject { ["kind"] = kind, ["name"] = name, ["field"] = field.Name, ["value"] = field.Value }),
+        _ => (value as JArray ?? [value]).Select(one => new JObject { ["kind"] = kind, ["name"] = name, ["value"] = one }),
+    };
+
+    private async Task WriteAsync(JObject item)
+    {
+        (string kind, string name, JToken value) = ((string)item["kind"]!, Escaped(item["name"]), item["value"]!);
+        switch (kind)
+        {
+            case "map":
+                await node.PutAsync($"api/maps/{name}?field={Escaped(item["field"])}", value);
+                break;
+            case "set":
+                await node.PostAsync($"api/sets/{name}", value);
+                break;
+            case "counter":
+                long amount = (long)value - (long)(await node.GetAsync($"api/counters/{name}", ("value", JTokenType.Integer)))["value"]!;
+                if (amount != 0)
+                    await node.WriteAsync(HttpMethod.Post, string.Create(CultureInfo.InvariantCulture, $"api/counters/{name}?amount={amount}"), null, null);
+                break;
+            default:
+                string ttl = SecondsLeft(item) is { } left ? string.Create(CultureInfo.InvariantCulture, $"&ttl={Math.Max(left, 1)}") : "";
+                JObject stored = await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}", value, ("name", JTokenType.String));
+                foreach (JToken reader in item["readers"] as JArray ?? [])
+                    await node.WriteAsync(HttpMethod.Post, $"api/storage/{Escaped(stored["name"])}?grant={Escaped(reader.ToString())}", null, null);
+                break;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using System.Globalization;
+
+namespace PeerPigeon.Protocol;
+
+/// <summary>What a version of an entry has seen, and what ends it (docs/protocol.md, "Causal order"). Version 0.2.0 ignores it.</summary>
+/// <param name="Dot">Identifies the write.</param>
+/// <param name="Clock">The hybrid logical clock, which orders concurrent writes: milliseconds shifted by <see cref="LogicalBits"/>.</param>
+internal sealed record Causality(Dot Dot, long Clock)
+{
+    public const int LogicalBits = 10, MaxSeen = 64, MaxOrigins = 16;
+
+    public const long MaxClock = JsonNumber.MaxSafeInteger;
+
+    private static readonly MemberNames Names = new("dot", "clock", "seen", "origins", "since", "provisional", "expires", "sig");
+
+    /// <summary>A version vector of the writes that this one replaces.</summary>
+    public ImmutableArray<Dot> Seen { get; init; } = [];
+
+    /// <summary>The creations that it descends from. It is deleted once removals have ended all of them.</summary>
+    public ImmutableArray<Dot> Origins { get; init; } = [];
+
+    /// <summary>The <see cref="DocumentEntry.Life"/> in which its history began. A tombstone of that life or a later one deletes it.</summary>
+    public long Since { get; init; } = 1;
+
+    /// <summary>Whether it was created on condition that there is none, before its writer had compared with a member.</summary>
+    public bool IsProvisional { get; init; }
+
+    /// <summary>When it expires, in milliseconds since 1970; 0: never.</summary>
+    public long Expires { get; init; }
+
+    /// <summary>By the key of <see cref="DocumentEntry.Signature"/>, over <see cref="DocumentEntry.CausalSignedBytes"/>. Unchecked.</summary>
+    public string? Signature { get; init; }
+
+    /// <summary>Whether it replaces that write.</summary>
+    public bool HasSeen(Dot write) => Seen.Any(seen => seen.Replica == write.Replica && seen.Number >= write.Number);
+
+    /// <summary>Everything but the signature, as the signature covers it.</summary>
+    public string SignedText() => string.Create(
+        CultureInfo.InvariantCulture, $"{Dot} {Clock} {string.Join(',', Seen)} {string.Join(',', Origins)} {Since} {(IsProvisional ? 1 : 0)} {Expires}");
+
+    public RawJson Encode()
+    {
+        var output = new JsonOutput(256);
+        output.Open('{');
+        output.Text("dot"u8, Dot.ToString());
+        output.Integer("clock"u8, Clock);
+        if (!Seen.IsEmpty)
+            output.Texts("seen"u8, [.. Seen.Select(dot => dot.ToString())]);
+        if (!Origins.IsEmpty)
+            output.Texts("origins"u8, [.. Origins.Select(dot => dot.ToString())]);
+        output.Integer("since"u8, Since == 1 ? null : Since);
+        output.Boolean("provisional"u8, IsProvisional ? true : null);
+        output.Integer("expires"u8, Expires == 0 ? null : Expires);
+        output.Text("sig"u8, Signature);
+        output.Close('}');
+        return new(output.ToArray());
+    }
+
+    /// <returns>Null if it is malformed.</returns>
+    public static Causality? Read(RawJson json)
+    {
+        if (json.Kind != RawJsonKind.Object)
+            return null;
+        var members = new MemberReader(json, Names, stackalloc JsonSlice[Names.Count]);
+        if (!Dot.TryParse(members.Text("dot", ProtocolLimits.MaxNameLength), out Dot dot))
+            return null;
+        var read = new Causality(dot, members.Integer("clock", 0))
+        {
+            Seen = ReadDots(ref members, "seen", MaxSeen),
+            Origins = ReadDots(ref members, "origins", MaxOrigins),
+            Since = members.OptionalInteger("since", 1) ?? 1,
+            IsProvisional = members.IsTrue("provisional"),
+            Expires = members.OptionalInteger("expires", 1) ?? 0,
+            Signature = members.OptionalText("sig", ProtocolLimits.MaxKeyLength),
+        };
+        return members.Done(out _) ? read : null;
+    }
+
+    private static ImmutableArray<Dot> ReadDots(ref MemberReader members, string name, int most)
+    {
+        ImmutableArray<Dot>.Builder dots = ImmutableArray.CreateBuilder<Dot>();
+        foreach (string text in members.Texts(name, most, ProtocolLimits.MaxNameLength))
+        {
+            if (Dot.TryParse(text, out Dot dot))
+                dots.Add(dot);
+            else
+                members.Refuse(RejectReason.BadValue, $"{name} holds something other than dots");
+        }
+
+        return dots.DrainToImmutable();
+    }
+}

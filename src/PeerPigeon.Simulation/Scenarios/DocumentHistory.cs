@@ -1,0 +1,266 @@
+using System.Collections.Immutable;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Simulation;
+
+/// <summary>
+/// A random history of four members of a private network, which is compared with <see cref="DocumentModel"/> after every step. They work offline
+/// and in changing groups, with clocks that are off by hours; they restart, lose their disks, are restored from backups, and rotate their key.
+/// </summary>
+internal sealed class DocumentHistory
+{
+    /// <summary>The checker that reports a difference.</summary>
+    public const string Checker = "MatchesModel";
+
+    private const string MapName = "map", SetName = "set", CounterName = "counter";
+    private const int Steps = 60;
+
+    private static readonly string[] Documents = ["config", "notes"], Fields = ["x", "y"];
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Answer = TimeSpan.FromMinutes(2), Meeting = TimeSpan.FromSeconds(20);
+
+    private readonly Story _story;
+    private readonly Member[] _members;
+    private readonly List<string> _log = [];
+    private readonly SortedDictionary<string, int> _totals = new(StringComparer.Ordinal);
+    private NetworkKey _key;
+    private int _operations;
+
+    private DocumentHistory(Story story)
+    {
+        (_story, _key) = (story, NetworkKey.Create(story.Chance));
+        _members = [.. Enumerable.Range(0, 4).Select(_ => new Member(story.World.Add(
+            new() { NetworkName = Story.Name("vault"), AllowGlobalFallback = false, NetworkKey = _key.ToText() }, TimeSpan.Zero)))];
+    }
+
+    private Random Chance => _story.Chance;
+
+    private IEnumerable<Member> Online => _members.Where(member => member.Peer.IsUp);
+
+    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
+    {
+        using var story = new Story(arguments, trace) { Pace = 0 };
+        DocumentHistory history = new(story);
+        story.Pass(Second);
+        history.Meet(history._members);
+        for (var i = 0; i < Steps && history.Check(); i++)
+            history.Step();
+        history.Meet(history._members);
+        history.Check();
+        return story.Result([.. history._totals.Select(total => (total.Key, (double)total.Value))]);
+    }
+
+    private void Step()
+    {
+        Member member = _story.Pick(_members);
+        (string name, Action fault) = Chance.Next(40) switch
+        {
+            < 5 => ("meetings", () => Meet([.. _members.Where(_ => Chance.Next(2) == 0)])),
+            < 7 => ("offline", () => Meet([])),
+            < 9 => ("clocksOff", () => SetClock(member)),
+            9 => ("restarts", () => Restart(member)),
+            10 or 11 => ("backups", () => member.Backup = (member.Peer.Disk.BackUp(), member.Known)),
+            12 or 13 => ("restores", () => Restart(member, member.Backup)),
+            14 => ("newcomers", () => Restart(member, (member.Peer.Disk.Clear, []))),
+            15 when member.Peer.IsUp && Online.Count() > 1 => ("leftAtOnce", () => WriteAndLeave(member)),
+            16 when Chance.Next(2) == 0 => ("rotations", Rotate),
+            _ => ("operations", (Action)(() => Act(member))),
+        };
+        _totals[name] = _totals.GetValueOrDefault(name) + 1;
+        _log.Add($"{name} {member.Peer.Index}");
+        fault();
+        Spread();
+    }
+
+    private void Act(Member member)
+    {
+        IMeshStorage storage = member.Peer.Mesh.Storage;
+        (string document, string field, int element, int value) = (_story.Pick(Documents), _story.Pick(Fields), Chance.Next(3), _operations + 1);
+        StoreOptions shared = new() { Space = DocumentSpace.Shared };
+        switch (Chance.Next(16))
+        {
+            case < 2 when DocumentModel.Values(member.Known, document).IsEmpty:
+                Write(member, document, isConditional: true, () => storage.StoreAsync(document, value, shared with { IfVersion = "" }));
+                break;
+            case < 5: Write(member, document, isConditional: false, () => storage.StoreAsync(document, value, shared)); break;
+            case 5: Do(member, () => storage.DeleteAsync(document), (OperationKind.Delete, document, null)); break;
+            case 6 or 7: Write(member, field, isConditional: false, () => storage.Map(MapName).SetAsync(field, value)); break;
+            case 8: Do(member, () => storage.Map(MapName).RemoveAsync(field), (OperationKind.Delete, field, null)); break;
+            case 9 or 10: Do(member, () => storage.Set(SetName).AddAsync(element), (OperationKind.Add, SetName, element)); break;
+            case 11: Do(member, () => storage.Set(SetName).RemoveAsync(element), (OperationKind.Remove, SetName, element)); break;
+            case 12 or 13: Do(member, () => storage.Counter(CounterName).AddAsync(value), (OperationKind.Add, CounterName, value)); break;
+            case 14: Do(member, () => storage.Counter(CounterName).ClearAsync(), (OperationKind.Remove, CounterName, null)); break;
+            case 15 when element == 0: Do(member, () => storage.Set(SetName).ClearAsync(), (OperationKind.Remove, SetName, null)); break;
+            default: Do(member, () => storage.Map(MapName).ClearAsync(), [.. Fields.Select(one => (OperationKind.Delete, one, (int?)null))]); break;
+        }
+    }
+
+    private void Write(Member member, string name, bool isConditional, Func<Task> call)
+    {
+        ImmutableArray<Operation> replaced = DocumentModel.Values(member.Known, name);
+        Operation write = new(++_operations, OperationKind.Write, name, _operations, member.Known)
+        {
+            IsProvisional = !member.HasCompared && (isConditional || (!replaced.IsEmpty && replaced.All(value => value.IsProvisional))),
+            IsTimely = member.IsTimely && replaced.All(value => value.IsTimely),
+        };
+        Call(call);
+        member.Known = member.Known.Add(write);
+        _log[^1] += $" Write {name} {write.Value}{(write.IsProvisional ? " provisional" : "")}";
+    }
+
+    private void Do(Member member, Func<Task> call, params (OperationKind Kind, string Name, int? Value)[] operations)
+    {
+        Call(call);
+        member.Known = member.Known.Union([.. operations.Select(one => new Operation(++_operations, one.Kind, one.Name, one.Value, member.Known))]);
+        _log[^1] += $" {string.Join(' ', operations)}";
+    }
+
+    // Only these are connected from now on.
+    private void Meet(Member[] group)
+    {
+        foreach (Member member in _members.Except(group))
+            member.Peer.Leave();
+        _story.Pass(Second);
+        foreach (Member member in group)
+            member.Peer.Join();
+        _log.Add($"together [{string.Join(' ', group.Select(member => member.Peer.Index))}]");
+        _story.Pass(group.Length > 1 ? Meeting : Second);
+        Spread();
+    }
+
+    // Those that are connected come to know the same.
+    private void Spread()
+    {
+        _story.Pass(Second);
+        if (Online.Count() < 2)
+            return;
+        _story.PassUntil(IsSpread, TimeSpan.FromMinutes(10));
+        ImmutableHashSet<Operation> known = [.. Online.SelectMany(member => member.Known)];
+        foreach (Member member in Online)
+            (member.Known, member.HasCompared) = (known, true);
+
+        bool IsSpread() => Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && IdsOf(member).SetEquals(IdsOf(Online.First())));
+
+        static HashSet<ulong> IdsOf(Member member) => [.. member.Peer.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];
+    }
+
+    private void SetClock(Member member)
+    {
+        member.Peer.ClockSkew = TimeSpan.FromHours(Chance.Next(-5, 6));
+        member.IsTimely &= member.Peer.ClockSkew == TimeSpan.Zero;
+    }
+
+    // It comes back offline, so that it writes before it compares.
+    private void Restart(Member member, (Action Restore, ImmutableHashSet<Operation> Known)? disk = null)
+    {
+        member.Peer.Crash();
+        disk?.Restore();
+        (member.Known, member.HasCompared, member.IsTimely) = (disk?.Known ?? member.Known, false, member.Peer.ClockSkew == TimeSpan.Zero);
+        member.Peer.StartOffline();
+    }
+
+    private void WriteAndLeave(Member member)
+    {
+        Act(member);
+        Call(() => member.Peer.Mesh.Storage.WaitForCopiesAsync(1, TimeSpan.FromMinutes(1)));
+        foreach (Member other in Online)
+            other.Known = other.Known.Union(member.Known);
+        Restart(member, (member.Peer.Disk.Clear, []));
+    }
+
+    // As docs/networks.md has it: a new key for all, each re-encrypts, and the old key goes.
+    private void Rotate()
+    {
+        Give(_key.Rotate(_story.World.Now, Chance));
+        foreach (Member member in _members)
+        {
+            Call(() => member.Peer.Mesh.Storage.ReencryptAsync());
+            Spread();
+        }
+
+        ReencryptionResult result = _story.World.Runtime.Run(() => _members[0].Peer.Mesh.Storage.ReencryptAsync(), Answer);
+        _story.Expect(Checker, result is { Rewritten: 0, Left.IsEmpty: true }, $"{result.Left.Length} entries are left after all have re-encrypted");
+        Give(_key.WithoutOld(_story.World.Now));
+
+        void Give(NetworkKey key)
+        {
+            _key = key;
+            foreach (Member member in _members)
+            {
+                member.Peer.GiveKey(key);
+                member.Backup = null;
+                Restart(member);
+            }
+
+            Meet(_members);
+        }
+    }
+
+    private void Call(Func<Task> call) => _story.World.Runtime.Run(
+        async () =>
+        {
+            await call();
+            return true;
+        },
+        Answer);
+
+    private bool Check()
+    {
+        foreach (Member member in _members)
+        {
+            string? difference = _story.World.Runtime.Run(() => DifferenceAsync(member.Peer.Mesh.Storage, member.Known), Answer);
+            _story.Expect(Checker, difference is null, $"member {member.Peer.Index} reads {difference}, after: {string.Join("; ", _log)}");
+            if (difference is not null)
+                return false;
+        }
+
+        return true;
+    }
+
+    private static async Task<string?> DifferenceAsync(IMeshStorage storage, ImmutableHashSet<Operation> known)
+    {
+        List<(string Name, IEnumerable<JToken> Read)> registers = [];
+        foreach (string name in Documents)
+            registers.Add((name, await storage.GetAsync(name) is { } document ? [document.Value, .. document.Conflicts.Select(other => other.Value)] : []));
+        ImmutableSortedDictionary<string, JToken> map = await storage.Map(MapName).GetAsync();
+        foreach (string field in Fields)
+            registers.Add((field, map.TryGetValue(field, out JToken? value) ? [value, .. await storage.Map(MapName).GetConflictsAsync(field)] : []));
+        foreach ((string name, IEnumerable<JToken> read) in registers)
+        {
+            ImmutableArray<Operation> values = DocumentModel.Values(known, name);
+            if (Difference(name, read.Select(value => (int)value), values.Select(value => value.Value!.Value)) is { } difference)
+                return difference;
+            if (DocumentModel.Winner(values) is { } winner && winner.Value != (int)read.First())
+                return $"{name} as {read.First()}, and {winner.Value} wins";
+        }
+
+        return Difference(
+                SetName, (await storage.Set(SetName).GetAsync()).Select(element => (int)element),
+                DocumentModel.Additions(known, SetName).Select(addition => addition.Value!.Value).Distinct())
+            ?? Difference(
+                CounterName, [(int)await storage.Counter(CounterName).GetAsync()],
+                [DocumentModel.Additions(known, CounterName).Sum(addition => addition.Value!.Value)]);
+    }
+
+    private static string? Difference(string name, IEnumerable<int> read, IEnumerable<int> expected) =>
+        (string.Join(',', read.Order()), string.Join(',', expected.Order())) is var (one, other) && one != other
+            ? $"{name} as [{one}], and the model as [{other}]"
+            : null;
+
+    private sealed class Member(SimulatedPeer peer)
+    {
+        public SimulatedPeer Peer => peer;
+
+        /// <summary>The operations that have reached it.</summary>
+        public ImmutableHashSet<Operation> Known { get; set; } = [];
+
+        public (Action Restore, ImmutableHashSet<Operation> Known)? Backup { get; set; }
+
+        /// <summary>Whether this run of it has met another member.</summary>
+        public bool HasCompared { get; set; }
+
+        /// <summary>Whether its clock has been right during this run.</summary>
+        public bool IsTimely { get; set; } = true;
+    }
+}

@@ -1,0 +1,44 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Data.Sqlite;
+
+namespace PeerPigeon.Storage;
+
+/// <summary>The table of <c>documents.db</c>, its checksums, and the migration from layout 1.</summary>
+/// <remarks>
+/// <c>head</c> is the index of an entry. It comes before <c>entry</c>, so that a start reads no overflow pages. The table has rowids, because
+/// without them SQLite gives every row of more than about 1,000 bytes a page of its own.
+/// </remarks>
+internal static class DocumentLayout
+{
+    private const string Table =
+        "CREATE TABLE entries (network TEXT NOT NULL, number INTEGER NOT NULL, pending INTEGER NOT NULL, head BLOB NOT NULL, "
+        + "head_checksum INTEGER NOT NULL, written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, checksum INTEGER NOT NULL, "
+        + "entry BLOB NOT NULL, UNIQUE (network, number))";
+
+    public static SqliteLayout Current { get; } = new(ApplicationId: 0x50504443, Version: 2, "documents", Table) { Migrate = Migrate };      // "PPDC"
+
+    public static long ChecksumOf(long number, long proof, string? signer, byte[] content)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        BinaryPrimitives.WriteInt64BigEndian(bytes[sizeof(long)..], proof);
+        hash.AppendData(bytes[..(2 * sizeof(long))]);
+        hash.AppendData(Encoding.UTF8.GetBytes(signer ?? ""));
+        hash.AppendData(content);
+        hash.GetHashAndReset(bytes);
+        return BinaryPrimitives.ReadInt64BigEndian(bytes);
+    }
+
+    public static long ChecksumOf(long number, byte[] head) => ChecksumOf(number, proof: 0, signer: null, head);
+
+    // The rows get no index here: the mesh adds it, after it has checked their signatures again.
+    private static string Migrate(SqliteConnection connection)
+    {
+        connection.CreateFunction<long, long, string?, byte[], long>("checksum", ChecksumOf, isDeterministic: true);
+        return "INSERT INTO entries SELECT network, number, pending, x'', 0, written, proof, signer, checksum(number, proof, signer, entry), entry "
+            + "FROM documents; DROP TABLE documents";
+    }
+}
