@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of a mesh's home network (docs/records.md, "Documents").</summary>
+/// <summary>The documents of a mesh's home network (docs/documents.md).</summary>
 /// <remarks>
 /// It lives beside the networks, so documents can be read and written while the mesh is in none, or away. Every member has all of them. What is
 /// written here is flooded; what somebody missed is found by comparing with another member, now and then and whenever one comes.

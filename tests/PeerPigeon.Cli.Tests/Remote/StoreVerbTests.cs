@@ -8,7 +8,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 namespace PeerPigeon.Cli.Tests.Remote;
 
 /// <summary><c>pigeon store</c>, through a real peer.</summary>
-public sealed class StoreVerbTests : IAsyncLifetime
+public sealed partial class StoreVerbTests : IAsyncLifetime
 {
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
     private TwoPeers _peers = null!;

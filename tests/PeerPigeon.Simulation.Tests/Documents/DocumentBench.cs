@@ -38,6 +38,32 @@ public abstract class DocumentBench : IDisposable
 
     internal T Run<T>(Func<Task<T>> call) => World.Runtime.Run(call, Minute);
 
+    internal void Do(Func<Task> call) => Run(async () =>
+    {
+        await call();
+        return true;
+    });
+
+    /// <summary>Disconnects peers, lets them act, and connects them again.</summary>
+    internal void Apart(SimulatedPeer[] peers, Action act)
+    {
+        foreach (SimulatedPeer peer in peers)
+            peer.Leave();
+        World.Advance(Second);
+        act();
+        foreach (SimulatedPeer peer in peers)
+            peer.Join();
+        World.Advance(3 * Minute);
+    }
+
+    /// <summary>Restarts a peer without connecting it.</summary>
+    internal static void RestartOffline(SimulatedPeer peer, Action? whileDown = null)
+    {
+        peer.Crash();
+        whileDown?.Invoke();
+        peer.StartOffline();
+    }
+
     internal Document Store(SimulatedPeer peer, string name, JToken value, DocumentSpace? space = DocumentSpace.Shared) =>
         Run(() => peer.Mesh.Storage.StoreAsync(name, value, new() { Space = space }));
 

@@ -1,0 +1,99 @@
+using System.Text;
+using Microsoft.Data.Sqlite;
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+using static PeerPigeon.Storage.Tests.StorageDirectory;
+
+namespace PeerPigeon.Storage.Tests;
+
+public sealed class DocumentLayoutTests : IDisposable
+{
+    private readonly StorageDirectory _directory = new();
+    private readonly List<string> _warnings = [];
+
+    private string Path => System.IO.Path.Combine(_directory.Path, SqliteDocumentStorage.FileName);
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public async Task Layout_1_is_migrated_whole_and_shrinks_also_when_it_is_at_its_limit()
+    {
+        StoredEntry[] rows = [.. Enumerable.Range(0, 200).Select(i => Row($"d{i}", new string('x', 1000)) with { IsPending = i % 2 == 0 })];
+        WriteLayout1(rows);
+        long before = new FileInfo(Path).Length;
+
+        await using (SqliteDocumentStorage storage = Open(before))
+            Assert.Equal(rows.Select(Show).Order(), (await storage.LoadAsync(Work)).Select(Show).Order());
+
+        Assert.InRange(new FileInfo(Path).Length, 1, before / 2);
+        await using SqliteDocumentStorage again = Open();
+        Assert.Equal(rows.Length, (await again.LoadAsync(Work)).Count);
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
+    public async Task A_changed_byte_is_found_in_an_entry_and_in_an_index()
+    {
+        StoredEntry[] rows = [Row("a", "price 100"), Row("b", "sound") with { Index = "index 100"u8.ToArray() }];
+        await using (SqliteDocumentStorage storage = Open())
+            Assert.Null(await storage.WriteAsync(Work, rows));
+        string content = Encoding.Latin1.GetString(await File.ReadAllBytesAsync(Path));
+        await File.WriteAllBytesAsync(Path, Encoding.Latin1.GetBytes(content.Replace(" 100", " 900", StringComparison.Ordinal)));
+        (ulong damaged, ulong sound) = (DocumentStore.NumberOf(rows[0].Slot), DocumentStore.NumberOf(rows[1].Slot));
+
+        await using IIndexedDocumentStorage again = Open();
+
+        Assert.Empty((await again.LoadIndexAsync(Work)).Single(row => row.Number == sound).Index);
+        Assert.Equal([damaged], await again.FindDamagedAsync(Work));
+        Assert.Null(again.Read(Work, damaged));
+        Assert.Equal(Show(rows[1]), Show(again.Read(Work, sound)!));
+        Assert.Equal(sound, Assert.Single(await again.LoadIndexAsync(Work)).Number);
+        Assert.Contains("damaged rows", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_file_at_its_limit_names_the_setting_and_accepts_deletions()
+    {
+        await using SqliteDocumentStorage storage = Open(maxBytes: 65_536);
+        string? error = null;
+        for (var i = 0; error is null; i++)
+            error = await storage.WriteAsync(Work, [Row($"d{i}", "small")]);
+
+        Assert.Contains("dht.store.file-bytes", error, StringComparison.Ordinal);
+        Assert.Null(await storage.WriteAsync(Work, [.. Enumerable.Range(0, 100).Select(i => Row($"tombstone {i}", value: null))]));
+        Assert.Contains("nearly reached its limit", storage.Shortage, StringComparison.Ordinal);
+    }
+
+    private static StoredEntry Row(string name, string? value)
+    {
+        DocumentEntry entry = DocumentEntry.Create(DhtKey.Plain(Work, name), value is null ? default : RawJson.FromString(value), Alice, time: 1);
+        return new(entry.Slot, new(entry, new(ProofLevel.Verified, Alice)), IsPending: false);
+    }
+
+    private static string Show(StoredEntry row) => $"{row.Entry!.Entry.Encode()} {row.Entry.Proof} {row.IsPending}";
+
+    private SqliteDocumentStorage Open(long maxBytes = 1 << 30) =>
+        SqliteDocumentStorage.Of(Path, new() { Sync = DiskSync.Normal, MaxFileBytes = maxBytes }, _warnings.Add);
+
+    private void WriteLayout1(StoredEntry[] rows)
+    {
+        using SqliteConnection connection = new($"Data Source={Path};Pooling=False");
+        connection.Open();
+        using SqliteCommand create = new(
+            "PRAGMA synchronous = OFF; PRAGMA application_id = 0x50504443; PRAGMA user_version = 1; CREATE TABLE documents (network TEXT NOT NULL, "
+            + "number INTEGER NOT NULL, pending INTEGER NOT NULL, written INTEGER NOT NULL, proof INTEGER NOT NULL, signer TEXT, entry BLOB NOT NULL, "
+            + "PRIMARY KEY (network, number)) WITHOUT ROWID",
+            connection);
+        create.ExecuteNonQuery();
+        foreach (StoredEntry row in rows)
+        {
+            using SqliteCommand insert = new("INSERT INTO documents VALUES ('work', $number, $pending, 0, $proof, $signer, $entry)", connection);
+            insert.Parameters.AddWithValue("$number", unchecked((long)DocumentStore.NumberOf(row.Slot)));
+            insert.Parameters.AddWithValue("$pending", row.IsPending);
+            insert.Parameters.AddWithValue("$proof", (int)row.Entry!.Proof.Level);
+            insert.Parameters.AddWithValue("$signer", Alice.ToString());
+            insert.Parameters.AddWithValue("$entry", row.Entry.Entry.Encode().Utf8.ToArray());
+            insert.ExecuteNonQuery();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// A peer that reads one JSON command a line and answers each. run.py builds it against two versions, so it uses only the API of 0.2.0.
+using Akka.Hosting;
+using Newtonsoft.Json;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Actors;
+
+HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
+builder.Services.AddLogging();
+builder.Services.AddAkka("driver", akka => akka
+    .AddHocon("akka.loglevel = OFF\npeerpigeon { links = [direct], storage.compare-every = 2 s }", HoconAddMode.Prepend)
+    .WithPeerPigeon(mesh =>
+    {
+        (mesh.NetworkName, mesh.AllowGlobalFallback, mesh.AutoConnect) = ("mixed", false, false);
+        (mesh.SignalingUrl, mesh.StatePath) = (new(args[0]), args[1]);
+    }));
+using IHost host = builder.Build();
+await host.StartAsync();
+IPeerPigeonMesh peer = host.Services.GetRequiredService<IPeerPigeonMesh>();
+IMeshStorage storage = peer.Storage;
+while (await Console.In.ReadLineAsync() is { } line)
+{
+    JArray command = JArray.Parse(line);
+    try
+    {
+        Console.WriteLine((await RunAsync((string)command[0]!, (string)command[1]!, command[2])).ToString(Formatting.None));
+    }
+    catch (MeshException refused)
+    {
+        Console.WriteLine(new JObject { ["refused"] = refused.Message }.ToString(Formatting.None));
+    }
+}
+
+await host.StopAsync();
+
+async Task<JObject> RunAsync(string verb, string name, JToken value)
+{
+    StoreOptions shared = new() { Space = DocumentSpace.Shared };
+    await (verb switch
+    {
+        "connect" => peer.ConnectAsync(),
+        "disconnect" => peer.DisconnectAsync(),
+        "put" => storage.StoreAsync(name, value, shared),
+        "create" => storage.StoreAsync(name, value, shared with { IfVersion = "" }),
+        "publish" => storage.StoreAsync(name, value, new() { Space = DocumentSpace.Public }),
+        "delete" => storage.DeleteAsync(name),
+        "field" => storage.Map("map").SetAsync(name, value),
+        "unfield" => storage.Map("map").RemoveAsync(name),
+        "add" => storage.Set("set").AddAsync(name),
+        "remove" => storage.Set("set").RemoveAsync(name),
+        "count" => storage.Counter("counter").AddAsync((long)value),
+        "clear" => name == "map" ? storage.Map(name).ClearAsync() : name == "set" ? storage.Set(name).ClearAsync() : storage.Counter(name).ClearAsync(),
+        _ => Task.CompletedTask,
+    });
+    if (verb == "traffic")
+        return new() { ["bytes"] = peer.GetPeers().Sum(link => link.BytesOut) };
+    JObject all = [];
+    if (verb != "read")
+        return all;
+    foreach (DocumentInfo listed in (await storage.ListAsync()).Documents)
+        all[listed.Name] = (await storage.GetAsync(listed.Name))?.Value.ToString().TrimEnd('.');
+    foreach ((string field, JToken held) in await storage.Map("map").GetAsync())
+        all[$"map {field}"] = held.ToString().TrimEnd('.');
+    all["set"] = new JArray(await storage.Set("set").GetAsync());
+    all["counter"] = await storage.Counter("counter").GetAsync();
+    return all;
+}
