@@ -1,47 +1,44 @@
 namespace PeerPigeon.Storage;
 
-/// <summary>A file that holds space on the disk, and gives it up when a deletion cannot be written otherwise.</summary>
+/// <summary>A file that holds space on the disk, and gives it up piece by piece when a deletion cannot be written otherwise.</summary>
 /// <param name="path">Its path.</param>
 internal sealed class DiskReserve(string path)
 {
-    public const int Bytes = 1 << 20;
+    // Twice the write-ahead log: once that has been merged into the database, further deletions reuse it.
+    private const int Bytes = 8 << 20, PieceBytes = 1 << 20;
 
-    private bool _isHeld;
+    private bool _isWhole;
 
-    /// <summary>Takes the space if it is there.</summary>
-    public void Hold()
+    /// <summary>Takes all its space, so that no write uses up what deletions need.</summary>
+    /// <exception cref="IOException">There is not so much.</exception>
+    public void Fill()
     {
-        if (_isHeld)
+        if (_isWhole || (_isWhole = new FileInfo(path) is { Exists: true, Length: Bytes }))
             return;
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, PreallocationSize = Bytes };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            if (new FileInfo(path) is not { Exists: true, Length: Bytes })
-            {
-                var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-                if (!OperatingSystem.IsWindows())
-                    options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-                using FileStream file = new(path, options);
-                file.Write(System.Security.Cryptography.RandomNumberGenerator.GetBytes(Bytes));      // a compressing file system would store no zeros
-            }
-
-            _isHeld = true;
+            using (FileStream file = new($"{path}.new", options))
+                file.SetLength(Bytes);
+            File.Move($"{path}.new", path, overwrite: true);
+            _isWhole = true;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (IOException error)
         {
-            Release();      // a part of it must not take the last space
+            throw new IOException($"the disk has no room beside the 8 MiB that are kept for deletions ({error.Message}); free some", error);
         }
     }
 
-    public void Release()
+    /// <returns>False if nothing is left to give up.</returns>
+    public bool ReleasePiece()
     {
-        _isHeld = false;
-        try
-        {
-            File.Delete(path);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            // The commit that needed the space reports its own error.
-        }
+        _isWhole = false;
+        if (new FileInfo(path) is not { Exists: true, Length: > 0 })
+            return false;
+        using FileStream file = new(path, FileMode.Open, FileAccess.Write);
+        file.SetLength(Math.Max(0, file.Length - PieceBytes));
+        return true;
     }
 }

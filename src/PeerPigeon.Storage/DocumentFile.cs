@@ -9,7 +9,7 @@ namespace PeerPigeon.Storage;
 internal sealed class DocumentFile : IDisposable
 {
     private const string SelectEntries = "SELECT number, pending, written, proof, signer, checksum, entry FROM entries WHERE network = $network";
-    private const int RowsPerCheck = 256;
+    private const int RowsPerCheck = 256, SparePages = 4096;
 
     private readonly SqliteConnection _connection;
     private readonly DiskReserve _reserve;
@@ -32,26 +32,30 @@ internal sealed class DocumentFile : IDisposable
     /// <summary>Writes all changes or, when it throws, none. Deletions may exceed the file's limit and use the reserve on the disk.</summary>
     public void Write(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
-        bool isDeletion = changes.All(change => change.IsDeletion);
+        if (!changes.All(change => change.IsDeletion))
+        {
+            _reserve.Fill();
+            Commit(network, changes);
+            return;
+        }
+
+        if (TryCommit(network, changes))
+            return;
+        Pragma("max_page_count", Pragma("page_count") + SparePages);
         try
         {
-            Commit(network, changes);
-            if (!isDeletion)
-                _reserve.Hold();
-        }
-        catch (SqliteException error) when (isDeletion && SqliteFaults.IsOutOfSpace(error))
-        {
-            _reserve.Release();
-            Pragma("max_page_count", Pragma("page_count") + (DiskReserve.Bytes / SqliteFileOpener.PageBytes));
-            try
+            do
             {
-                Commit(network, changes);
                 TryCheckpoint();
+                if (TryCommit(network, changes))
+                    return;
             }
-            finally
-            {
-                Pragma("max_page_count", _maxPages);
-            }
+            while (_reserve.ReleasePiece());
+            Commit(network, changes);
+        }
+        finally
+        {
+            Pragma("max_page_count", _maxPages);
         }
     }
 
@@ -133,6 +137,19 @@ internal sealed class DocumentFile : IDisposable
         _connection.Dispose();
     }
 
+    private bool TryCommit(NetworkName network, IReadOnlyList<StoredEntry> changes)
+    {
+        try
+        {
+            Commit(network, changes);
+            return true;
+        }
+        catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
+        {
+            return false;
+        }
+    }
+
     // What goes is first, so that what comes finds its room.
     private void Commit(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
@@ -166,7 +183,8 @@ internal sealed class DocumentFile : IDisposable
     }
 
     private static byte[]? ContentOf(SqliteDataReader row) =>
-        row.GetValue(6) is byte[] entry && DocumentLayout.ChecksumOf(row.GetInt64(0), row.GetInt64(3), row.GetValue(4) as string, entry) == row.GetInt64(5)
+        row.GetValue(6) is byte[] entry
+            && DocumentLayout.ChecksumOf(row.GetInt64(0), row.GetInt64(3), row.GetValue(4) as string, entry) == row.GetInt64(5)
             ? entry
             : null;
 
@@ -189,7 +207,7 @@ internal sealed class DocumentFile : IDisposable
         }
         catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
         {
-            // The commit is durable in the log.
+            // The next piece of the reserve may be enough.
         }
     }
 

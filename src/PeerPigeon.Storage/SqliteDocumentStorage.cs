@@ -111,7 +111,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         catch (Exception error)
         {
             // Whatever it is, somebody waits for it.
-            return _fault = SqliteFaults.NotWritten(_path, error);
+            return _fault = SqliteFaults.Refused(_path, error);
         }
     }
 

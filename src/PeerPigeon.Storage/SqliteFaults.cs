@@ -17,7 +17,9 @@ internal static class SqliteFaults
     public static RecordStorageException Unusable(string file, Exception error) => new($"'{file}' cannot be used: {Reason(error)}", error);
 
     public static string NotWritten(string file, Exception error) =>
-        $"'{file}' cannot be written: {Reason(error)}; it is tried again with the next commit";
+        $"{Refused(file, error)}; it is tried again with the next commit";
+
+    public static string Refused(string file, Exception error) => $"'{file}' cannot be written: {Reason(error)}";
 
     private static string Reason(Exception error) => (error as SqliteException)?.SqliteErrorCode switch
     {

@@ -64,6 +64,18 @@ public sealed class DocumentLayoutTests : IDisposable
         Assert.Contains("nearly reached its limit", storage.Shortage, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task While_the_reserve_cannot_be_held_only_deletions_are_written()
+    {
+        await using SqliteDocumentStorage storage = Open();
+        Directory.CreateDirectory($"{Path}.reserve");      // which no file can replace
+
+        Assert.NotNull(await storage.WriteAsync(Work, [Row("a", "value")]));
+        Assert.Null(await storage.WriteAsync(Work, [Row("a", value: null)]));
+        Directory.Delete($"{Path}.reserve");
+        Assert.Null(await storage.WriteAsync(Work, [Row("a", "value")]));
+    }
+
     private static StoredEntry Row(string name, string? value)
     {
         DocumentEntry entry = DocumentEntry.Create(DhtKey.Plain(Work, name), value is null ? default : RawJson.FromString(value), Alice, time: 1);

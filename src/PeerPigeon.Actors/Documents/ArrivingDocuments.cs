@@ -23,7 +23,8 @@ internal sealed class ArrivingDocuments
     public IReadOnlyList<ulong> Places => [.. _documents.Keys];
 
     /// <summary>Whether a version is on its way, and something of it came a short while ago.</summary>
-    public bool IsComing(ulong place, DateTimeOffset now) => _documents.GetValueOrDefault(place) is { } versions && now - versions.LastCame < StalledAfter;
+    public bool IsComing(ulong place, DateTimeOffset now) =>
+        _documents.GetValueOrDefault(place) is { } versions && now - versions.LastCame < StalledAfter;
 
     /// <summary>A version begins to arrive.</summary>
     /// <returns>False: there are too many already, and others are more likely to come.</returns>

@@ -36,7 +36,8 @@ internal sealed class BrowserRequests(
         try
         {
             long life = held is { IsDeleted: true } ? held.Life + 1 : held?.Life ?? 1;
-            entry = DocumentEntry.Create(key, record.Value, record.Publisher, record.Timestamp, life, past: replaced is null ? [] : OwnVersions.PastOver(replaced));
+            entry = DocumentEntry.Create(
+                key, record.Value, record.Publisher, record.Timestamp, life, past: replaced is null ? [] : OwnVersions.PastOver(replaced));
         }
         catch (ArgumentException)
         {

@@ -2,7 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Rows that differ from the book, oldest first. The rows of one document stay together, so that the disk always has a whole version.</summary>
+/// <summary>
+/// Rows that differ from the book, oldest first. The rows of one document stay together, so that the disk always has a whole version.
+/// </summary>
 /// <param name="network">The network.</param>
 internal sealed class CommitBacklog(NetworkName network)
 {

@@ -1,4 +1,3 @@
-using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -44,21 +43,26 @@ internal sealed class DocumentCatalogue(DocumentBook book)
             .Where(head => query.Space is not { } space || DocumentFacts.SpaceOf(head) == space)
             .Where(head => query.Owner is not { } owner || head.Owner?.SameBytes(owner) == true)
             .Take(query.Limit + 1).Select(InfoOf)];
-        return new([.. found.Take(query.Limit)], found.Length > query.Limit ? found[query.Limit - 1].Name : null) { Unreadable = book.Index.Unreadable };
+        string? next = found.Length > query.Limit ? found[query.Limit - 1].Name : null;
+        return new([.. found.Take(query.Limit)], next) { Unreadable = book.Index.Unreadable };
     }
 
     private Document? VersionOf(EntryHead head) => book.Cache.Find(head) is { } entry && book.Open(head) is { Value.IsAbsent: false } opened
         ? DocumentFacts.Of(book.Network, entry, opened)
         : null;
 
-    private Document WithConflicts(Document document, EntryHead head) => book.Replica.Visible(head.Place) is { Count: > 1 } visible
-        ? document with { Conflicts = [.. visible.Skip(1).Select(VersionOf).OfType<Document>().Where(other => !JToken.DeepEquals(other.Value, document.Value))] }
-        : document;
+    private Document WithConflicts(Document document, EntryHead head)
+    {
+        Document[] conflicts = [.. book.Replica.Visible(head.Place).Skip(1).Select(VersionOf).OfType<Document>()
+            .Where(other => !CanonicalJson.AreEqual(ApplicationJson.Write(other.Value), ApplicationJson.Write(document.Value)))];
+        return conflicts.Length == 0 ? document : document with { Conflicts = [.. conflicts] };
+    }
 
     private DocumentInfo InfoOf(EntryHead head)
     {
         (long bytes, int parts) = (head.Description.Number, book.PartsOf(head).Count());
-        return new(head.ShownName!, DocumentFacts.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, head.Description.IsReadable && parts == head.Parts)
+        bool isReadable = head.Description.IsReadable && parts == head.Parts;
+        return new(head.ShownName!, DocumentFacts.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, isReadable)
         {
             // Its parts are equally long, but for the last one.
             Arrived = parts < head.Parts ? bytes * parts / head.Parts : bytes,

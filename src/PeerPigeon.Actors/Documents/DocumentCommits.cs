@@ -22,13 +22,17 @@ internal sealed class DocumentCommits(
     private const long BytesPerCommit = 4 << 20;
     private const int PlacesAfterFailure = 16;
 
-    private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(10), ReportEvery = TimeSpan.FromMinutes(1);
 
     private readonly CommitBacklog _backlog = new(book.Network);
     private readonly LinkedList<OwnWrite> _writes = [];
     private Committed? _underWay;
     private Committed? _ended;     // its writers are being told; what they change goes into one commit
+    private DateTimeOffset _reportedAt = DateTimeOffset.MinValue;
     private bool _isFailing, _isPaused, _isOver;
+
+    /// <summary>Raised when the storage has refused a commit, with why; once a minute at most.</summary>
+    public event Action<string>? Failed;
 
     /// <summary>Whether so much waits for the disk that no more should be taken from others.</summary>
     public bool IsBehind => _backlog.Bytes > 4 * BytesPerCommit;
@@ -128,6 +132,12 @@ internal sealed class DocumentCommits(
     private void OnFailed(Committed commit, string error)
     {
         _isFailing = true;
+        if (clock.Now - _reportedAt >= ReportEvery)
+        {
+            _reportedAt = clock.Now;
+            Failed?.Invoke(error);
+        }
+
         foreach (EntryHead head in commit.WereOnDisk)
             book.Cache.OnDisk(head);
         _backlog.Return(commit.Backlog);
@@ -197,7 +207,8 @@ internal sealed class DocumentCommits(
         }
 
         if (!_isFailing || commit.Writes.Count == 0)
-            commit.Backlog.AddRange(_backlog.Take(_isFailing ? PlacesAfterFailure : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
+            commit.Backlog.AddRange(
+                _backlog.Take(_isFailing ? PlacesAfterFailure : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
         foreach ((EntryHead head, bool isKept) in commit.Backlog)
         {
             DocumentSlot slot = head.SlotIn(book.Network);

@@ -43,7 +43,8 @@ internal sealed class DocumentSecrecy
     public byte[] SealIndex(byte[] description) => _cipher?.Seal(description, Bound("index")) ?? description;
 
     /// <returns>Null if it was encrypted with another key.</returns>
-    public byte[]? OpenIndex(byte[] encrypted) => _cipher is null ? encrypted : _cipher.TryOpen(encrypted, Bound("index"), out byte[]? opened) ? opened : null;
+    public byte[]? OpenIndex(byte[] encrypted) =>
+        _cipher is null ? encrypted : _cipher.TryOpen(encrypted, Bound("index"), out byte[]? opened) ? opened : null;
 
     /// <summary>What lists show of an entry. A private value is not decrypted for it.</summary>
     /// <inheritdoc cref="Open" path="/param" />
@@ -64,7 +65,8 @@ internal sealed class DocumentSecrecy
         bool isReadable = grants is null
             ? !value.IsAbsent && !(BrowserDocument.TryRead(value, out BrowserDocument? browsers) && browsers.IsEncrypted)
             : _self is { } self && grants.Keys.ContainsKey(self);
-        return new(opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1);
+        return new(
+            opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1);
     }
 
     /// <summary>The label as others see it.</summary>

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// <param name="Changes">For each peer that was ever revoked a number that only grows: even while it is revoked. A reader without one has 1.</param>
 internal sealed record Grants(ImmutableSortedDictionary<PeerIdentity, string> Keys, ImmutableSortedDictionary<PeerIdentity, long> Changes)
 {
-    public static Grants None { get; } = new(ImmutableSortedDictionary<PeerIdentity, string>.Empty, ImmutableSortedDictionary<PeerIdentity, long>.Empty);
+    public static Grants None { get; } = new(
+        ImmutableSortedDictionary<PeerIdentity, string>.Empty, ImmutableSortedDictionary<PeerIdentity, long>.Empty);
 
     public Grants Grant(PeerIdentity reader, string key) =>
         new(Keys.SetItem(reader, key), Changes.TryGetValue(reader, out long number) ? Changes.SetItem(reader, number | 1) : Changes);

@@ -19,6 +19,7 @@ internal sealed class HomeDocuments
     private readonly DocumentLoader _loader;
     private readonly PendingEntries _pending = new();
     private readonly WriteTurns _turns;
+    private readonly RunClock _run;
     private readonly DocumentWrites _writes;
     private readonly SharedWrites _shared;
     private readonly CounterWrites _counters;
@@ -37,7 +38,7 @@ internal sealed class HomeDocuments
         EntryIndex index = new(_book.Secrecy);
         (_commits, _loader) = (new(mesh.Ports.Documents, _book, index, _pending.Contains, clock, context.Self), new(mesh, _book, index));
 
-        RunClock run = new(mesh, clock, context.Random);
+        RunClock run = _run = new(mesh, clock, context.Random);
         OwnEntries entries = new(mesh, _book, _commits, Publish, () => _expiry!.ForgetTombstones(_pending));
         OwnRemovals removals = new(mesh, _book, entries, run, HasLegacyMembers);
         Writers writers = new(run, entries, removals, new(_book, entries, removals, run));
@@ -59,6 +60,7 @@ internal sealed class HomeDocuments
         _book.Replica.Changed += _pending.OnChanged;
         _book.Replica.Changed += TellOfItem;
         _book.DocumentChanged += TellOfDocument;
+        _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
         _pending.Shared += _commits.Rewrite;
 
         bool HasLegacyMembers() => Sync!.HasLegacyMembers;
@@ -99,8 +101,9 @@ internal sealed class HomeDocuments
     };
 
     /// <summary>Carries out a write in its turn. With and without its owner a name means the same document.</summary>
-    public void Write(IWrite write, Action<object> reply) =>
-        _turns.Add(DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name, write, reply);
+    public void Write(IWrite write, Action<object> reply) => _turns.Add(
+        DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name,
+        write is SetItem set ? set with { After = _run.Writes } : write, reply);
 
     /// <summary>A tab is linked.</summary>
     public void OnTabCame() => _tabFeed.TellAll();
@@ -201,7 +204,8 @@ internal sealed class HomeDocuments
 
         void Repair(HashSet<ulong> damaged)
         {
-            foreach (EntryHead head in _book.Table.All.Where(head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
+            foreach (EntryHead head in _book.Table.All.Where(
+                head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
                 _commits.Rewrite(head);
         }
     }
@@ -222,7 +226,8 @@ internal sealed class HomeDocuments
             || (head.Kind == DocumentKind.Set && VersionRules.Visible(before).Count > 0 && VersionRules.Visible(after).Count > 0))
             return;
         foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
-            feed.Tell(head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _book.Secrecy.Hide(name) == head.Name, head.Place);
+            feed.Tell(
+                head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _book.Secrecy.Hide(name) == head.Name, head.Place);
     }
 }
 

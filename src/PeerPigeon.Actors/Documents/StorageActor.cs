@@ -23,7 +23,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private StorageActor(MeshContext mesh, MeshView view, IActorRef networks, StorageMemory memory)
     {
-        _context = new(mesh, view, networks, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
+        _context = new(
+            mesh, view, networks, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
         _shares = new(mesh.Settings.Dht, _context.Clock);
         _home = new(_context, view.Status.OriginalNetworkName);
     }
@@ -77,7 +78,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case Serve: OnServe(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
-            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m.Members.Select(member => (member.Id, member.Capabilities)))); break;
+            case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
             case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Sync.OnHeard(m, _shares)); break;
             case Said m when m.Network == _home.Network: IfLoaded(() => _home.Sync.OnSaid(m)); break;
             case StoredByTab m when m.Record.Network == _home.Network: IfLoaded(() => _home.Tabs.OnStore(m.Record)); break;
@@ -115,7 +116,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
                 OnLoaded(new(home, load.Result, Error: null));
             else
                 load.AsTask().PipeTo(
-                    Self, useConfigureAwait: true, success: found => new Loaded(home, found, Error: null), failure: error => new Loaded(home, null, error));
+                    Self, useConfigureAwait: true, success: found => new Loaded(home, found, Error: null),
+                    failure: error => new Loaded(home, null, error));
         }
     }
 

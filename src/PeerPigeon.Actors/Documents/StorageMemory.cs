@@ -30,9 +30,9 @@ internal sealed class StorageMemory
     }
 
     /// <returns>Whether a holder is new.</returns>
-    public bool Set(IEnumerable<(PeerId Id, ImmutableArray<string> Capabilities)> members)
+    public bool Set(MembersProtocol.MembersChanged changed)
     {
-        _members = [.. members];
+        _members = [.. changed.Members.Select(member => (member.Id, member.Capabilities))];
         return Update();
     }
 

@@ -66,7 +66,11 @@ internal static class StorageProtocol
     /// <param name="Name">Its name.</param>
     /// <param name="Item">Which.</param>
     /// <param name="Value">Its value; absent: remove it.</param>
-    public sealed record SetItem(DocumentKind Kind, string Name, string Item, RawJson Value) : IWrite;
+    public sealed record SetItem(DocumentKind Kind, string Name, string Item, RawJson Value) : IWrite
+    {
+        /// <summary>The number of this run's last write when the call came.</summary>
+        public long After { get; init; }
+    }
 
     /// <summary>Add to a counter; answered with <see cref="Total"/>.</summary>
     public sealed record Count(string Name, long Amount) : IWrite;

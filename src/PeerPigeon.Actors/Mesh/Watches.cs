@@ -26,7 +26,8 @@ internal static class Watches
             yield return change;
     }
 
-    public static async IAsyncEnumerable<T> Value<T>(ISharedValue<T> value, IAsyncEnumerable<T> changes, [EnumeratorCancellation] CancellationToken stop)
+    public static async IAsyncEnumerable<T> Value<T>(
+        ISharedValue<T> value, IAsyncEnumerable<T> changes, [EnumeratorCancellation] CancellationToken stop)
     {
         yield return await value.GetAsync(stop);
         await foreach (T change in changes.WithCancellation(stop))

@@ -37,7 +37,8 @@ internal sealed class DocumentStream(MeshCommands commands, ServerSentEvents str
         }
     });
 
-    private static async Task ReadAsync<T>(IAsyncEnumerable<T> changes, Func<T, JObject> toJson, ChannelWriter<NumberedLine> waiting, CancellationToken stop)
+    private static async Task ReadAsync<T>(
+        IAsyncEnumerable<T> changes, Func<T, JObject> toJson, ChannelWriter<NumberedLine> waiting, CancellationToken stop)
     {
         try
         {

@@ -67,7 +67,7 @@ internal sealed class MeshHealth
                 : "waiting";
         }
 
-        if (detail is "ready" or "grace" && _mesh.Storage.CatchUp == CatchUpState.Pending)
+        if (detail is "ready" or "grace" && MeshProbe.IsCatchingUp(_mesh))
             detail = "syncing";
         return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
         {

@@ -142,8 +142,8 @@ internal sealed partial class NodeApiEndpoints
     {
         (bool removes, JToken element) = (QueryFields.Of(http.Request).OptionalFlag("remove"), await RequestGuard.ReadValueAsync(http));
         ISharedSet set = _commands.Storage.Set(NameIn(http, "sets"));
-        await AnswerChangedAsync(
-            http, await WithCopiesAsync(http, () => removes ? set.RemoveAsync(element, http.RequestAborted) : set.AddAsync(element, http.RequestAborted)));
+        Func<JToken, CancellationToken, Task<bool>> change = removes ? set.RemoveAsync : set.AddAsync;
+        await AnswerChangedAsync(http, await WithCopiesAsync(http, () => change(element, http.RequestAborted)));
     }
 
     private async Task CountAsync(HttpContext http)

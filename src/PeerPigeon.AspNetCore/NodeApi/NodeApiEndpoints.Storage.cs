@@ -85,7 +85,9 @@ internal sealed partial class NodeApiEndpoints
         if (options.Space != DocumentSpace.Shared)
             options = options with { Space = null };
         string? version = (await _commands.Storage.GetAsync(name, options, http.RequestAborted))?.Version;
-        return headers.Allows(version) && !headers.Excludes(version) ? version ?? "" : throw new MeshException(MeshErrors.Conflict, Unmet(name, version));
+        return headers.Allows(version) && !headers.Excludes(version)
+            ? version ?? ""
+            : throw new MeshException(MeshErrors.Conflict, Unmet(name, version));
     }
 
     private static string Unmet(string name, string? version) => version is null

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Commands;
@@ -7,7 +9,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>The file of <c>pigeon store export</c>: JSON Lines between a header and an end line, which shows that it is whole.</summary>
+/// <summary>The file of <c>pigeon store export</c>: JSON Lines between a header and an end line, whose checksum shows that it is whole.</summary>
 internal static class BackupFile
 {
     private const string Format = "peerpigeon-store";
@@ -25,6 +27,7 @@ internal static class BackupFile
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         var count = 0;
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         try
         {
             await using (FileStream file = new(partial, options))
@@ -32,11 +35,13 @@ internal static class BackupFile
                 await file.WriteAsync(LineOf(new() { ["format"] = Format, ["version"] = Version }));
                 await foreach (JObject item in items)
                 {
-                    await file.WriteAsync(LineOf(item));
+                    byte[] line = LineOf(item);
+                    hash.AppendData(line);
+                    await file.WriteAsync(line);
                     count++;
                 }
 
-                await file.WriteAsync(LineOf(new() { ["end"] = count }));
+                await file.WriteAsync(LineOf(new() { ["end"] = count, ["sha256"] = Convert.ToHexStringLower(hash.GetHashAndReset()) }));
                 file.Flush(flushToDisk: true);
             }
 
@@ -60,28 +65,43 @@ internal static class BackupFile
     /// <exception cref="CliException">It is no such file, or not whole.</exception>
     public static async IAsyncEnumerable<JObject> ReadAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
     {
-        await using Stream utf8 = Open(file);
-        LineReader lines = new(utf8, NodeClient.MaxAnswerBytes);
-        (int number, int items, bool hasEnded) = (0, -1, false);
-        while (await lines.ReadAsync(stop) is { Kind: not LineKind.End } line)
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        (JObject? header, JObject? end) = (null, null);
+        await foreach ((int number, string text) in LinesAsync(file, stop))
         {
-            number++;
-            string text = line.Kind == LineKind.TooLong ? throw Bad(file, $"line {number} is too long") : Encoding.UTF8.GetString(line.Utf8);
-            if (string.IsNullOrWhiteSpace(text))
-                continue;
             JObject json = Parse(text) ?? throw Bad(file, $"line {number} is no JSON object");
-            if (items++ < 0)
-                CheckHeader(file, json);
-            else if (hasEnded)
+            if (header is null)
+                CheckHeader(file, header = json);
+            else if (end is not null)
                 throw Bad(file, $"line {number} follows its end line");
             else if (json.ContainsKey("end"))
-                hasEnded = true;
+                end = json;
             else
+            {
+                hash.AppendData(Encoding.UTF8.GetBytes(text + "\n"));
                 yield return IsItem(json) ? json : throw Bad(file, $"line {number} is no document, field, element or counter");
+            }
         }
 
-        if (!hasEnded)
+        if (end is null)
             throw Bad(file, "it has no end line, so a part of it is missing");
+        if (end["sha256"] is { } checksum && NodeAnswer.Raw(checksum) != Convert.ToHexStringLower(hash.GetHashAndReset()))
+            throw Bad(file, "it has been changed (if on purpose, remove sha256 from its last line)");
+    }
+
+    // Those that are not blank, whatever ends them.
+    private static async IAsyncEnumerable<(int Number, string Text)> LinesAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
+    {
+        await using Stream utf8 = Open(file);
+        LineReader lines = new(utf8, NodeClient.MaxAnswerBytes);
+        for (var number = 1; await lines.ReadAsync(stop) is { Kind: not LineKind.End } line; number++)
+        {
+            if (line.Kind == LineKind.TooLong || !Utf8.IsValid(line.Utf8))
+                throw Bad(file, $"line {number} is too long, or not UTF-8");
+            string decoded = Encoding.UTF8.GetString(line.Utf8);
+            foreach (string text in decoded.Split('\r', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+                yield return (number, text);
+        }
     }
 
     private static byte[] LineOf(JObject json) => Encoding.UTF8.GetBytes(JsonText.Of(json) + "\n");

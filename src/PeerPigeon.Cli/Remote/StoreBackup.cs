@@ -46,8 +46,11 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             {
                 JObject[] due = [.. group.Where(IsDue)];
                 string?[] refusals = await Task.WhenAll(due.Select(item => RefusalOfAsync(() => WriteAsync(item))));
-                foreach ((JObject item, string? refusal) in due.Zip(refusals))
-                    count += Note((string)item["name"]!, refusal) ? 1 : 0;
+                foreach ((JObject item, _) in due.Zip(refusals).Where(written => Note((string)written.First["name"]!, written.Second)))
+                {
+                    count++;
+                    await GrantAsync(item);
+                }
             }
         }
 
@@ -170,10 +173,17 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
                 break;
             default:
                 string ttl = SecondsLeft(item) is { } left ? string.Create(CultureInfo.InvariantCulture, $"&ttl={Math.Max(left, 1)}") : "";
-                JObject stored = await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}", value, ("name", JTokenType.String));
-                foreach (JToken reader in item["readers"] as JArray ?? [])
-                    await node.WriteAsync(HttpMethod.Post, $"api/storage/{Escaped(stored["name"])}?grant={Escaped(reader.ToString())}", null, null);
+                await node.PutAsync($"api/storage/{name}?space={item["space"]}{ttl}", value);
                 break;
+        }
+    }
+
+    private async Task GrantAsync(JObject item)
+    {
+        foreach (JToken reader in item["readers"] as JArray ?? [])
+        {
+            string path = $"api/storage/{Escaped(item["name"])}?grant={Escaped(reader.ToString())}";
+            Note($"a reader of {item["name"]}, which is imported", await RefusalOfAsync(() => node.WriteAsync(HttpMethod.Post, path, null, null)));
         }
     }
 }

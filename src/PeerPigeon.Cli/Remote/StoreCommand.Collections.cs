@@ -103,7 +103,8 @@ internal static partial class StoreCommand
     }
 
     private static async Task ChangeAsync(
-        NodeClient node, ParseResult parsed, Surroundings around, HttpMethod method, string path, JToken? body, (string Changed, string Unchanged) words)
+        NodeClient node, ParseResult parsed, Surroundings around, HttpMethod method, string path, JToken? body,
+        (string Changed, string Unchanged) words)
     {
         JObject answer = await node.WriteAsync(method, path, body, ifVersion: null, ("changed", JTokenType.Boolean));
         if (parsed.GetValue(NodeUrl.Json))

@@ -14,7 +14,8 @@ internal readonly record struct Dot(ulong Replica, long Number)
     {
         dot = default;
         if (text.Length < 18 || !ulong.TryParse(text.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong replica)
-            || !long.TryParse(text.AsSpan(17), NumberStyles.None, CultureInfo.InvariantCulture, out long number) || number > JsonNumber.MaxSafeInteger)
+            || !long.TryParse(text.AsSpan(17), NumberStyles.None, CultureInfo.InvariantCulture, out long number)
+            || number > JsonNumber.MaxSafeInteger)
             return false;
         dot = new(replica, number);
         return dot.ToString() == text;

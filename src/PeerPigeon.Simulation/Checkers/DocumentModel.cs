@@ -30,7 +30,8 @@ internal static class DocumentModel
     {
         Operation[] all = [.. known.Where(operation => operation.Name == name)];
         return all.Where(addition => addition.Kind == OperationKind.Add && !all.Any(
-            removal => removal.Kind == OperationKind.Remove && (removal.Value ?? addition.Value) == addition.Value && removal.Seen.Contains(addition)));
+            removal => removal.Kind == OperationKind.Remove && (removal.Value ?? addition.Value) == addition.Value
+                && removal.Seen.Contains(addition)));
     }
 }
 

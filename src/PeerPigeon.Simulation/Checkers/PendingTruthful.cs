@@ -33,7 +33,8 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, D
     }
 
     private bool IsElsewhere(DocumentEntry entry, SimulatedPeer peer) =>
-        ledger.MayBeGone(entry) || World.Peers.Any(other => other != peer && other.Disk.VersionsOf(entry.Key.Stored).Any(kept => kept.Id == entry.Id));
+        ledger.MayBeGone(entry)
+            || World.Peers.Any(other => other != peer && other.Disk.VersionsOf(entry.Key.Stored).Any(kept => kept.Id == entry.Id));
 
     // Who had it may have failed before it could write it down.
     private bool HasFailed(DateTimeOffset since) => World.Peers.Any(peer => peer.FailedAt >= since || peer.Disk.FailedAt >= since);

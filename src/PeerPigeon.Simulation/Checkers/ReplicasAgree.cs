@@ -93,7 +93,8 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
         ILookup<string, string> written = member.Disk.Entries.Select(kept => kept.Entry!.Entry)
             .Where(entry => entry is { IsDeleted: false, Kind: DocumentKind.Document })
             .ToLookup(entry => entry.Key.Name, entry => entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture), StringComparer.Ordinal);
-        return listed.Keys.Union(written.Select(versions => versions.Key)).FirstOrDefault(name => !written[name].Contains(listed.GetValueOrDefault(name)));
+        return listed.Keys.Union(written.Select(versions => versions.Key))
+            .FirstOrDefault(name => !written[name].Contains(listed.GetValueOrDefault(name)));
     }
 
     private static HashSet<ulong> IdsOnDisk(SimulatedPeer member) => [.. member.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];

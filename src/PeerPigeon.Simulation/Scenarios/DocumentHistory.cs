@@ -140,7 +140,8 @@ internal sealed class DocumentHistory
         foreach (Member member in Online)
             (member.Known, member.HasCompared) = (known, true);
 
-        bool IsSpread() => Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && IdsOf(member).SetEquals(IdsOf(Online.First())));
+        bool IsSpread() =>
+            Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && IdsOf(member).SetEquals(IdsOf(Online.First())));
 
         static HashSet<ulong> IdsOf(Member member) => [.. member.Peer.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];
     }
@@ -152,7 +153,7 @@ internal sealed class DocumentHistory
     }
 
     // It comes back offline, so that it writes before it compares.
-    private void Restart(Member member, (Action Restore, ImmutableHashSet<Operation> Known)? disk = null)
+    private static void Restart(Member member, (Action Restore, ImmutableHashSet<Operation> Known)? disk = null)
     {
         member.Peer.Crash();
         disk?.Restore();
@@ -222,7 +223,8 @@ internal sealed class DocumentHistory
     {
         List<(string Name, IEnumerable<JToken> Read)> registers = [];
         foreach (string name in Documents)
-            registers.Add((name, await storage.GetAsync(name) is { } document ? [document.Value, .. document.Conflicts.Select(other => other.Value)] : []));
+            registers.Add(
+                (name, await storage.GetAsync(name) is { } document ? [document.Value, .. document.Conflicts.Select(other => other.Value)] : []));
         ImmutableSortedDictionary<string, JToken> map = await storage.Map(MapName).GetAsync();
         foreach (string field in Fields)
             registers.Add((field, map.TryGetValue(field, out JToken? value) ? [value, .. await storage.Map(MapName).GetConflictsAsync(field)] : []));

@@ -48,11 +48,12 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     /// <summary>Puts there what the peer would never write, or takes something away.</summary>
     /// <param name="key">The stored key of the document.</param>
     /// <param name="entry">What is there from now on; null: nothing.</param>
-    public void Plant(string key, ProvenEntry? entry) => Write(
+    /// <param name="isPending">Whether no other member is known to have it.</param>
+    public void Plant(string key, ProvenEntry? entry, bool isPending = true) => Write(
         peer.Home,
         [
             .. VersionsOf(key).Select(version => new StoredEntry(version.Slot, Entry: null, IsPending: false)),
-            .. entry is null ? [] : (StoredEntry[])[new(entry.Entry.Slot, entry, IsPending: true)],
+            .. entry is null ? [] : (StoredEntry[])[new(entry.Entry.Slot, entry, isPending)],
         ]);
 
     /// <summary>The disk is another one from now on.</summary>
@@ -89,7 +90,8 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     private sealed class Session(SimulatedDisk disk, SimulatedWorld world, int run) : IIndexedDocumentStorage
     {
         public ValueTask<IReadOnlyList<IndexedRow>> LoadIndexAsync(NetworkName network) => Do<IReadOnlyList<IndexedRow>>(() =>
-            [.. disk._written.Where(row => row.Key.Network == network).Select(row => new IndexedRow(row.Key.Number, row.Value.Index, row.Value.IsPending))]);
+            [.. disk._written.Where(row => row.Key.Network == network)
+                .Select(row => new IndexedRow(row.Key.Number, row.Value.Index, row.Value.IsPending))]);
 
         public StoredEntry? Read(NetworkName network, ulong number) => disk._written.GetValueOrDefault((network, number));
 

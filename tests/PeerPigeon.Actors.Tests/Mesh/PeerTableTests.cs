@@ -15,7 +15,7 @@ public sealed class PeerTableTests
         "MemberNeighbours", "Newcomers", "PublisherAnswers", "Question", "RelayCredit", "RemotePeers", "RequestShares", "SignalWays",
         "TopologyState", "Yield",
         // Peers that this one chose to address; another spelling matches nothing and gets nothing.
-        "ComparisonTurns", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "TransferQueue",
+        "ComparisonTurns", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
         // FormerIds, which HomeRoll compares by their bytes.
         "MeshContext",
     ];

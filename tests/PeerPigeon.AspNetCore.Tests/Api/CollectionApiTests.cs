@@ -18,9 +18,9 @@ public sealed class CollectionApiTests : IAsyncLifetime
     {
         foreach ((string method, string path, string? body, string answer) in ((string, string, string?, string)[])
             [
-                ("PUT", "/api/maps/a%2Fb?field=x%26y", "12345678901234567.89", """{"changed":true}"""),
-                ("GET", "/api/maps/a%2Fb", null, """{"name":"a/b","value":{"x&y":12345678901234567.89}}"""),
-                ("GET", "/api/maps/a%2Fb?field=x%26y", null, """{"name":"a/b","value":12345678901234567.89,"conflicts":[]}"""),
+                ("PUT", "/api/maps/a%2Fb?field=x%26y", "9007199254740993", """{"changed":true}"""),
+                ("GET", "/api/maps/a%2Fb", null, """{"name":"a/b","value":{"x&y":9007199254740993}}"""),
+                ("GET", "/api/maps/a%2Fb?field=x%26y", null, """{"name":"a/b","value":9007199254740993,"conflicts":[]}"""),
                 ("DELETE", "/api/maps/a%2Fb?field=other", null, """{"changed":false}"""),
                 ("DELETE", "/api/maps/a%2Fb", null, """{"changed":true}"""),
                 ("GET", "/api/maps/a%2Fb", null, """{"name":"a/b","value":{}}"""),

@@ -29,10 +29,10 @@ public sealed class OpenApiTests : IAsyncLifetime
     [InlineData("/api/dht/{key}", "get", "200 400 404 409 503")]
     [InlineData("/api/dht/{key}", "delete", "200 400 403 409 503")]
     [InlineData("/api/storage", "get", "200 400 503")]
-    [InlineData("/api/storage/{name}", "get", "200 304 400 404 409 507")]
-    [InlineData("/api/storage/{name}", "put", "200 400 403 409 412 413 507")]
-    [InlineData("/api/storage/{name}", "post", "200 400 403 404 409 413 507")]
-    [InlineData("/api/storage/{name}", "delete", "200 400 403 412 507")]
+    [InlineData("/api/storage/{name}", "get", "200 304 400 404 409 412 503 507")]
+    [InlineData("/api/storage/{name}", "put", "200 400 403 409 412 413 504 507")]
+    [InlineData("/api/storage/{name}", "post", "200 400 403 404 409 413 504 507")]
+    [InlineData("/api/storage/{name}", "delete", "200 400 403 412 504 507")]
     [InlineData("/api/network", "put", "200 400 409")]
     [InlineData("/api/fallback", "put", "200 400")]
     [InlineData("/api/connect", "post", "200 400 409")]
@@ -61,9 +61,11 @@ public sealed class OpenApiTests : IAsyncLifetime
     {
         JToken paths = _document["paths"]!;
 
-        Assert.Equal(["name", "space"], paths["/api/storage/{name}"]!["put"]!["parameters"]!.Select(parameter => (string?)parameter["name"]));
         Assert.Equal(
-            ["prefix", "owner", "space", "after", "limit", "watch"],
+            ["name", "space", "ttl", "copies", "timeout"],
+            paths["/api/storage/{name}"]!["put"]!["parameters"]!.Select(parameter => (string?)parameter["name"]));
+        Assert.Equal(
+            ["prefix", "owner", "space", "after", "limit", "watch", "current"],
             paths["/api/storage"]!["get"]!["parameters"]!.Select(parameter => (string?)parameter["name"]));
     }
 
@@ -95,7 +97,8 @@ public sealed class OpenApiTests : IAsyncLifetime
         Same<DocumentBody>(MeshJson.Of(
             new Document("d", new JValue(1), DocumentSpace.Private, other, 1, "v", global, Verified: true)
             {
-                Readers = [other], History = [new(other, 1)], Metadata = new JObject(),
+                Readers = [other], History = [new(other, 1)], Metadata = new JObject(), Expires = 1, IsProvisional = true,
+                Conflicts = [new("n", 2, DocumentSpace.Shared, other, 1, "v", global, Verified: true)],
             }));
         Same<DocumentInfoBody>(MeshJson.Of(new DocumentInfo("d", DocumentSpace.Shared, other, 1, "v", 1, IsReadable: true)));
         Same<RecordBody>(MeshJson.Of(new DhtValue("k", new JValue(1), other, 1, global, Verified: true, 2)));

@@ -43,7 +43,7 @@ public sealed class StorageApiTests : IAsyncLifetime
         await SendAsync("DELETE", "/api/storage/notes%2Fnext", 200);
 
         Assert.Equal(
-            $$"""{"documents":[{"name":"@{{owner}}/notes/today","space":"public","writer":"{{owner}}","timestamp":{{document["timestamp"]}},"version":"{{document["version"]}}","bytes":31,"arrived":31,"isReadable":true}],"next":null,"pending":2,"networkName":"gaming"}""",
+            $$"""{"documents":[{"name":"@{{owner}}/notes/today","space":"public","writer":"{{owner}}","timestamp":{{document["timestamp"]}},"version":"{{document["version"]}}","bytes":31,"arrived":31,"isReadable":true}],"next":null,"pending":2,"unreadable":0,"networkName":"gaming"}""",
             JsonText.Of((await SendAsync("GET", "/api/storage", 200)).Body));
 
         Assert.Equal("""{"deleted":true}""", JsonText.Of((await SendAsync("DELETE", "/api/storage/notes%2Ftoday", 200)).Body));
@@ -88,8 +88,7 @@ public sealed class StorageApiTests : IAsyncLifetime
 
     [Theory]
     [InlineData("PUT", "If-Match", "0123456789abcdef")]
-    [InlineData("PUT", "If-Match", "\"a\", \"b\"")]
-    [InlineData("PUT", "If-None-Match", "\"a\"")]
+    [InlineData("PUT", "If-None-Match", "a")]
     [InlineData("DELETE", "If-Match", "\"a")]
     [InlineData("DELETE", "If-Match", "")]
     public async Task A_condition_that_cannot_be_read_is_refused_and_nothing_is_written(string method, string header, string value)

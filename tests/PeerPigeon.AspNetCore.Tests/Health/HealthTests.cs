@@ -63,6 +63,7 @@ public sealed class HealthTests
     {
         await using TwoPeers peers = await TwoPeers.StartAsync(services: static services => services.AddHealthChecks().AddPeerPigeon("first"));
         await peers.LinkedAsync();
+        await peers.First.Storage.WaitUntilCaughtUpAsync(Hang);
         Assert.Equal("live", (string?)(await peers.Host.SendAsync("GET", "/health/live", 200)).Body["status"]);
         Assert.Equal(HealthStatus.Healthy, (await ReportAsync(peers)).Status);
 

@@ -38,9 +38,9 @@ public sealed partial class StoreVerbTests
     }
 
     [Theory]
-    [InlineData("utf-8", "\n")]
+    [InlineData("utf-8", "\r")]
     [InlineData("utf-16", "\r\n")]
-    public async Task An_export_is_imported_by_another_peer_also_twice_and_a_cut_one_not_at_all(string encoding, string lineEnd)
+    public async Task An_export_is_imported_by_another_peer_also_twice_and_a_damaged_one_not_at_all(string encoding, string lineEnd)
     {
         string file = Path.GetTempFileName();
         try
@@ -53,6 +53,8 @@ public sealed partial class StoreVerbTests
             await InitializeAsync();
 
             await File.WriteAllLinesAsync(file, lines[..^1]);
+            Assert.Equal(2, await RunAsync("store", "import", file));
+            await File.WriteAllLinesAsync(file, lines.Select(line => line.Replace("pear", "peer", StringComparison.Ordinal)));
             Assert.Equal(2, await RunAsync("store", "import", file));
             Assert.Empty((await _peers.First.Storage.GetUsageAsync()).Shares);
             await File.WriteAllTextAsync(file, string.Join(lineEnd, lines), Encoding.GetEncoding(encoding));

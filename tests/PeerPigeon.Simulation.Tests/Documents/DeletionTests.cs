@@ -1,28 +1,27 @@
 using PeerPigeon.Actors;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>How long members know what was deleted, and what becomes of those that were off for longer.</summary>
+/// <summary>How long members know what was deleted: removals for ever, and the tombstones of version 0.2.0 until their room is needed.</summary>
 public sealed class DeletionTests : DocumentBench
 {
-    private const string Status = "status", Online = "online";
-
     public DeletionTests() : base("peerpigeon.storage.bytes = 1 MiB")
     {
     }
 
     [Fact]
-    public void Members_that_were_all_off_for_thirteen_months_have_their_documents_and_bring_back_none_that_was_deleted()
+    public void A_member_that_was_off_for_years_brings_back_nothing_that_was_deleted()
     {
         SimulatedPeer[] peers = Members(2);
-        Store(peers[0], "kept", 1);
+        Store(peers[0], "kept", new string('x', 600_000));
         Store(peers[1], "deleted", 1);
         World.Advance(Minute);
 
         peers[0].Crash();
         Assert.True(Delete(peers[1], "deleted"));
-        peers[1].Crash();
-        World.Advance(400 * Day);
+        foreach (SimulatedPeer peer in peers)
+            peer.ClockSkew = 1000 * Day;
         Restart(peers);
         World.Advance(2 * Minute);
 
@@ -30,108 +29,63 @@ public sealed class DeletionTests : DocumentBench
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Old_deletions_go_when_documents_need_their_room(bool isHalfFull)
+    [InlineData(false, 400, true)]
+    [InlineData(true, 300, true)]
+    [InlineData(true, 400, false)]
+    public void Old_tombstones_go_when_documents_need_their_room(bool isHalfFull, int days, bool stays)
     {
-        const int Deleted = 10;
-        SimulatedPeer[] peers = Pair(isHalfFull, Deleted);
-        long before = peers[0].Counters.Documents.Held;
-        Assert.Equal(before, peers[1].Counters.Documents.Held);
-
-        foreach (SimulatedPeer peer in peers)
-            peer.Crash();
-        World.Advance(400 * Day);
-        Restart(peers);
+        SimulatedPeer[] peers = Members(2);
+        Store(peers[0], "kept", new string('x', isHalfFull ? 600_000 : 1));
         World.Advance(Minute);
 
-        Assert.All(peers, peer => Assert.Equal(isHalfFull ? before - Deleted : before, peer.Counters.Documents.Held));
-        Assert.All(peers, peer => Assert.Equal(["kept"], Names(peer)));
-    }
-
-    [Fact]
-    public void A_name_that_one_member_has_forgotten_and_writes_anew_is_not_deleted_by_another_that_remembers()
-    {
-        SimulatedPeer[] peers = Pair(isHalfFull: true, deleted: 3);
-        long before = peers[0].Counters.Documents.Held;
-        foreach (SimulatedPeer peer in peers)
-            peer.Crash();
-        World.Advance(400 * Day);
-
-        peers[0].Join();
+        PlantTombstone(peers[0], DhtKey.Plain(peers[0].Home, "deleted"), days, life: 2);
         World.Advance(Minute);
-        Assert.Equal(before - 3, peers[0].Counters.Documents.Held);
-        Store(peers[0], "deleted 0", "new");
-        peers[1].Join();
-        World.Advance(5 * Minute);
 
-        Assert.All(peers, peer => Assert.Equal("new", Read(peer, "deleted 0")));
+        Assert.Equal(stays, peers[1].Disk.VersionsOf("family:deleted").Count == 1);
+        Store(peers[1], "deleted", "new");
+        World.Advance(2 * Minute);
+        Assert.All(peers, peer => Assert.Equal("new", Read(peer, "deleted")));
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(20)]
-    public void What_a_newcomer_writes_before_it_hears_of_an_old_deletion_stays(int writes)
+    public void What_a_newcomer_writes_before_it_hears_of_a_deletion_stays(int writes)
     {
         SimulatedPeer[] peers = Members(2);
-        Store(peers[0], Status, "old");
-        SetOnline(peers[0], "old");
-        Assert.True(Delete(peers[0], Status));
-        Assert.True(Run(() => peers[0].Mesh.Storage.Map(Online).RemoveAsync("shop")));
-        World.Advance(Minute);
-        foreach (SimulatedPeer peer in peers)
-            peer.Crash();
-        World.Advance(200 * Day);
-        Restart(peers);
+        Store(peers[0], "status", "old");
+        Assert.True(Delete(peers[0], "status"));
+        PlantTombstone(peers[0], DhtKey.Plain(peers[0].Home, "earlier"), days: 200, life: 3);
 
-        SimulatedPeer newcomer = World.Add(new() { NetworkName = "family", AllowGlobalFallback = false }, TimeSpan.Zero);
-        for (var i = 1; i <= writes; i++)
+        RestartOffline(peers[1], peers[1].Disk.Clear);
+        Apart([peers[1]], () =>
         {
-            Store(newcomer, Status, $"open {i}");
-            SetOnline(newcomer, $"open {i}");
-        }
+            for (var i = 1; i <= writes; i++)
+            {
+                Store(peers[1], "status", $"open {i}");
+                Store(peers[1], "earlier", $"open {i}");
+            }
+        });
 
-        World.Advance(2 * Minute);
-        foreach (SimulatedPeer peer in peers.Append(newcomer))
-        {
-            Assert.Equal($"open {writes}", Read(peer, Status));
-            Assert.Equal($"open {writes}", Run(() => peer.Mesh.Storage.Map(Online).GetAsync())["shop"]);
-        }
+        Assert.All(peers, peer => Assert.Equal(($"open {writes}", $"open {writes}"), (Read(peer, "status"), Read(peer, "earlier"))));
     }
 
     [Fact]
     public void A_frozen_name_that_was_deleted_stays_taken()
     {
-        SimulatedPeer[] peers = Pair(isHalfFull: true, deleted: 0);
-        SimulatedPeer peer = peers[0];
-        Store(peer, "born", 1990, DocumentSpace.Frozen);
-        Assert.True(Delete(peer, "born"));
+        SimulatedPeer peer = Members(1)[0];
+        Store(peer, "kept", new string('x', 600_000));
 
-        peer.Crash();
-        peers[1].Crash();
-        World.Advance(400 * Day);
-        peer.Join();
+        PlantTombstone(peer, DhtKey.Owned(peer.Home, peer.Id, "born", frozen: true), days: 400, life: 1);
 
         Assert.Equal(MeshErrors.Frozen, Refused(() => Store(peer, "born", 1991, DocumentSpace.Frozen)));
     }
 
-    private void SetOnline(SimulatedPeer peer, string value) => Run(async () =>
+    private void PlantTombstone(SimulatedPeer peer, DhtKey key, int days, long life)
     {
-        await peer.Mesh.Storage.Map(Online).SetAsync("shop", value);
-        return true;
-    });
-
-    private SimulatedPeer[] Pair(bool isHalfFull, int deleted)
-    {
-        SimulatedPeer[] peers = Members(2);
-        Store(peers[0], "kept", new string('x', isHalfFull ? 600_000 : 1));
-        for (var i = 0; i < deleted; i++)
-        {
-            Store(peers[0], $"deleted {i}", 1);
-            Delete(peers[0], $"deleted {i}");
-        }
-
-        World.Advance(Minute);
-        return peers;
+        peer.Crash();
+        DocumentEntry tombstone = DocumentEntry.Create(key, default, peer.Id, (World.Now - (days * Day)).ToUnixTimeMilliseconds(), life);
+        peer.Disk.Plant(key.Stored, new(tombstone, RecordProof.Unsigned), isPending: false);
+        peer.Join();
     }
 }

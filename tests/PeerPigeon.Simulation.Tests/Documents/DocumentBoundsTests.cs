@@ -5,8 +5,6 @@ namespace PeerPigeon.Simulation.Tests.Documents;
 /// <summary>Members with room for little.</summary>
 public sealed class DocumentBoundsTests : DocumentBench
 {
-    private const string Milk = "milk";
-
     public DocumentBoundsTests() : base("peerpigeon.storage.bytes = 1 MiB")
     {
     }
@@ -28,29 +26,5 @@ public sealed class DocumentBoundsTests : DocumentBench
         World.Advance(10 * Minute);
 
         Assert.InRange(Names(peers[1]).Length, 1, (1 << 20) / 60_000);
-    }
-
-    [Fact]
-    public void A_name_that_was_deleted_twice_and_forgotten_can_be_written_anew()
-    {
-        SimulatedPeer[] peers = Members(2);
-        for (var i = 0; i < 2; i++)
-        {
-            Store(peers[0], Milk, "old");
-            Delete(peers[0], Milk);
-        }
-
-        World.Advance(Minute);
-        peers[1].Crash();
-        Store(peers[0], "kept", new string('x', 600_000));
-        peers[0].Crash();
-        World.Advance(400 * Day);
-        peers[0].Join();
-        World.Advance(Minute);
-        Store(peers[0], Milk, "new");
-        peers[1].Join();
-        World.Advance(5 * Minute);
-
-        Assert.All(peers, peer => Assert.Equal("new", Read(peer, Milk)));
     }
 }

@@ -228,18 +228,16 @@ public sealed class DocumentCallTests : DocumentBench
     }
 
     [Fact]
-    public void A_counter_goes_on_when_the_key_of_its_sums_is_gone()
+    public void A_counter_whose_key_is_gone_says_so_and_goes_on_once_it_is_cleared()
     {
         NetworkKey key = NetworkKey.Create(new Random(1));
         SimulatedPeer peer = Members(1, key)[0];
         Add(peer, 5);
-        key = key.Rotate(World.Now + Day, new Random(2));
-        peer.GiveKey(key);
-        Restart(peer);
-        World.Advance(2 * Day);
-        peer.GiveKey(key.WithoutOld(World.Now));
+        peer.GiveKey(key.Rotate(World.Now, new Random(2)).WithoutOld(World.Now));
         Restart(peer);
 
+        Assert.Equal(MeshErrors.NotReadable, Refused(() => Add(peer, 1)));
+        Do(() => peer.Mesh.Storage.Counter("visits").ClearAsync());
         Assert.Equal(1, Add(peer, 1));
         Assert.Equal(3, Add(peer, 2));
     }

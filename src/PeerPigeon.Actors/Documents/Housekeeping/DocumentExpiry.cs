@@ -34,7 +34,9 @@ internal sealed class DocumentExpiry
     /// <remarks>A member of version 0.2.0 that was away for longer brings back what was deleted. That is better than losing what was not.</remarks>
     public void ForgetTombstones(PendingEntries pending)
     {
-        foreach (EntryHead old in _book.Replica.IsHalfFull ? _book.Table.All.Where(head => IsForgettable(head) && !pending.Contains(head)).ToArray() : [])
+        if (!_book.Replica.IsHalfFull)
+            return;
+        foreach (EntryHead old in _book.Table.All.Where(head => IsForgettable(head) && !pending.Contains(head)).ToArray())
             _book.Replica.Drop(old);
     }
 

@@ -26,7 +26,8 @@ internal static class DocumentUsage
     private static (DocumentKind Kind, string? Name, PeerIdentity? Owner) ShareOf(EntryHead head) => head switch
     {
         { IsDeleted: true } or { Kind: DocumentKind.Removal or DocumentKind.Note } => (DocumentKind.Removal, null, null),
-        { Kind: DocumentKind.Document or DocumentKind.Part } => (DocumentKind.Document, null, head.Owner is { } owner ? owner : default(PeerIdentity?)),
+        { Kind: DocumentKind.Document or DocumentKind.Part } =>
+            (DocumentKind.Document, null, head.Owner is { } owner ? owner : default(PeerIdentity?)),
         _ => (head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, head.Name, null),
     };
 }

@@ -107,8 +107,8 @@ internal sealed class EntryHead
             Name = entry.Key.Name, Kind = entry.Kind, Item = entry.Item, Place = PlaceOf(entry.Key, entry.Kind, entry.Item), Writer = entry.Writer,
             Time = entry.Time, Life = entry.Life, Fingerprint = entry.Fingerprint, Id = entry.Id, Lineage = IdOf(entry.First),
             Parent = entry.Past.IsEmpty ? 0 : IdOf(entry.Past[0]), Size = (int)DocumentStore.SizeOf(entry), Parts = entry.Parts,
-            Traits = (entry.IsDeleted ? EntryTraits.Deleted : 0) | (entry.IsPrivate ? EntryTraits.Private : 0)
-                | (entry.Key.IsOwned ? EntryTraits.Owned : 0) | (entry.Key.IsFrozen ? EntryTraits.Frozen : 0),
+            Traits = (entry.IsDeleted ? EntryTraits.Deleted : EntryTraits.None) | (entry.IsPrivate ? EntryTraits.Private : EntryTraits.None)
+                | (entry.Key.IsOwned ? EntryTraits.Owned : EntryTraits.None) | (entry.Key.IsFrozen ? EntryTraits.Frozen : EntryTraits.None),
             Causality = entry.Causality is { } causality ? causality with { Signature = null } : null,
             Ended = entry.Kind == DocumentKind.Removal ? RangeSet.Read(entry.Value) : null,
             Entry = proven,

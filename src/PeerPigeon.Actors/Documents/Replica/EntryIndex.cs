@@ -52,14 +52,17 @@ internal sealed class EntryIndex(DocumentSecrecy secrecy)
             Parent = input.ReadUInt64(), Time = input.Read7BitEncodedInt64(), Life = input.Read7BitEncodedInt64(),
             Size = (int)input.Read7BitEncodedInt64(), Parts = (int)input.Read7BitEncodedInt64(), Traits = (EntryTraits)input.ReadByte(),
             Causality = ReadCausality(input),
-            Ended = ReadDots(input) is { IsEmpty: false } ranges ? new(ranges.Select(range => new NumberRange((long)range.Replica, range.Number))) : null,
+            Ended = ReadDots(input) is { IsEmpty: false } ranges
+                ? new(ranges.Select(range => new NumberRange((long)range.Replica, range.Number)))
+                : null,
         };
         if (secrecy.OpenIndex(index[(int)input.BaseStream.Position..]) is not { } description)
             return null;
         using BinaryReader inner = new(new MemoryStream(description), Encoding.UTF8);
         string label = inner.ReadString();
         head.Description = new(
-            label.Length == 0 ? null : label == head.Name ? head.Name : label, inner.Read7BitEncodedInt64(), inner.ReadBoolean(), inner.ReadBoolean());
+            label.Length == 0 ? null : label == head.Name ? head.Name : label, inner.Read7BitEncodedInt64(),
+            inner.ReadBoolean(), inner.ReadBoolean());
         return head;
     }
 

@@ -37,7 +37,8 @@ internal sealed class EntryTable
     }
 
     /// <summary>The places of the items of a map, set or counter, or of the parts of a document, that are not deleted.</summary>
-    public IReadOnlyCollection<ulong> PlacesOf(string name, DocumentKind kind) => _items.GetValueOrDefault((name, kind)) ?? (IReadOnlyCollection<ulong>)[];
+    public IReadOnlyCollection<ulong> PlacesOf(string name, DocumentKind kind) =>
+        _items.GetValueOrDefault((name, kind)) ?? (IReadOnlyCollection<ulong>)[];
 
     public void Add(EntryHead head)
     {

@@ -38,7 +38,8 @@ internal sealed class RangeSet
         return set;
     }
 
-    public static RawJson Encode(IEnumerable<NumberRange> ranges) => RawJson.From(new JArray(ranges.SelectMany(range => (long[])[range.From, range.To])));
+    public static RawJson Encode(IEnumerable<NumberRange> ranges) =>
+        RawJson.From(new JArray(ranges.SelectMany(range => (long[])[range.From, range.To])));
 
     public void Add(NumberRange range)
     {

@@ -78,7 +78,8 @@ internal static class VersionRules
     private static bool Covers(EntryHead causal, EntryHead legacy) =>
         causal.Causality!.HasSeen(new(legacy.Lineage, legacy.Time))
         || (causal.Lineage == legacy.Lineage
-            && (CompareAsLegacy(causal, legacy) > 0 || IsSameWrite(causal, legacy) || causal.Parent == EntryHead.IdOf(new(legacy.Writer, legacy.Time))));
+            && (CompareAsLegacy(causal, legacy) > 0 || IsSameWrite(causal, legacy)
+                || causal.Parent == EntryHead.IdOf(new(legacy.Writer, legacy.Time))));
 
     private static bool Hides(EntryHead one, EntryHead other) => (one.Causality, other.Causality) switch
     {
@@ -90,7 +91,8 @@ internal static class VersionRules
     private static bool IsNeeded(EntryHead legacy, List<EntryHead> causal, Origins origins)
     {
         // Without its causality it cannot be told from a replay of a deleted document. If it is alive, the original comes with the removals.
-        if (legacy.IsStripped && origins.HasRemovalSince(legacy.Owner!.Value, legacy.Time) && !causal.Exists(other => other.Lineage == legacy.Lineage))
+        if (legacy.IsStripped && origins.HasRemovalSince(legacy.Owner!.Value, legacy.Time)
+            && !causal.Exists(other => other.Lineage == legacy.Lineage))
             return false;
         // What outranks all others is what peers of version 0.2.0 hold; the next write has to outrank it.
         return legacy.IsDeleted || !causal.Exists(other => Covers(other, legacy)) || causal.TrueForAll(other => CompareAsLegacy(legacy, other) > 0);

@@ -13,7 +13,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
     // Members that have all just started cannot vouch for each other; so many of them together do.
     private const int EnoughNewcomers = 3;
 
-    private readonly HashSet<PeerId> _compared = [];
+    private readonly HashSet<PeerIdentity> _compared = [];
     private readonly List<IActorRef> _waiting = [];
 
     public CatchUpState State => view.DocumentCatchUp;
@@ -52,7 +52,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
         if (HasCompared)
             return;
         _compared.Add(other);
-        if (!isOtherSettled && _compared.Count < EnoughNewcomers && !memory.Holders.Keys.All(_compared.Contains))
+        if (!isOtherSettled && _compared.Count < EnoughNewcomers && !memory.Holders.Keys.All(HasComparedWith))
             return;
         HasCompared = true;
         _compared.Clear();

@@ -6,7 +6,9 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Callers that wait until this peer's writes are on the disks of other members, and the answers to members that wait.</summary>
-/// <remarks>A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor.</remarks>
+/// <remarks>
+/// A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor.
+/// </remarks>
 /// <param name="book">The documents.</param>
 /// <param name="pending">Knows what was written here.</param>
 /// <param name="memory">Knows the members.</param>
@@ -52,7 +54,8 @@ internal sealed class CopyWaits(
     {
         if (message.Step == DocumentStep.Confirm)
             say(from, message with { Step = DocumentStep.Confirmed, Numbers = isDurable ? [.. OnDisk(message.Numbers)] : [], IsSettled = isDurable });
-        else if (message.Request is { } id && _waits.TryGetValue(id, out Wait? wait) && wait.Remaining.TryGetValue(from, out SortedSet<ulong>? places))
+        else if (message.Request is { } id && _waits.TryGetValue(id, out Wait? wait)
+            && wait.Remaining.TryGetValue(from, out SortedSet<ulong>? places))
             OnConfirmed(wait, from, places, message);
     }
 
@@ -96,7 +99,8 @@ internal sealed class CopyWaits(
         }
 
         HashSet<ulong> confirmed = [.. message.Numbers];
-        ulong[] done = [.. places.Take(DocumentMessage.MaxNumbers).Where(place => book.Table.At(place).All(head => confirmed.Contains(NumberOf(head))))];
+        ulong[] done =
+            [.. places.Take(DocumentMessage.MaxNumbers).Where(place => book.Table.At(place).All(head => confirmed.Contains(NumberOf(head))))];
         places.ExceptWith(done);
         pending.OnShared(done.SelectMany(book.Table.At));
         if (wait.Copies >= wait.Members)

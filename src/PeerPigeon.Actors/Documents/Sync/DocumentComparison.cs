@@ -23,6 +23,7 @@ internal sealed class DocumentComparison(
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private const int Width = HashTree.Width, MostBranches = 8, MostVersions = 512, MostOfLeaf = DocumentMessage.MaxNumbers / 4, MostAsked = 256;
+    private const int MostFruitless = 16;
 
     private readonly SortedDictionary<PeerId, DateTimeOffset> _asked = [];
     private Round? _round;
@@ -149,7 +150,10 @@ internal sealed class DocumentComparison(
         // What one side refuses, for lack of room, would be exchanged for ever.
         bool isNews = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
         round.LastWanted = message.Numbers;
-        if (isNews)
+        // A round also brings nothing if another member has sent the same meanwhile, so catching up needs several such rounds.
+        round.Fruitless = isNews ? 0 : round.Fruitless + 1;
+        round.Start = isNews ? round.Start : random.Next();
+        if (round.Fruitless < (host.HasCompared ? 1 : MostFruitless))
             clock.Once("compare-on", TimeSpan.Zero, () => GoOn(round));
         else
             End(round);
@@ -178,7 +182,8 @@ internal sealed class DocumentComparison(
         return DocumentBatches.Of(heads.SelectMany(WithDocument).Select(book.Cache.Find).OfType<ProvenEntry>()
             .Select(found => view.IsCausal ? found.Entry : found.Entry.With(found.Entry.Signature, causality: null))).FirstOrDefault([]);
 
-        IEnumerable<EntryHead> WithDocument(EntryHead head) => book.ArrivingWith(head) is { } document && told.Add(document) ? [document, head] : [head];
+        IEnumerable<EntryHead> WithDocument(EntryHead head) =>
+            book.ArrivingWith(head) is { } document && told.Add(document) ? [document, head] : [head];
     }
 
     private void Ask(PeerId peer)
@@ -195,7 +200,10 @@ internal sealed class DocumentComparison(
 
         public bool IsCausal => isCausal;
 
-        public int Start => start;
+        public int Start { get; set; } = start;
+
+        /// <summary>Rounds in a row that exchanged nothing new.</summary>
+        public int Fruitless { get; set; }
 
         public required ImmutableArray<ulong> Without { get; set; }
 

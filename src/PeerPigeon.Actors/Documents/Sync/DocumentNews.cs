@@ -27,7 +27,8 @@ internal sealed class DocumentNews(NetworkName network, IActorRef networks, IAct
         {
             foreach (ImmutableArray<RawJson> entries in DocumentBatches.Of(kinds))
             {
-                DocumentMessage message = new(DocumentStep.Entries, [], [], kinds.Key ? [] : entries) { IsCausal = true, More = kinds.Key ? entries : [] };
+                DocumentMessage message =
+                    new(DocumentStep.Entries, [], [], kinds.Key ? [] : entries) { IsCausal = true, More = kinds.Key ? entries : [] };
                 networks.Tell(
                     new NetworkProtocol.ToRouter(network, new NetworkRouterProtocol.Flood(Subtypes.Document, message.Encode())), ActorRefs.NoSender);
             }

@@ -162,7 +162,8 @@ internal sealed class DocumentSync : IComparisonHost
     {
         if (_legacy.OnChanged(versions))
             Later(() => _legacy.Review(_writers));
-        if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head.IsPrivate) && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
+        if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head.IsPrivate)
+            && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
         {
             _readers.Note(first.Place);
             if (CatchUp.HasCompared)

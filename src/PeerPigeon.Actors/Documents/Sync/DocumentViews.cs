@@ -97,7 +97,8 @@ internal sealed class DocumentView(DocumentBook book, bool isCausal, ImmutableAr
         IEnumerable<EntryHead> heads = book.Table.InLeaf(leaf).Where(Includes);
         if (isCausal)
             return heads;
-        EntryHead[] winners = [.. heads.Where(head => head.IsLegacyKind).GroupBy(head => head.Place).Select(place => VersionRules.LegacyWinner(place)!)];
+        EntryHead[] winners =
+            [.. heads.Where(head => head.IsLegacyKind).GroupBy(head => head.Place).Select(place => VersionRules.LegacyWinner(place)!)];
         ILookup<string, EntryHead> documents = winners.Where(head => head.Parts > 0).ToLookup(head => head.Name, StringComparer.Ordinal);
         return winners.Where(head => head.Kind != DocumentKind.Part || book.ArrivingWith(head) is not null
             || documents[head.Name].Any(document => DocumentParts.Belongs(head, document)));

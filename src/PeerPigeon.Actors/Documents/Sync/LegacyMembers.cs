@@ -92,9 +92,11 @@ internal sealed class LegacyMembers(
     private void DeleteSum(EntryHead mark)
     {
         DhtKey key = DhtKey.Plain(book.Network, mark.Name);
-        if (book.Table.At(EntryHead.PlaceOf(key, DocumentKind.Counter, mark.Item)) is [{ IsDeleted: false } sum] && CounterWrites.IsCleared(sum, mark))
+        if (book.Table.At(EntryHead.PlaceOf(key, DocumentKind.Counter, mark.Item)) is [{ IsDeleted: false } sum]
+            && CounterWrites.IsCleared(sum, mark))
             Add(EntryHead.Of(new(
-                DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item), RecordProof.Unsigned)));
+                DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item),
+                RecordProof.Unsigned)));
     }
 
     private void Add(EntryHead head)

@@ -80,7 +80,8 @@ internal sealed class DocumentWrites(
         DhtKey key = book.Cache.Load(head).Entry.Key;
         if (book.Open(head) is not { Value.IsAbsent: false } opened)
             throw new MeshException(MeshErrors.NotReadable, $"document '{head.ShownName}' cannot be read here, or is not complete");
-        Write(VersionRequest.Again(key, head), opened.Label, head.ShownName!, opened.Value, head.IsPrivate ? GrantsOf(key, head.ShownName!) : null, end);
+        Grants? grants = head.IsPrivate ? GrantsOf(key, head.ShownName!) : null;
+        Write(VersionRequest.Again(key, head), opened.Label, head.ShownName!, opened.Value, grants, end);
     }
 
     /// <summary>A version of an own private document that is encrypted for a revoked reader, or a winner that lacks a granted one.</summary>
@@ -155,8 +156,9 @@ internal sealed class DocumentWrites(
         MeshLog.DocumentsOrphaned.To(log, name);
     }
 
-    private bool IsOwnDeleted(string name) => _deleted.Contains(name) || (mesh.Ports.Key is { Id: var own } && name.Length <= DocumentBook.MaxOwnedLabel
-        && ((bool[])[false, true]).Any(isFrozen => names.Held(book.KeyOf(name, own, isFrozen)) is { IsDeleted: true }));
+    private bool IsOwnDeleted(string name) =>
+        _deleted.Contains(name) || (mesh.Ports.Key is { Id: var own } && name.Length <= DocumentBook.MaxOwnedLabel
+            && ((bool[])[false, true]).Any(isFrozen => names.Held(book.KeyOf(name, own, isFrozen)) is { IsDeleted: true }));
 
     private string PublicKeyOf(PeerId peer)
     {

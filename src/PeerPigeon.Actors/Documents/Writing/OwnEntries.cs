@@ -1,4 +1,3 @@
-using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -47,7 +46,8 @@ internal sealed class OwnEntries(
     /// <exception cref="MeshException">There is no room.</exception>
     public void Write(string name, IReadOnlyList<EntryHead> entries, IEnumerable<EntryHead> deleted, Action<MeshProtocol.Refused?> then)
     {
-        EntryHead[] replaced = [.. entries.SelectMany(head => book.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
+        EntryHead[] replaced =
+            [.. entries.SelectMany(head => book.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
         replaced = [.. replaced.Union(replaced.SelectMany(book.PartsOf))];
         if (!entries.All(head => head.IsDeletion) && !book.Replica.HasRoom(entries, replaced))
         {
@@ -73,7 +73,7 @@ internal sealed class OwnEntries(
                 throw;
             }
 
-            then(refused is null ? null : new(refused.Code, $"document '{name}' was not written: {refused.Message}"));
+            then(refused is null ? null : new(refused.Code, $"'{name}' was not changed: {refused.Message}"));
         });
     }
 

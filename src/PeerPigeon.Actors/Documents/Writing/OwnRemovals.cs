@@ -26,7 +26,8 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
     {
         bool isMixed = hasLegacyMembers();
         IEnumerable<EntryHead> tombstones = versions.GroupBy(head => head.Place)
-            .Where(place => place.Any(head => !head.IsDeleted && (isMixed || HasLegacyCopies(head)))).Select(place => Tombstone(name, key, [.. place]));
+            .Where(place => place.Any(head => !head.IsDeleted && (isMixed || HasLegacyCopies(head))))
+            .Select(place => Tombstone(name, key, [.. place]));
         IEnumerable<EntryHead> removals = Make(
             name, key.Owner, versions.SelectMany(head => head.Causality?.Origins ?? []), versions.Select(head => head.Time).DefaultIfEmpty().Max());
         entries.Write(name, [.. tombstones, .. removals, .. with], versions.Where(head => !head.IsDeleted), then);
@@ -42,13 +43,15 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
         List<EntryHead> removals = [];
         foreach (IGrouping<ulong, Dot> replica in origins.GroupBy(origin => origin.Replica))
         {
-            DhtKey key = owner is { } id ? DhtKey.Owned(book.Network, id, DocumentReplica.Removals) : DhtKey.Plain(book.Network, DocumentReplica.Removals);
+            DhtKey key = owner is { } id
+                ? DhtKey.Owned(book.Network, id, DocumentReplica.Removals)
+                : DhtKey.Plain(book.Network, DocumentReplica.Removals);
             string item = DocumentReplica.ItemOf(replica.Key);
             ulong place = EntryHead.PlaceOf(key, DocumentKind.Removal, item);
             IReadOnlyList<EntryHead> held = book.Table.At(place);
             RangeSet ended = book.Replica.Origins.EndedOf(owner, replica.Key);
             RangeSet ranges = new(replica.Select(origin => new NumberRange(origin.Number, origin.Number)).OrderBy(range => range.From));
-            if (IsSummaryDue(place, held.Count, ended.Ranges.Count))
+            if (ended.Ranges.Count <= Few + ranges.Ranges.Count || IsSummaryDue(place, held.Count, ended.Ranges.Count))
                 ranges = new(ended.Ranges.Concat(ranges.Ranges));
             long later = Math.Min(held.Select(head => head.Time + 1).Append(time).Max(), JsonNumber.MaxSafeInteger - 1);
             removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
@@ -76,8 +79,6 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
 
     private bool IsSummaryDue(ulong place, int removals, int ranges)
     {
-        if (ranges <= Few)
-            return true;
         int since = _sinceSummary.GetValueOrDefault(place, Few);
         bool isDue = since >= Few && removals >= Few * (2 + (ranges / RangeSet.MaxInRemoval));
         _sinceSummary[place] = isDue ? 0 : since + 1;

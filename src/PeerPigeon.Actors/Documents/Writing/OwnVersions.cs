@@ -49,13 +49,15 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
     }
 
     // The earliest value of a frozen document wins, so the same value under a new key is dated a millisecond earlier.
-    private VersionStamp StampFrozen(VersionRequest request) => new(request.Rewritten?.Time - 1 ?? Math.Max(run.Now, 1), Life: 1, [], Causality: null);
+    private VersionStamp StampFrozen(VersionRequest request) =>
+        new(request.Rewritten?.Time - 1 ?? Math.Max(run.Now, 1), Life: 1, [], Causality: null);
 
     private VersionStamp Stamp(string name, VersionRequest request, ulong place, List<Dot> surplus)
     {
         IReadOnlyList<EntryHead> held = book.Table.At(place), visible = VersionRules.Visible(held);
         EntryHead[] known = [.. held, .. book.Arriving(place)];
-        EntryHead[] replaced = [.. held.Where(head => !head.IsDeleted && (request.Rewritten is null || head == request.Rewritten || !visible.Contains(head)))];
+        EntryHead[] replaced =
+            [.. held.Where(head => !head.IsDeleted && (request.Rewritten is null || head == request.Rewritten || !visible.Contains(head)))];
         // An addition to a set stands by itself, so that a removal of the earlier ones does not take it along.
         bool isAddition = request is { Kind: DocumentKind.Set, Rewritten: null };
         EntryHead? edited = request.Rewritten ?? (visible is [var winner, ..] && !isAddition ? winner : null);
@@ -98,7 +100,8 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
     {
         const int Kept = Causality.MaxOrigins / 2;
         List<Dot> origins =
-            [.. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct().Where(origin => !book.Replica.Origins.HasEnded(key.Owner, origin))];
+            [.. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct()
+                .Where(origin => !book.Replica.Origins.HasEnded(key.Owner, origin))];
         if (!isNew && origins.Count > 0)
             return [.. origins.Take(Causality.MaxOrigins)];
         // The first origins keep the earlier versions alive at peers that get the removal of the others before they get this one.

@@ -29,5 +29,6 @@ internal sealed class Reencryption(MeshContext mesh, DocumentBook book, Document
         .SelectMany(book.Table.At).Any(mark => mark.Item == head.Item && CounterWrites.IsCleared(head, mark));
 
     private bool MayRewrite(EntryHead head) => head.Description.IsReadable && names.MayWrite(head.Owner)
-        && (head.Kind != DocumentKind.Counter || (mesh.Ports.Key is { } own && head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase)));
+        && (head.Kind != DocumentKind.Counter
+            || (mesh.Ports.Key is { } own && head.Item.StartsWith(own.Id.ToString(), StringComparison.OrdinalIgnoreCase)));
 }

@@ -11,7 +11,10 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
     /// <summary>How far ahead a time may be before version 0.2.0 refuses it, in milliseconds.</summary>
     private const long MaxAhead = 5 * 60 * 1000;
 
-    private long _writes, _logical;
+    private long _logical;
+
+    /// <summary>The number of the last write.</summary>
+    public long Writes { get; private set; }
 
     public ulong Replica { get; private set; } = (ulong)random.NextInt64();
 
@@ -30,7 +33,8 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
 
     /// <summary>The hybrid logical clock for a write that comes after some versions.</summary>
     public long After(IEnumerable<EntryHead> versions) =>
-        versions.Select(head => head.Clock + 1).Append(Math.Max(_logical + 1, Math.Min(Now, Causality.MaxClock >> 12) << Causality.LogicalBits)).Max();
+        versions.Select(head => head.Clock + 1).Append(Math.Max(_logical + 1, Math.Min(Now, Causality.MaxClock >> 12) << Causality.LogicalBits))
+            .Max();
 
     /// <summary>Time and life by which an entry outranks another at peers of version 0.2.0.</summary>
     /// <remarks>They take nothing that is dated far ahead. Such an entry is outranked by another life at the right time.</remarks>
@@ -44,7 +48,7 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
         return (Math.Max(life, isAhead ? now : Math.Max(now, held.Time + 1)), life);
     }
 
-    public Dot NextWrite() => new(Replica, ++_writes);
+    public Dot NextWrite() => new(Replica, ++Writes);
 
     public Dot NextOrigin(bool isOwned)
     {
@@ -55,7 +59,7 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
     /// <summary>Becomes another replica if a liar has claimed to have seen or ended what this one is still to write.</summary>
     public void Evade(IEnumerable<EntryHead> versions, RangeSet ended, bool isOwned)
     {
-        if (versions.Any(head => head.Causality?.HasSeen(new(Replica, _writes + 1)) == true)
+        if (versions.Any(head => head.Causality?.HasSeen(new(Replica, Writes + 1)) == true)
             || (ended.Ranges is [.., var last] && last.To > (isOwned ? Creations.Owned : Creations.Shared)))
             (Replica, Creations) = ((ulong)random.NextInt64(), default);
     }

@@ -38,8 +38,13 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
     {
         VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, book.Secrecy.HideItem(set.Item));
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
-        Changed changed = new(WasThere: book.Replica.Visible(place).Count > 0);
-        if (!set.Value.IsAbsent)
+        IReadOnlyList<EntryHead> visible = book.Replica.Visible(place);
+        Changed changed = new(WasThere: visible.Count > 0);
+        // Calls that wait for their turn together share one addition.
+        if (set is { Kind: DocumentKind.Set, Value.IsAbsent: false } && visible is [{ Causality: { Origins: [.., var origin], Dot: var dot } }]
+            && dot.Replica == writers.Run.Replica && origin.Replica == dot.Replica && dot.Number > set.After)
+            end(changed);
+        else if (!set.Value.IsAbsent)
             Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
         else if (changed.WasThere)
             writers.Removals.Delete(set.Name, request.Key, book.Table.At(place), with: [], refused => end(refused ?? (object)changed));
