@@ -28,6 +28,7 @@ scenarios() {
     any-spelling-is-trusted | empty-signature-counts | known-key-is-not-required | encrypted-is-believed) echo attack ;;
     own-documents-are-not-loaded | later-write-undoes-deletion | documents-are-not-compared | told-is-taken | owner-is-not-checked) echo storage ;;
     revoked-reader-stays | documents-of-any-network | count-begins-anew) echo storage ;;
+    concurrent-write-is-dropped | defaults-are-final | clear-deletes-sums | readdition-is-skipped | replica-outlives-its-run) echo storage ;;
     *) echo fallback soak ;;
   esac
 }

@@ -119,9 +119,9 @@ internal sealed class HomeDocuments
     /// <summary>Shows how many there are.</summary>
     public void Count()
     {
-        _context.View.PendingDocuments = _pending.All.Count;
+        _context.View.PendingDocuments = _pending.Count;
         _context.View.DocumentShortage = DocumentUsage.Shortage(_book.Replica);
-        _context.Mesh.Counters.Documents.Note(_book.Table.Count, _pending.All.Count, _book.Table.Bytes);
+        _context.Mesh.Counters.Documents.Note(_book.Table.Count, _pending.Count, _book.Table.Bytes);
     }
 
     /// <summary>Home is elsewhere now, or the actor ends: the callers that wait are told.</summary>

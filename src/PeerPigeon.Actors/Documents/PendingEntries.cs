@@ -1,26 +1,32 @@
+using PeerPigeon.Core;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>What was written here: which versions no other member is known to have, and in which order the places were written.</summary>
 internal sealed class PendingEntries
 {
-    private readonly HashSet<EntryHead> _pending = [];
+    // By branch of the hash tree, each with the number of its write.
+    private readonly Dictionary<EntryHead, long>[] _pending = [.. Enumerable.Range(0, HashTree.Width).Select(_ => new Dictionary<EntryHead, long>())];
     private readonly Dictionary<ulong, long> _written = [];
 
     /// <summary>Raised when another member is found to have a version.</summary>
     public event Action<EntryHead>? Shared;
 
-    public IReadOnlyCollection<EntryHead> All => _pending;
+    public int Count { get; private set; }
 
     /// <summary>Counts the writes of this run, and those that an earlier one left pending.</summary>
     public long LastWrite { get; private set; }
 
-    public bool Contains(EntryHead head) => _pending.Contains(head);
+    public bool Contains(EntryHead head) => BranchOf(head).ContainsKey(head);
 
     public void Add(EntryHead head)
     {
-        _pending.Add(head);
-        _written[head.Place] = ++LastWrite;
+        Count += Contains(head) ? 0 : 1;
+        BranchOf(head)[head] = _written[head.Place] = ++LastWrite;
     }
+
+    /// <summary>Those of a branch that were written up to a write.</summary>
+    public IEnumerable<EntryHead> In(int branch, long upTo) => _pending[branch].Where(entry => entry.Value <= upTo).Select(entry => entry.Key);
 
     /// <summary>The places that were last written after a write, and still have any version.</summary>
     public IEnumerable<ulong> PlacesSince(long write) => _written.Where(place => place.Value > write).Select(place => place.Key);
@@ -28,15 +34,25 @@ internal sealed class PendingEntries
     /// <summary>Another member has these versions.</summary>
     public void OnShared(IEnumerable<EntryHead> heads)
     {
-        foreach (EntryHead head in heads.Where(_pending.Remove))
+        foreach (EntryHead head in heads.ToArray().Where(Remove))
             Shared?.Invoke(head);
     }
 
     /// <inheritdoc cref="DocumentReplica.Changed" />
     public void OnChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
-        _pending.ExceptWith(before.Where(head => !head.IsHeld));
+        foreach (EntryHead dropped in before.Where(head => !head.IsHeld))
+            Remove(dropped);
         if (after.Count == 0)
             _written.Remove(before[0].Place);
+    }
+
+    private Dictionary<EntryHead, long> BranchOf(EntryHead head) => _pending[DocumentStore.LeafOf(head.Place) / HashTree.Width];
+
+    private bool Remove(EntryHead head)
+    {
+        bool wasPending = BranchOf(head).Remove(head);
+        Count -= wasPending ? 1 : 0;
+        return wasPending;
     }
 }

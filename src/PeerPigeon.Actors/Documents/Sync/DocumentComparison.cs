@@ -52,7 +52,7 @@ internal sealed class DocumentComparison(
         if (round != _round)
             return;
         DocumentView view = views.For(round.IsCausal, round.Without);
-        (round.Until, round.Offered) = (clock.Now + Timeout, [.. pending.All.Where(view.Includes)]);
+        (round.Until, round.LastWrite) = (clock.Now + Timeout, pending.LastWrite);
         Say(round.Other, view, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
     }
 
@@ -79,7 +79,7 @@ internal sealed class DocumentComparison(
 
         (round.Until, round.IsOtherSettled) = (clock.Now + Timeout, message.IsSettled || !round.IsCausal);
         // Where nothing differs the other has what we have.
-        pending.OnShared(round.Offered.Where(head => !message.Places.Contains(DocumentStore.LeafOf(head.Place) / Width)));
+        pending.OnShared(From(0).Except(message.Places).SelectMany(branch => pending.In(branch, round.LastWrite)).Where(view.Includes));
         var leaves = ImmutableArray.CreateBuilder<int>();
         var versions = ImmutableArray.CreateBuilder<ulong>();
         for (var i = 0; i < message.Places.Length && (i + 1) * Width <= message.Numbers.Length && message.Places[i] < Width; i++)
@@ -215,8 +215,8 @@ internal sealed class DocumentComparison(
 
         public ImmutableArray<ulong> LastWanted { get; set; } = [];
 
-        /// <summary>What was pending when the hashes were sent.</summary>
-        public ImmutableArray<EntryHead> Offered { get; set; } = [];
+        /// <summary>The last write that the hashes included.</summary>
+        public long LastWrite { get; set; }
     }
 }
 

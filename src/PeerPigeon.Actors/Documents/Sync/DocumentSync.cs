@@ -37,7 +37,7 @@ internal sealed class DocumentSync : IComparisonHost
         Copies = new(book, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Say, Turns.SoonWith, clock, context.Random);
         _news = new(book.Network, context.Networks, clock, Turns.Soon);
         _legacy = new(mesh, book, context.Memory, _views.IsOffered, _news.Add, clock);
-        _readers = new(book, _views, writes, enqueue, Turns.Soon);
+        _readers = new(book, _views, writes, enqueue, OnReleased);
         book.Replica.Changed += (_, after) => OnChanged(after);
     }
 
@@ -155,6 +155,13 @@ internal sealed class DocumentSync : IComparisonHost
             _readers.RepairAll();
         else if (!_isDiskBehind())
             Turns.Soon();
+    }
+
+    // As a new write: a comparison that is under way has not offered it.
+    private void OnReleased(EntryHead head)
+    {
+        _pending.Add(head);
+        Turns.Soon();
     }
 
     // Later, because both write, and the book is in the middle of a change.

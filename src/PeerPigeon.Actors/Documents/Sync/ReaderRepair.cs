@@ -11,9 +11,9 @@ namespace PeerPigeon.Actors;
 /// <param name="views">Withhold versions.</param>
 /// <param name="writes">Knows who may read.</param>
 /// <param name="enqueue">Carries out a write in its turn.</param>
-/// <param name="onReleased">Hears that there is more to compare.</param>
+/// <param name="onReleased">Hears of each version that others may have from now on.</param>
 internal sealed class ReaderRepair(
-    DocumentBook book, DocumentViews views, DocumentWrites writes, Action<IWrite, Action<object>> enqueue, Action onReleased)
+    DocumentBook book, DocumentViews views, DocumentWrites writes, Action<IWrite, Action<object>> enqueue, Action<EntryHead> onReleased)
 {
     private readonly SortedSet<ulong> _doubtful = [], _underWay = [];
 
@@ -67,7 +67,7 @@ internal sealed class ReaderRepair(
         foreach (EntryHead head in book.Table.At(place).SelectMany(head => book.PartsOf(head).Append(head)).Where(head => !views.IsOffered(head)))
         {
             views.Release(head);
-            onReleased();
+            onReleased(head);
         }
     }
 }
