@@ -66,11 +66,11 @@ internal sealed class BrowserRequests(
             return head is { IsDeleted: true } ? DhtRecord.Tombstone(asked, head.Writer, head.Time)
                 : tabs.DeletedAt(asked.Name) is { } deleted ? DhtRecord.Tombstone(asked, self, deleted)
                 : null;
-        RawJson value = head is { IsDeleted: false } && book.Cache.Find(head)?.Entry is { } entry && BrowserDocument.TryRead(entry.Value, out _)
-            ? entry.Value
-            : BrowserDocument.From(asked.Label, found);
         try
         {
+            RawJson value = head is { IsDeleted: false } && book.Cache.Find(head)?.Entry is { } entry && BrowserDocument.TryRead(entry.Value, out _)
+                ? entry.Value
+                : BrowserDocument.From(asked.Label, found);
             return DhtRecord.Create(asked, value, found.Writer, found.Timestamp, space: asked.IsFrozen ? RecordSpace.Frozen : RecordSpace.Public);
         }
         catch (ArgumentException)

@@ -53,10 +53,15 @@ internal sealed class DocumentCatalogue(DocumentBook book)
 
     private Document WithConflicts(Document document, EntryHead head)
     {
-        Document[] conflicts = [.. book.Replica.Visible(head.Place).Skip(1).Select(VersionOf).OfType<Document>()
-            .Where(other => !CanonicalJson.AreEqual(ApplicationJson.Write(other.Value), ApplicationJson.Write(document.Value)))];
+        Document[] conflicts =
+            [.. book.Replica.Visible(head.Place).Skip(1).Where(other => !HaveSameValue(other, head)).Select(VersionOf).OfType<Document>()];
         return conflicts.Length == 0 ? document : document with { Conflicts = [.. conflicts] };
     }
+
+    // As when two members have re-encrypted it.
+    private bool HaveSameValue(EntryHead one, EntryHead other) => book.Cache.Find(one) is not null && book.Cache.Find(other) is not null
+        && (book.Open(one), book.Open(other)) is ({ Value.IsAbsent: false } left, { Value.IsAbsent: false } right)
+        && CanonicalJson.AreEqual(left.Value, right.Value);
 
     private DocumentInfo InfoOf(EntryHead head)
     {

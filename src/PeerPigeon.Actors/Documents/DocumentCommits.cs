@@ -20,7 +20,9 @@ internal sealed class DocumentCommits(
 {
     // Of entries that one commit loads: those of the backlog, and those that a write replaces.
     private const long BytesPerCommit = 4 << 20;
-    private const int PlacesAfterFailure = 16;
+    
+    // After a failure the backlog is written in pieces of so many places. They double with each success, until commits are as before.
+    private const int FirstPiece = 16, LastPiece = 4096;
 
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(10), ReportEvery = TimeSpan.FromMinutes(1);
 
@@ -29,7 +31,8 @@ internal sealed class DocumentCommits(
     private Committed? _underWay;
     private Committed? _ended;     // its writers are being told; what they change goes into one commit
     private DateTimeOffset _reportedAt = DateTimeOffset.MinValue;
-    private bool _isFailing, _isPaused, _isOver;
+    private int _piece = FirstPiece;
+    private bool _isFailing, _isPaused, _isOver, _isBacklogsTurn;
 
     /// <summary>Raised when the storage has refused a commit, with why; once a minute at most.</summary>
     public event Action<string>? Failed;
@@ -107,7 +110,8 @@ internal sealed class DocumentCommits(
 
     private void OnWritten(Committed commit)
     {
-        _isFailing &= _backlog.Count > 0;
+        _piece = commit.Backlog.Count > 0 ? Math.Min(2 * _piece, LastPiece) : _piece;
+        _isFailing &= _backlog.Count > 0 && _piece < LastPiece;
         foreach ((EntryHead head, _) in commit.Backlog.Where(change => change.IsKept && change.Head.IsHeld))
             book.Cache.OnDisk(head);
         while (commit.Writes.TryDequeue(out OwnWrite? write))
@@ -131,7 +135,7 @@ internal sealed class DocumentCommits(
 
     private void OnFailed(Committed commit, string error)
     {
-        _isFailing = true;
+        (_isFailing, _piece) = (true, FirstPiece);
         if (clock.Now - _reportedAt >= ReportEvery)
         {
             _reportedAt = clock.Now;
@@ -182,7 +186,9 @@ internal sealed class DocumentCommits(
         Dictionary<DocumentSlot, StoredEntry> rows = [];
         HashSet<ulong> places = [];
         long loaded = 0;
-        while (_writes.First?.Value is { } write && !(_isFailing && commit.Writes.Count > 0))
+        // While commits are apart, the backlog and the writes take turns.
+        _isBacklogsTurn = _isFailing && !_isBacklogsTurn && !_isPaused && _backlog.Count > 0;
+        while (_writes.First?.Value is { } write && !_isBacklogsTurn && !(_isFailing && commit.Writes.Count > 0))
         {
             _writes.RemoveFirst();
             commit.Writes.Enqueue(write);
@@ -208,7 +214,7 @@ internal sealed class DocumentCommits(
 
         if (!_isFailing || commit.Writes.Count == 0)
             commit.Backlog.AddRange(
-                _backlog.Take(_isFailing ? PlacesAfterFailure : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
+                _backlog.Take(_isFailing ? _piece : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
         foreach ((EntryHead head, bool isKept) in commit.Backlog)
         {
             DocumentSlot slot = head.SlotIn(book.Network);

@@ -68,7 +68,8 @@ internal static class DocumentParts
         }
 
         byte[] all = [.. bytes];
-        return description.ToToken() is JObject json && (string?)json["sha256"] == Convert.ToHexStringLower(SHA256.HashData(all))
+        return description.ToToken() is JObject json && json["sha256"] is JValue { Value: string hash }
+            && hash == Convert.ToHexStringLower(SHA256.HashData(all))
             && RawJson.TryParse(all, Unlimited, out value, out _);
     }
 

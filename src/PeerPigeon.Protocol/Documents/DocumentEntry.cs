@@ -94,7 +94,7 @@ public sealed class DocumentEntry
     public FrameSignature? Signature { get; private init; }
 
     /// <summary>Where it is stored: whatever has the same slot takes its place. Concurrent versions of a document have a slot each.</summary>
-    public DocumentSlot Slot => Causality is null ? new(Key.Stored, Kind, Item) : new(Key.Stored, Kind, VersionedItem(Item, Id));
+    public DocumentSlot Slot => new(Causality is null ? Key.Stored : VersionedKey(Key.Stored, Id), Kind, Item);
 
     /// <summary>Names the content, signature apart.</summary>
     public ulong Fingerprint => BinaryPrimitives.ReadUInt64BigEndian(Hash);
@@ -145,8 +145,8 @@ public sealed class DocumentEntry
         IsPrivate = IsPrivate, Kind = Kind, Item = Item, Parts = Parts, Past = Past, Signature = signature, Causality = causality, _hash = _hash,
     };
 
-    /// <summary>The item in the slot of a version with causality.</summary>
-    internal static string VersionedItem(string item, ulong id) => string.Create(CultureInfo.InvariantCulture, $"{item}#{id:x16}");
+    /// <summary>The key in the slot of a version with causality. No other key has a control character.</summary>
+    internal static string VersionedKey(string key, ulong id) => string.Create(CultureInfo.InvariantCulture, $"{key}\t{id:x16}");
 
     /// <summary>What the signature of <see cref="Causality"/> covers: the content, the causality and the other signature.</summary>
     internal byte[] CausalSignedBytes()
@@ -312,7 +312,7 @@ public sealed class DocumentEntry
 }
 
 /// <summary>Which entry: two with the same slot are versions of one.</summary>
-/// <param name="Key">The stored key.</param>
+/// <param name="Key">The stored key; where there may be concurrent versions, followed by a tab and the version.</param>
 /// <param name="Kind">What it is a part of.</param>
 /// <param name="Item">Which item.</param>
 public readonly record struct DocumentSlot(string Key, DocumentKind Kind, string Item);

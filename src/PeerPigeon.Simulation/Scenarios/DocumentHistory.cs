@@ -99,9 +99,12 @@ internal sealed class DocumentHistory
     private void Write(Member member, string name, bool isConditional, Func<Task> call)
     {
         ImmutableArray<Operation> replaced = DocumentModel.Values(member.Known, name);
+        // Who wrote the value that is read depends on clocks and re-encryptions, which the model does not know.
+        bool isOwnDefault = _story.World.Runtime.Run(() => member.Peer.Mesh.Storage.GetAsync(name), Answer) is { IsProvisional: true } held
+            && held.Writer == member.Peer.Id;
         Operation write = new(++_operations, OperationKind.Write, name, _operations, member.Known)
         {
-            IsProvisional = !member.HasCompared && (isConditional || (!replaced.IsEmpty && replaced.All(value => value.IsProvisional))),
+            IsProvisional = !member.HasCompared && (isConditional || isOwnDefault),
             IsTimely = member.IsTimely && replaced.All(value => value.IsTimely),
         };
         Call(call);

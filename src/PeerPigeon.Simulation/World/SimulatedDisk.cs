@@ -25,7 +25,7 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
     /// <param name="key">Its stored key.</param>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
-        [.. _written.Values.Where(row => row.Slot.Kind == DocumentKind.Document && row.Slot.Key == key).Select(row => row.Entry!.Entry)];
+        [.. _written.Values.Select(row => row.Entry!.Entry).Where(entry => entry.Kind == DocumentKind.Document && entry.Key.Stored == key)];
 
     /// <summary>Copies what is written.</summary>
     /// <returns>What puts that copy in the place of what is written by then.</returns>

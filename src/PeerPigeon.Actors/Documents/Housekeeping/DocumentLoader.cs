@@ -21,7 +21,7 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryI
         // Parts before their documents, which are described by them. Nothing is judged again: lowered bounds must not lose anything.
         foreach (Row row in read.OrderBy(row => row.Head.Kind != DocumentKind.Part))
         {
-            if (!row.IsIndexed)
+            if (row is { IsIndexed: false, Head.Parts: > 0 })
                 book.Describe(row.Head);
             if (row.IsForged || !book.Restore(row.Head))
                 commits.OnDropped(row.Head);
@@ -48,6 +48,7 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryI
         if (stored?.Entry is not { } entry)
             return null;
         EntryHead head = EntryHead.Of(entry);
+        book.Describe(head);
         book.Cache.OnDisk(head);
         // Layout 1 had no checksums, so a changed byte shows by the signature alone.
         bool isForged = row is IndexedRow { Index.Length: 0 } && mesh.Ports.Verifier.Prove(entry.Entry).Level == ProofLevel.Forged;

@@ -13,7 +13,8 @@ internal sealed class DocumentReplica(StoreBounds bounds)
 
     private const double NearlyFull = 0.8;
 
-    private readonly SortedSet<ulong> _stripped = [];      // places that an owner's removals may empty without naming them
+    // Places that their owner's removals may empty without naming them.
+    private readonly SortedSet<(PeerIdentity Owner, ulong Place)> _stripped = [];
 
     /// <summary>Raised for each version that goes, before <see cref="Added"/> for the one that replaces it.</summary>
     public event Action<EntryHead>? Dropped;
@@ -70,7 +71,10 @@ internal sealed class DocumentReplica(StoreBounds bounds)
         Change(incoming.Place, replaced, incoming);
         if (incoming.Kind != DocumentKind.Removal)
             return true;
-        foreach (ulong place in Origins.End(incoming, ReplicaOf(incoming)!.Value).Concat(incoming.Owner is null ? [] : _stripped).ToArray())
+        IEnumerable<ulong> stripped = incoming.Owner is { } owner && !Origins.HasRemovalSince(owner, incoming.Time)
+            ? _stripped.GetViewBetween((owner, 0), (owner, ulong.MaxValue)).Select(entry => entry.Place)
+            : [];
+        foreach (ulong place in Origins.End(incoming, ReplicaOf(incoming)!.Value).Concat(stripped).ToArray())
         {
             IReadOnlyList<EntryHead> held = Table.At(place);
             if (held.Except(VersionRules.Keep(held, Origins)).ToArray() is { Length: > 0 } dead)
@@ -120,7 +124,8 @@ internal sealed class DocumentReplica(StoreBounds bounds)
 
         IReadOnlyList<EntryHead> after = Table.At(place);
         Origins.Move(before, after);
-        _ = after.Any(head => head.IsStripped) ? _stripped.Add(place) : _stripped.Remove(place);
+        if (before.Concat(after).FirstOrDefault(head => head.IsStripped) is { Owner: { } owner })
+            _ = after.Any(head => head.IsStripped) ? _stripped.Add((owner, place)) : _stripped.Remove((owner, place));
         Changed?.Invoke(before, after);
     }
 }

@@ -134,7 +134,7 @@ internal sealed class EntryHead
 
     /// <summary>Its row in the storage.</summary>
     public DocumentSlot SlotIn(NetworkName network) =>
-        new($"{network.WireName}:{Name}", Kind, Causality is null ? Item : DocumentEntry.VersionedItem(Item, Id));
+        new(Causality is null ? $"{network.WireName}:{Name}" : DocumentEntry.VersionedKey($"{network.WireName}:{Name}", Id), Kind, Item);
 
     /// <summary>The place of the document that a part belongs to; of anything else its own.</summary>
     public ulong DocumentPlaceIn(NetworkName network) =>

@@ -13,7 +13,9 @@ internal static class VersionRules
     private static readonly Comparer<EntryHead> ByLegacyOrder = Comparer<EntryHead>.Create(CompareAsLegacy);
     private static readonly Comparer<EntryHead> ByRank = Comparer<EntryHead>.Create(CompareConcurrent);
 
-    /// <summary>The versions of one place that are kept. The result does not depend on their order.</summary>
+    /// <summary>The versions of one place that are kept. The result does not depend on the order in which they came.</summary>
+    /// <param name="versions">Those that were kept before, and then perhaps a new one.</param>
+    /// <param name="origins">What has been deleted.</param>
     public static IReadOnlyList<EntryHead> Keep(IReadOnlyList<EntryHead> versions, Origins origins)
     {
         if (versions is [{ Kind: DocumentKind.Removal }, ..])
@@ -24,17 +26,24 @@ internal static class VersionRules
 
         EntryHead? legacy = LegacyWinner(alive.Where(version => version.Causality is null));
         List<EntryHead> kept = [.. alive.Where(version => version.Causality is not null && !(legacy is not null && Deletes(legacy, version))
-            && !alive.Exists(other => Replaces(other, version)))];
+            && !(version == alive[^1] ? alive.Exists(other => Replaces(other, version)) : Replaces(alive[^1], version)))];
         if (legacy is not null && IsNeeded(legacy, kept, origins))
             kept.Add(legacy);
         return kept;
     }
 
     /// <summary>The values of a place: the winner, then the concurrent ones that lose to it.</summary>
-    public static IReadOnlyList<EntryHead> Visible(IReadOnlyList<EntryHead> versions) => versions is [{ IsDeleted: false, IsExpired: false }]
-        ? versions
-        : [.. versions.Where(version => version is { IsDeleted: false, IsExpired: false } && !versions.Any(other => Hides(other, version)))
-            .OrderDescending(ByRank)];
+    public static IReadOnlyList<EntryHead> Visible(IReadOnlyList<EntryHead> versions)
+    {
+        if (versions is [{ IsDeleted: false, IsExpired: false }])
+            return versions;
+        EntryHead? legacy = versions.FirstOrDefault(version => version.Causality is null);
+        return [.. versions.Where(version => version is { IsDeleted: false, IsExpired: false } && !IsHidden(version)).OrderDescending(ByRank)];
+
+        bool IsHidden(EntryHead version) => version == legacy
+            ? versions.Any(other => other != legacy && Covers(other, legacy))
+            : legacy is { IsDeleted: false } && legacy.Lineage == version.Lineage && !Covers(version, legacy);
+    }
 
     /// <summary>The one version that a peer of version 0.2.0 keeps of these.</summary>
     public static EntryHead? LegacyWinner(IEnumerable<EntryHead> versions) => versions.Max(ByLegacyOrder);
@@ -80,13 +89,6 @@ internal static class VersionRules
         || (causal.Lineage == legacy.Lineage
             && (CompareAsLegacy(causal, legacy) > 0 || IsSameWrite(causal, legacy)
                 || causal.Parent == EntryHead.IdOf(new(legacy.Writer, legacy.Time))));
-
-    private static bool Hides(EntryHead one, EntryHead other) => (one.Causality, other.Causality) switch
-    {
-        (not null, null) => Covers(one, other),
-        (null, not null) => !one.IsDeleted && one.Lineage == other.Lineage && !Covers(other, one),
-        _ => false,
-    };
 
     private static bool IsNeeded(EntryHead legacy, List<EntryHead> causal, Origins origins)
     {

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 internal sealed class DocumentViews
 {
     // Members that block different owners need a view each; one that was dropped is computed again.
-    private const int MostViews = 8;
+    private const int MostViews = 32;
 
     private readonly DocumentBook _book;
     private readonly List<DocumentView> _views = [];

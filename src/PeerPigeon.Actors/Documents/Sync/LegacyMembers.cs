@@ -79,7 +79,8 @@ internal sealed class LegacyMembers(
     private void Copy(EntryHead winner, long life, Writers writers)
     {
         bool isOurs = mesh.Ports.Key?.Id.SameBytes(winner.Owner ?? winner.Writer) == true;
-        if ((winner.Owner is not null && !isOurs) || book.Cache.Find(winner)?.Entry is not { } entry)
+        if ((winner.Owner is not null && !isOurs) || book.Cache.Find(winner)?.Entry is not { } entry
+            || entry.Value.Utf8.Length > mesh.Settings.Documents.ValueBytes)
             return;
         DocumentEntry copy = DocumentEntry.Create(
             entry.Key, entry.Value, entry.Writer, entry.Time, life, entry.IsPrivate, entry.Kind, entry.Item, entry.Parts, entry.Past);

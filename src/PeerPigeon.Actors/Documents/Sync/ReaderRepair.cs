@@ -54,7 +54,7 @@ internal sealed class ReaderRepair(
         if (wrong is not null)
         {
             _underWay.Add(place);
-            enqueue(new Rewrite(wrong.Description.Label!, place, wrong.Id), answer =>
+            enqueue(new Rewrite(wrong.Description.Label ?? wrong.Name, place, wrong.Id), answer =>
             {
                 _underWay.Remove(place);
                 if (answer is not MeshProtocol.Refused)

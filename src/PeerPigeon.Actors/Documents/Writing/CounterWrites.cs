@@ -24,8 +24,9 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
     public Total Get(string name)
     {
         DhtKey key = names.CollectionKey(name);
-        return new(SumsOf(key).Where(one => !IsCleared(one.Sum, one.Mark))
-            .Sum(one => AmountOf(one.Sum, name) - (one.Mark is null ? 0 : AmountOf(one.Mark, name))));
+        decimal total = SumsOf(key).Where(one => !IsCleared(one.Sum, one.Mark))
+            .Sum(one => (decimal)AmountOf(one.Sum, name) - (one.Mark is null ? 0 : AmountOf(one.Mark, name)));
+        return new((long)Math.Clamp(total, long.MinValue / 2, long.MaxValue / 2));
     }
 
     /// <summary>Adds to a counter, and ends with <see cref="Total"/>.</summary>

@@ -38,9 +38,10 @@ internal sealed class DocumentWrites(
             return;
         }
 
+        bool isOwnDefault = held is { Causality.IsProvisional: true } && held.Writer.SameBytes(mesh.Self);
         VersionRequest request = new(key)
         {
-            IsProvisional = !catchUp.HasCompared && (store.Options.IfVersion == "" || held?.Causality?.IsProvisional == true),
+            IsProvisional = !catchUp.HasCompared && (store.Options.IfVersion == "" || isOwnDefault),
             Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
         };
         // Tabs go on reading what began as theirs.

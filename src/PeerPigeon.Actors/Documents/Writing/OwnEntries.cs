@@ -48,7 +48,9 @@ internal sealed class OwnEntries(
     {
         EntryHead[] replaced =
             [.. entries.SelectMany(head => book.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
-        replaced = [.. replaced.Union(replaced.SelectMany(book.PartsOf))];
+        // A copy for members of version 0.2.0 shares its parts with the original, which may stay.
+        IEnumerable<EntryHead> staying = replaced.Where(head => head.Parts > 0).SelectMany(head => book.Table.At(head.Place)).Except(replaced);
+        replaced = [.. replaced, .. replaced.SelectMany(book.PartsOf).Except(staying.SelectMany(book.PartsOf))];
         if (!entries.All(head => head.IsDeletion) && !book.Replica.HasRoom(entries, replaced))
         {
             makeRoom();
