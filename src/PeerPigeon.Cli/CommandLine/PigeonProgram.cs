@@ -23,12 +23,23 @@ internal static class PigeonProgram
 {
     private const int BrokenPipe = 32;      // EPIPE, on Linux and macOS alike
 
+    private static readonly (string Name, Func<Surroundings, Command> Create)[] Verbs =
+    [
+        ("demo", DemoCommand.Create), ("hub", HubCommand.Create), ("join", JoinCommand.Create), ("networks", NetworksCommand.Create),
+        ("status", StatusCommand.Create), ("peers", PeersCommand.Create), ("send", SendCommand.Create), ("dm", DirectCommand.Create),
+        ("dht", DhtCommand.Create), ("store", StoreCommand.Create), ("bridge", BridgeCommand.Create), ("grant", GrantCommand.Create),
+        ("key", KeyCommand.Create), ("sim", SimCommand.Create), ("lab", LabCommand.Create), ("clients", ClientsCommand.Create),
+        ("bench", BenchCommand.Create), ("doctor", DoctorCommand.Create),
+    ];
+
     public static async Task<int> RunAsync(string[] arguments, Surroundings around)
     {
         try
         {
             // No response files: an argument that begins with @ is that argument.
-            ParseResult parsed = Create(around).Parse(Spelled(arguments), new ParserConfiguration { ResponseFileTokenReplacer = null });
+            arguments = Spelled(arguments);
+            ParseResult parsed = Create(around, arguments.FirstOrDefault())
+                .Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
             if (parsed.Errors.Count > 0 || ParseErrors.NamesNoVerb(parsed))
                 throw new CliException(ExitCodes.Unusable, ParseErrors.Describe(parsed));
 
@@ -69,28 +80,15 @@ internal static class PigeonProgram
         _ => arguments,
     };
 
-    internal static RootCommand Create(Surroundings around)
+    /// <param name="around">The process.</param>
+    /// <param name="only">The verb that is about to run. If it is one, the others are not built.</param>
+    internal static RootCommand Create(Surroundings around, string? only = null)
     {
         RootCommand root = new("PeerPigeon: named networks of peers. Start with `pigeon demo`.");
         root.Directives.Clear();
-        root.Subcommands.Add(DemoCommand.Create(around));
-        root.Subcommands.Add(HubCommand.Create(around));
-        root.Subcommands.Add(JoinCommand.Create(around));
-        root.Subcommands.Add(NetworksCommand.Create(around));
-        root.Subcommands.Add(StatusCommand.Create(around));
-        root.Subcommands.Add(PeersCommand.Create(around));
-        root.Subcommands.Add(SendCommand.Create(around));
-        root.Subcommands.Add(DirectCommand.Create(around));
-        root.Subcommands.Add(DhtCommand.Create(around));
-        root.Subcommands.Add(StoreCommand.Create(around));
-        root.Subcommands.Add(BridgeCommand.Create(around));
-        root.Subcommands.Add(GrantCommand.Create(around));
-        root.Subcommands.Add(KeyCommand.Create(around));
-        root.Subcommands.Add(SimCommand.Create(around));
-        root.Subcommands.Add(LabCommand.Create(around));
-        root.Subcommands.Add(ClientsCommand.Create(around));
-        root.Subcommands.Add(BenchCommand.Create(around));
-        root.Subcommands.Add(DoctorCommand.Create(around));
+        bool isNamed = Array.Exists(Verbs, known => known.Name == only);
+        foreach ((_, Func<Surroundings, Command> create) in Verbs.Where(known => !isNamed || known.Name == only))
+            root.Subcommands.Add(create(around));
         root.Subcommands.Add(CompletionCommand.Create(around, () => root));
 
         HelpOption help = root.Options.OfType<HelpOption>().Single();

@@ -37,7 +37,7 @@ internal static partial class GivenValue
             {
                 (null, null) => throw Unusable(verb, "no value given; write VALUE, - for standard input, or --file FILE"),
                 ("-", null) => Typed(await ReadAllAsync(around.In, stop), "standard input", isText),
-                (string text, null) => isText ? new JValue(text) : Typed(verb, text, around),
+                (string text, null) => isText ? new JValue(text) : JsonText.Typed(text),
                 (null, { } file) => await ReadFileAsync(file, isText, stop),
                 _ => throw Unusable(verb, "VALUE and --file exclude one another; leave one of them out"),
             };
@@ -78,15 +78,6 @@ internal static partial class GivenValue
         return !isText && BrokenJson(text, value) is { } fault
             ? throw new MeshException(MeshErrors.BadContent, $"{source} begins like JSON, and is none: {fault}; correct it, or add --text")
             : value;
-    }
-
-    // People type texts such as "[draft] plan" there, so it is stored all the same.
-    private static JToken Typed(string verb, string text, Surroundings around)
-    {
-        JToken value = JsonText.Typed(text);
-        if (text.StartsWith('{') && BrokenJson(text, value) is { } fault)
-            around.Error.WriteLine($"pigeon {verb}: warning: VALUE is no JSON ({fault}), so it is taken as a text");
-        return value;
     }
 
     // Where something that was read as a text, and begins like an object or an array, stops being JSON; null if it is anything else.
