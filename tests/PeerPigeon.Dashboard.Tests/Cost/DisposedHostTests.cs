@@ -91,6 +91,7 @@ public sealed class DisposedHostTests : IDisposable
         foreach (string name in (string[])["", "a"])
             await meshes.Get(name).ConnectAsync(new(host.Url));
         await meshes.Get("").SendMessageAsync("over a link");
+        await meshes.Get("").Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(2));
         foreach (string path in (string[])["/api/status", "/health/ready", "/metrics", "/pigeon/network", "/pigeon/hub"])
             Assert.Equal(HttpStatusCode.OK, (await host.GetAsync(path)).Status);
         return new(host.Services.GetRequiredService<ActorSystem>());
