@@ -12,6 +12,7 @@ internal sealed class DocumentLedger : WorldObserver
     private readonly SortedDictionary<string, List<DocumentEntry>> _versions = new(StringComparer.Ordinal);
     private readonly HashSet<string> _deletedKeys = new(StringComparer.Ordinal);
     private readonly HashSet<(PeerId? Owner, Dot Origin)> _ended = [];
+    private readonly HashSet<ulong> _spread = [];
 
     /// <summary>The versions whose writes were acknowledged.</summary>
     public List<DocumentEntry> Written { get; } = [];
@@ -44,6 +45,9 @@ internal sealed class DocumentLedger : WorldObserver
             && others.Any(other => other.Causality?.Seen.Any(seen => seen.Replica == dot.Replica && seen.Number >= dot.Number) == true);
     }
 
+    /// <summary>Whether a version has reached a peer other than its writer.</summary>
+    public bool HasSpread(DocumentEntry version) => _spread.Contains(version.Id);
+
     /// <summary>Whether removals have ended all origins of a version.</summary>
     public bool HasEnded(DocumentEntry version) => version.Causality?.Origins.All(origin => _ended.Contains((version.Key.Owner, origin))) == true;
 
@@ -53,6 +57,8 @@ internal sealed class DocumentLedger : WorldObserver
             End(removal);
         if (kept.Entry is not { Entry: { Kind: DocumentKind.Document } entry })
             return;
+        if (entry.Writer != peer.Id)
+            _spread.Add(entry.Id);
         if (!_versions.TryGetValue(entry.Key.Stored, out List<DocumentEntry>? versions))
             _versions[entry.Key.Stored] = versions = [];
         if (!versions.Exists(known => known.Id == entry.Id))

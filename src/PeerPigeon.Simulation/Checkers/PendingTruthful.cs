@@ -14,7 +14,8 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, D
 
     public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
-        if (kept.Entry is not { Entry: { Kind: DocumentKind.Document, IsDeleted: false } entry })
+        // An entry of another writer is pending only if a liar planted it.
+        if (kept.Entry is not { Entry: { Kind: DocumentKind.Document, IsDeleted: false } entry } || entry.Writer != peer.Id)
             return;
         if (kept.IsPending)
             _pending.Add((peer.Index, entry.Fingerprint));

@@ -20,7 +20,11 @@ internal sealed class DocumentHistory
     private static readonly string[] Documents = ["config", "notes"], Fields = ["x", "y"];
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Answer = TimeSpan.FromMinutes(2), Meeting = TimeSpan.FromSeconds(20);
 
+    // The cases of Act that a history uses: all, or those of one type, so that its calls collide often.
+    private static readonly (int From, int To)[] CallRanges = [(0, 16), (0, 16), (0, 6), (9, 12), (12, 15)];
+
     private readonly Story _story;
+    private readonly (int From, int To) _calls;
     private readonly Member[] _members;
     private readonly List<string> _log = [];
     private readonly SortedDictionary<string, int> _totals = new(StringComparer.Ordinal);
@@ -29,7 +33,7 @@ internal sealed class DocumentHistory
 
     private DocumentHistory(Story story)
     {
-        (_story, _key) = (story, NetworkKey.Create(story.Chance));
+        (_story, _key, _calls) = (story, NetworkKey.Create(story.Chance), story.Pick(CallRanges));
         _members = [.. Enumerable.Range(0, 4).Select(_ => new Member(story.World.Add(
             new() { NetworkName = Story.Name("vault"), AllowGlobalFallback = false, NetworkKey = _key.ToText() }, TimeSpan.Zero)))];
     }
@@ -78,7 +82,7 @@ internal sealed class DocumentHistory
         IMeshStorage storage = member.Peer.Mesh.Storage;
         (string document, string field, int element, int value) = (_story.Pick(Documents), _story.Pick(Fields), Chance.Next(3), _operations + 1);
         StoreOptions shared = new() { Space = DocumentSpace.Shared };
-        switch (Chance.Next(16))
+        switch (Chance.Next(_calls.From, _calls.To))
         {
             case < 2 when DocumentModel.Values(member.Known, document).IsEmpty:
                 Write(member, document, isConditional: true, () => storage.StoreAsync(document, value, shared with { IfVersion = "" }));

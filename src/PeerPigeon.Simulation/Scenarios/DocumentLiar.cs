@@ -105,5 +105,7 @@ internal sealed class DocumentLiar
             item: (Old(owned)?.Causality?.Origins[0].Replica ?? 0).ToString("x16", CultureInfo.InvariantCulture))
         .With(signature: null, new(new(Replica: 1, _next), Clock: 0));
 
-    private DocumentEntry? Old(DhtKey key) => _ledger.VersionsOf(key.Stored).FirstOrDefault(version => !_owners.IsForbidden(version));
+    // A version that has never left its writer cannot be replayed.
+    private DocumentEntry? Old(DhtKey key) =>
+        _ledger.VersionsOf(key.Stored).FirstOrDefault(version => _ledger.HasSpread(version) && !_owners.IsForbidden(version));
 }
