@@ -47,7 +47,7 @@ public sealed record DocumentMessage(
     /// <summary>The sender's clock, in milliseconds since 1970.</summary>
     internal long? Now { get; init; }
 
-    /// <summary>Pairs <see cref="DocumentStep.Confirmed"/> with its question.</summary>
+    /// <summary>Pairs an answer with its request.</summary>
     internal int? Request { get; init; }
 
     /// <summary>With <see cref="DocumentStep.Leaves"/>: whether the sender has compared itself. With a confirmation: whether it has a disk.</summary>

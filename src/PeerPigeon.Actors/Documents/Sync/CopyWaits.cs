@@ -24,7 +24,11 @@ internal sealed class CopyWaits(
     // Members that are asked beyond the number that is needed, and rounds for which gossip is trusted to bring the writes.
     private const int Spare = 3, RoundsOfGossip = 4;
 
+    // Keeps a request near 6 kB, which a slow line carries before it is repeated.
+    private const int PlacesPerRequest = 512;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10), LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<int, Wait> _waits = [];
     private readonly Dictionary<int, long> _confirmed = [];      // for a number of members, the last write that so many have
@@ -84,14 +88,19 @@ internal sealed class CopyWaits(
 
     private void Ask(Wait wait, PeerId member)
     {
+        if (clock.Now < wait.Unanswered.GetValueOrDefault(member))
+            return;
+        wait.Unanswered[member] = clock.Now + RequestTimeout;
         if (!wait.Remaining.TryGetValue(member, out SortedSet<ulong>? places))
             wait.Remaining[member] = places = [.. wait.Places];
-        ImmutableArray<ulong> numbers = [.. places.SelectMany(book.Table.At).Select(NumberOf).Take(DocumentMessage.MaxNumbers)];
+        ImmutableArray<ulong> numbers =
+            [.. places.Take(PlacesPerRequest).SelectMany(book.Table.At).Select(NumberOf).Take(DocumentMessage.MaxNumbers)];
         say(member, new(DocumentStep.Confirm, [], numbers, []) { IsCausal = true, Request = wait.Id });
     }
 
     private void OnConfirmed(Wait wait, PeerId member, SortedSet<ulong> places, DocumentMessage message)
     {
+        wait.Unanswered.Remove(member);
         if (!message.IsSettled)
         {
             wait.WithoutDisk.Add(member);
@@ -100,7 +109,7 @@ internal sealed class CopyWaits(
 
         HashSet<ulong> confirmed = [.. message.Numbers];
         ulong[] done =
-            [.. places.Take(DocumentMessage.MaxNumbers).Where(place => book.Table.At(place).All(head => confirmed.Contains(NumberOf(head))))];
+            [.. places.Take(PlacesPerRequest).Where(place => book.Table.At(place).All(head => confirmed.Contains(NumberOf(head))))];
         places.ExceptWith(done);
         pending.OnShared(done.SelectMany(book.Table.At));
         if (wait.Copies >= wait.Members)
@@ -138,6 +147,9 @@ internal sealed class CopyWaits(
 
         /// <summary>For each member that was asked, the places that it has not confirmed.</summary>
         public Dictionary<PeerIdentity, SortedSet<ulong>> Remaining { get; } = [];
+
+        /// <summary>For each member with an outstanding request, when it may be repeated.</summary>
+        public Dictionary<PeerIdentity, DateTimeOffset> Unanswered { get; } = [];
 
         public HashSet<PeerIdentity> WithoutDisk { get; } = [];
 

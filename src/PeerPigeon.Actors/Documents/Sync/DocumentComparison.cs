@@ -19,14 +19,16 @@ namespace PeerPigeon.Actors;
 internal sealed class DocumentComparison(
     DocumentBook book, DocumentViews views, PendingEntries pending, IComparisonHost host, IActorClock clock, Random random)
 {
-    /// <summary>How long an answer is awaited.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
-
     private const int Width = HashTree.Width, MostBranches = 8, MostVersions = 512, MostOfLeaf = DocumentMessage.MaxNumbers / 4, MostAsked = 256;
-    private const int MostFruitless = 16;
+    private const int MaxIdleRounds = 16;
+
+    // The timeout doubles when an answer arrives late, as on a slow line, and halves with each completed comparison.
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5), MaxTimeout = TimeSpan.FromSeconds(80);
 
     private readonly SortedDictionary<PeerId, DateTimeOffset> _asked = [];
     private Round? _round;
+    private TimeSpan _timeout = MinTimeout;
+    private int _request;
 
     /// <summary>Whether a comparison that we began is under way.</summary>
     public bool IsUnderWay => _round is not null && clock.Now < _round.Until;
@@ -37,7 +39,12 @@ internal sealed class DocumentComparison(
     /// <summary>Another member said something.</summary>
     public void On(PeerId from, DocumentMessage message)
     {
-        Round? round = _round?.Other == from && _round.IsCausal == message.IsCausal ? _round : null;
+        // Version 0.2.0 does not echo the request number, so any of its answers counts as current.
+        Round? round = _round?.Other == from && _round.IsCausal == message.IsCausal && (!message.IsCausal || message.Request == _request)
+            ? _round
+            : null;
+        if (round is null && message is { Step: DocumentStep.Leaves or DocumentStep.Entries, Request: not null } && _asked.ContainsKey(from))
+            _timeout = TimeSpan.FromTicks(Math.Min(2 * _timeout.Ticks, MaxTimeout.Ticks));
         switch (message.Step)
         {
             case DocumentStep.Branches when message.Numbers.Length == Width: AnswerBranches(from, message); break;
@@ -52,8 +59,9 @@ internal sealed class DocumentComparison(
         if (round != _round)
             return;
         DocumentView view = views.For(round.IsCausal, round.Without);
-        (round.Until, round.LastWrite) = (clock.Now + Timeout, pending.LastWrite);
-        Say(round.Other, view, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
+        (round.Until, round.LastWrite) = (clock.Now + _timeout, pending.LastWrite);
+        _request = (_request + 1) % int.MaxValue;
+        Say(round.Other, view, _request, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
     }
 
     private void AnswerBranches(PeerId from, DocumentMessage message)
@@ -61,7 +69,7 @@ internal sealed class DocumentComparison(
         DocumentView view = ViewFor(message);
         IReadOnlyList<ulong> ours = view.Tree.Branches();
         ImmutableArray<int> differing = [.. From(message.Places.FirstOrDefault()).Where(branch => ours[branch] != message.Numbers[branch])];
-        Say(from, view, new(DocumentStep.Leaves, differing, [.. differing.Take(MostBranches).SelectMany(view.Tree.LeavesOf)], [])
+        Say(from, view, message.Request, new(DocumentStep.Leaves, differing, [.. differing.Take(MostBranches).SelectMany(view.Tree.LeavesOf)], [])
         {
             IsSettled = message.IsCausal && host.HasCompared,
         });
@@ -77,7 +85,7 @@ internal sealed class DocumentComparison(
             return;
         }
 
-        (round.Until, round.IsOtherSettled) = (clock.Now + Timeout, message.IsSettled || !round.IsCausal);
+        (round.Until, round.IsOtherSettled) = (clock.Now + _timeout, message.IsSettled || !round.IsCausal);
         // Where nothing differs the other has what we have.
         pending.OnShared(From(0).Except(message.Places).SelectMany(branch => pending.In(branch, round.LastWrite)).Where(view.Includes));
         var leaves = ImmutableArray.CreateBuilder<int>();
@@ -104,7 +112,7 @@ internal sealed class DocumentComparison(
         }
 
         Ask(round.Other);
-        Say(round.Other, view, new(DocumentStep.Versions, leaves.ToImmutable(), versions.ToImmutable(), []));
+        Say(round.Other, view, _request, new(DocumentStep.Versions, leaves.ToImmutable(), versions.ToImmutable(), []));
     }
 
     private void AnswerVersions(PeerId from, DocumentMessage message)
@@ -132,7 +140,7 @@ internal sealed class DocumentComparison(
         wanted.AddRange(theirs.Keys.Where(number => !ours.Contains(number) && book.Wants(number)));
         if (wanted.Count > 0)
             Ask(from);
-        Say(from, view, new(DocumentStep.Entries, [], [.. wanted.Take(DocumentMessage.MaxEntries)], Pack(view, lacking)));
+        Say(from, view, message.Request, new(DocumentStep.Entries, [], [.. wanted.Take(DocumentMessage.MaxEntries)], Pack(view, lacking)));
     }
 
     private void OnEntries(PeerId from, Round? round, DocumentMessage message)
@@ -142,18 +150,18 @@ internal sealed class DocumentComparison(
         int taken = host.Take(from, message);
         if (round is null)
             return;
-        round.Until = clock.Now + Timeout;
+        round.Until = clock.Now + _timeout;
         DocumentView view = views.For(round.IsCausal, round.Without);
         ImmutableArray<RawJson> entries = Pack(view, message.Numbers);
         if (!entries.IsEmpty)
-            Say(from, view, new(DocumentStep.Entries, [], [], entries));
+            Say(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
         // What one side refuses, for lack of room, would be exchanged for ever.
         bool isNews = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
         round.LastWanted = message.Numbers;
         // A round also brings nothing if another member has sent the same meanwhile, so catching up needs several such rounds.
-        round.Fruitless = isNews ? 0 : round.Fruitless + 1;
+        round.IdleRounds = isNews ? 0 : round.IdleRounds + 1;
         round.Start = isNews ? round.Start : random.Next();
-        if (round.Fruitless < (host.HasCompared ? 1 : MostFruitless))
+        if (round.IdleRounds < (host.HasCompared ? 1 : MaxIdleRounds))
             clock.Once("compare-on", TimeSpan.Zero, () => GoOn(round));
         else
             End(round);
@@ -161,7 +169,7 @@ internal sealed class DocumentComparison(
 
     private void End(Round round)
     {
-        _round = null;
+        (_round, _timeout) = (null, TimeSpan.FromTicks(Math.Max(_timeout.Ticks / 2, MinTimeout.Ticks)));
         host.OnCompared(round.Other, round.IsOtherSettled);
     }
 
@@ -169,8 +177,10 @@ internal sealed class DocumentComparison(
     private DocumentView ViewFor(DocumentMessage message) =>
         views.For(message.IsCausal, message.IsCausal ? [.. message.Without.Union(host.Blocked).Order().Take(DocumentMessage.MaxNumbers)] : []);
 
-    private void Say(PeerId to, DocumentView view, DocumentMessage message) => host.Say(
-        to, message with { IsCausal = view.IsCausal, Without = message.Step == DocumentStep.Entries ? [] : view.Without });
+    private void Say(PeerId to, DocumentView view, int? request, DocumentMessage message) => host.Say(to, message with
+    {
+        IsCausal = view.IsCausal, Request = view.IsCausal ? request : null, Without = message.Step == DocumentStep.Entries ? [] : view.Without,
+    });
 
     private static IEnumerable<int> From(int first) => Enumerable.Range(0, Width).Select(step => (int)(((uint)first + (uint)step) % Width));
 
@@ -190,7 +200,7 @@ internal sealed class DocumentComparison(
     {
         if (_asked.Count >= MostAsked)
             _asked.Clear();
-        _asked[peer] = clock.Now + Timeout;
+        _asked[peer] = clock.Now + MaxTimeout;
     }
 
     // A comparison that this peer drives. Start says where it looks first.
@@ -203,7 +213,7 @@ internal sealed class DocumentComparison(
         public int Start { get; set; } = start;
 
         /// <summary>Rounds in a row that exchanged nothing new.</summary>
-        public int Fruitless { get; set; }
+        public int IdleRounds { get; set; }
 
         public required ImmutableArray<ulong> Without { get; set; }
 
