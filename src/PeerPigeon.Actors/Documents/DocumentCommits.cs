@@ -4,10 +4,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Writes entries down. One commit covers many.</summary>
+/// <summary>Commits entries to the storage in batches.</summary>
 /// <remarks>
-/// What others wrote is in the book already; it is the backlog, and is tried again when the disk fails. What is written here is nowhere before it is
-/// durable, and is refused then. After a failure each write has a commit of its own, so that a deletion never fails for what does not fit.
+/// Remote entries are visible before they are committed; they form the backlog, which is retried after a failure. A local write becomes visible only
+/// once it is durable, and is refused if its commit fails. After a failure each write is committed separately, so that a deletion does not fail
+/// because other entries do not fit.
 /// </remarks>
 /// <param name="storage">Where they are kept.</param>
 /// <param name="book">Has the entries.</param>
@@ -20,7 +21,7 @@ internal sealed class DocumentCommits(
 {
     // Of entries that one commit loads: those of the backlog, and those that a write replaces.
     private const long BytesPerCommit = 4 << 20;
-    
+
     // After a failure the backlog is written in pieces of so many places. They double with each success, until commits are as before.
     private const int FirstPiece = 16, LastPiece = 4096;
 

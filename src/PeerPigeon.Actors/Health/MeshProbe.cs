@@ -49,9 +49,6 @@ public static class MeshProbe
     /// <summary>Why records could not be written to disk the last time; null: they could, or are kept in memory alone.</summary>
     public static string? StorageFaultOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageFault();
 
-    /// <summary>Whether the mesh may still lack documents that its network has.</summary>
-    public static bool IsCatchingUp(IPeerPigeonMesh mesh) => mesh is PeerPigeonMesh { Storage.CatchUp: CatchUpState.Pending };
-
     /// <summary>Says that the store of documents, its file or its disk is nearly full; null: none is.</summary>
     public static string? StorageShortageOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageShortage;
 

@@ -67,7 +67,8 @@ internal sealed class MeshHealth
                 : "waiting";
         }
 
-        if (detail is "ready" or "grace" && MeshProbe.IsCatchingUp(_mesh))
+        // Other implementations of the mesh may have no storage.
+        if (detail is "ready" or "grace" && _mesh is PeerPigeonMesh { Storage.CatchUp: CatchUpState.Pending })
             detail = "syncing";
         return new(detail is "ready" or "grace", detail, status.Connected, status.ConnectedCount, MeshProbe.StorageFaultOf(_mesh))
         {
