@@ -99,6 +99,7 @@ public sealed class HealthTests
         await using TwoPeers peers = await TwoPeers.StartAsync(
             directory.Path, static services => services.AddHealthChecks().AddPeerPigeon("first"), "peerpigeon.dht.store.file-bytes = 65536");
         await peers.LinkedAsync();
+        await peers.First.Storage.WaitUntilCaughtUpAsync(TimeSpan.FromMinutes(2));
         for (var i = 0; i < 40 && MeshProbe.StorageFaultOf(peers.First) is null; i++)
         {
             try
