@@ -15,14 +15,11 @@ internal sealed class DiskReserve(string path)
     {
         if (_isWhole || (_isWhole = new FileInfo(path) is { Exists: true, Length: Bytes }))
             return;
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, PreallocationSize = Bytes };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            using (FileStream file = new($"{path}.new", options))
+            using (FileStream file = PrivateFiles.Create($"{path}.new", FileMode.Create, Bytes))
                 file.SetLength(Bytes);
-            File.Move($"{path}.new", path, overwrite: true);
+            PrivateFiles.Move($"{path}.new", path, overwrite: true);
             _isWhole = true;
         }
         catch (IOException error)

@@ -60,6 +60,9 @@ internal static class SqliteFileOpener
                 throw new SqliteException(fault, SqliteFaults.Corrupt);
             Run(connection, "PRAGMA journal_mode = WAL");
             Run(connection, $"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
+            // On macOS only F_FULLFSYNC empties the drive's cache. Checkpoints always need it, or a power failure could damage the file.
+            Run(connection, $"PRAGMA fullfsync = {(options.Sync == DiskSync.Full ? "ON" : "OFF")}");
+            Run(connection, "PRAGMA checkpoint_fullfsync = ON");
             Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA journal_size_limit = {LogBytes}"));
             MakeSchema(connection, layout);      // before the limit: a migration needs room for both layouts
             Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {options.MaxFileBytes / PageBytes}"));
@@ -77,12 +80,9 @@ internal static class SqliteFileOpener
     {
         if (File.Exists(file))
             return;
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         try
         {
-            using (new FileStream(file, options))
+            using (PrivateFiles.Create(file, FileMode.CreateNew))
             {
                 // An empty file is an empty database.
             }
@@ -142,9 +142,9 @@ internal static class SqliteFileOpener
                 continue;
             try
             {
-                File.Move(file, aside);
+                PrivateFiles.Move(file, aside);
                 if (File.Exists($"{file}-wal"))
-                    File.Move($"{file}-wal", $"{aside}-wal");
+                    PrivateFiles.Move($"{file}-wal", $"{aside}-wal");
                 File.Delete($"{file}-shm");
                 return aside;
             }

@@ -4,6 +4,7 @@ using System.Text;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
+using PeerPigeon.Storage;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
@@ -45,7 +46,7 @@ public sealed class PeerState : IDisposable
     public static PeerState Open(string directory)
     {
         string full = Path.GetFullPath(directory);
-        StateFiles.MakeDirectory(full);
+        PrivateFiles.CreateDirectory(full);
         FileStream taken = Take(full);
         EcdsaPeerKey? key = null;
         try

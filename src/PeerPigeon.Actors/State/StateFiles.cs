@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors;
 
@@ -11,14 +12,6 @@ internal static class StateFiles
 
     private const int MostSetAside = 1000;
 
-    public static void MakeDirectory(string directory)
-    {
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(directory);
-        else
-            Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-    }
-
     /// <summary>Writes beside the file, to the disk, and then puts it in the file's place: whoever reads sees the old or the new content.</summary>
     /// <param name="file">The file.</param>
     /// <param name="content">All that it is to hold.</param>
@@ -28,16 +21,13 @@ internal static class StateFiles
         string draft = file + ".new";
         // A draft that a crash left may have another owner's rights.
         File.Delete(draft);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using (var stream = new FileStream(draft, options))
+        using (FileStream stream = PrivateFiles.Create(draft, FileMode.CreateNew))
         {
             stream.Write(content);
             stream.Flush(flushToDisk: true);
         }
 
-        File.Move(draft, file, replace);
+        PrivateFiles.Move(draft, file, replace);
         FlushDirectory(Path.GetDirectoryName(file)!);
     }
 
@@ -56,7 +46,7 @@ internal static class StateFiles
             string aside = $"{file}.damaged-{n}";
             if (Path.Exists(aside))
                 continue;
-            File.Move(file, aside);
+            PrivateFiles.Move(file, aside);
             FlushDirectory(Path.GetDirectoryName(file)!);
             return aside;
         }

@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
 using System.Text;
+using System.Text.RegularExpressions;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Terminal;
 using PeerPigeon.Protocol;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Join;
 
 /// <summary>Writes what members send as streams into one directory. No name of theirs leads out of it, and nothing is overwritten.</summary>
-internal sealed class FileReceiver : IDisposable
+internal sealed partial class FileReceiver : IDisposable
 {
     /// <summary>Bytes of one file, 4 GiB; a longer one is given up. More: one neighbour can fill more of the disk.</summary>
     public const long MaxFileBytes = 4L << 30;
@@ -55,10 +57,16 @@ internal sealed class FileReceiver : IDisposable
                 c => !char.IsControl(c)
                     && !Path.GetInvalidFileNameChars().Contains(c) && c is not ('\\' or ':' or '*' or '?' or '"' or '<' or '>' or '|')))
             .Trim();
-        if (safe.Trim('.').Length == 0)
-            safe = $"stream-{string.Concat(id.Where(char.IsAsciiLetterOrDigit).TakeLast(8))}";
-        else if (safe[0] == '.')
-            safe = $"_{safe}";      // shells and tools run hidden files such as .bashrc and .env unasked
+        safe = Shorten(safe).TrimEnd('.', ' ');      // Windows drops dots and spaces at the end
+        if (safe.Length == 0)
+            return $"stream-{string.Concat(id.Where(char.IsAsciiLetterOrDigit).TakeLast(8))}";
+
+        // Shells and tools run hidden files such as .bashrc and .env unasked. On Windows, NUL.txt and COM1 are devices.
+        return safe[0] == '.' || DeviceName().IsMatch(safe) ? Shorten($"_{safe}").TrimEnd('.', ' ') : safe;
+    }
+
+    private static string Shorten(string safe)
+    {
         string ending = Path.GetExtension(safe) is { Length: < 12 } extension ? extension : "";
         if (Encoding.UTF8.GetByteCount(safe) <= MaxNameBytes)
             return safe;
@@ -90,6 +98,11 @@ internal sealed class FileReceiver : IDisposable
             return false;
         }
     }
+
+    [GeneratedRegex(
+        @"^(CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(COM|LPT)[0-9¹²³]) *(\.|$)",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    private static partial Regex DeviceName();
 
     private static IOException TooLong() => new($"it exceeds {ProgressText.Bytes(MaxFileBytes)}, the most that one file may have; split it");
 
@@ -201,7 +214,7 @@ internal sealed class FileReceiver : IDisposable
             string path = Path.Combine(_directory, i == 1 ? name : $"{stem} ({i}){name[stem.Length..]}");
             try
             {
-                File.Move(part, path);
+                PrivateFiles.Move(part, path);
                 return path;
             }
             catch (IOException) when (Path.Exists(path))

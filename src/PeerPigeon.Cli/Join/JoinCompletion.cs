@@ -58,7 +58,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
     {
         int start = before.IndexOf(' ', before.IndexOf(' ', StringComparison.Ordinal) + 1) + 1;
         string typed = before[start..];
-        string directory = typed[..(typed.LastIndexOf('/') + 1)];
+        string directory = typed[..(typed.LastIndexOfAny(['/', Path.DirectorySeparatorChar]) + 1)];
         try
         {
             return Matching(start, new DirectoryInfo(directory.Length == 0 ? "." : Home(directory)).EnumerateFileSystemInfos().Take(MaxFiles)
@@ -72,7 +72,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
     }
 
     /// <summary>A path as a shell would read it.</summary>
-    internal static string Home(string path) => path.StartsWith("~/", StringComparison.Ordinal)
+    internal static string Home(string path) => path is ['~', var next, ..] && (next == '/' || next == Path.DirectorySeparatorChar)
         ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
         : path;
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Storage;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Keys;
@@ -110,11 +111,8 @@ internal static class KeyCommand
         string draft = file.FullName + ".new";
         try
         {
-            FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            Write(draft, options, text);
-            Write(file.FullName, new() { Mode = FileMode.Truncate, Access = FileAccess.Write }, text);
+            Write(PrivateFiles.Create(draft, FileMode.Create), text);
+            Write(new(file.FullName, FileMode.Truncate, FileAccess.Write), text);
             File.Delete(draft);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
@@ -125,10 +123,12 @@ internal static class KeyCommand
         }
     }
 
-    private static void Write(string path, FileStreamOptions options, string text)
+    private static void Write(FileStream file, string text)
     {
-        using FileStream file = new(path, options);
-        file.Write(System.Text.Encoding.UTF8.GetBytes(text));
-        file.Flush(flushToDisk: true);
+        using (file)
+        {
+            file.Write(System.Text.Encoding.UTF8.GetBytes(text));
+            file.Flush(flushToDisk: true);
+        }
     }
 }

@@ -6,6 +6,7 @@ using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Commands;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Remote;
 
@@ -23,14 +24,11 @@ internal static class BackupFile
     public static async Task<int> WriteAsync(string path, IAsyncEnumerable<JObject> items)
     {
         string partial = $"{path}.{Environment.ProcessId}.partial";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         var count = 0;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         try
         {
-            await using (FileStream file = new(partial, options))
+            await using (FileStream file = PrivateFiles.Create(partial, FileMode.CreateNew))
             {
                 await file.WriteAsync(LineOf(new() { ["format"] = Format, ["version"] = Version }));
                 await foreach (JObject item in items)
@@ -45,7 +43,7 @@ internal static class BackupFile
                 file.Flush(flushToDisk: true);
             }
 
-            File.Move(partial, path, overwrite: true);
+            PrivateFiles.Move(partial, path, overwrite: true);
             return count;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)

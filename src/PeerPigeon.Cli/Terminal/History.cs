@@ -1,4 +1,5 @@
 using System.Text;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Terminal;
 
@@ -64,10 +65,7 @@ internal sealed class History
 
     private void Rewrite()
     {
-        FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using FileStream file = new(_path!, options);
+        using FileStream file = PrivateFiles.Create(_path!, FileMode.Create);
         using StreamWriter writer = new(file, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false));
         foreach (string line in _lines)
             writer.Write(line + "\n");
