@@ -42,7 +42,7 @@ internal sealed class StunListener : IDisposable
     {
         byte[] request = new byte[MaxRequestBytes], response = new byte[StunResponder.MaxResponseBytes];
         AddressFamily family = Address.AddressFamily;
-        SocketAddress sender = new(family, SocketAddressFormat.SizeOf(family));
+        SocketAddress sender = new(family, SocketAddressFormat.SizeOf(family)), recipient = new(family, SocketAddressFormat.SizeOf(family));
         for (var handled = 0; !_isDisposed; handled = (handled + 1) % RequestsPerTurn)
         {
             // Under a flood every receive completes at once, and the loop would keep its thread from the sessions.
@@ -51,12 +51,13 @@ internal sealed class StunListener : IDisposable
             try
             {
                 int received = await _socket.ReceiveFromAsync(request, SocketFlags.None, sender);
-                UdpAddress from = SocketAddressFormat.Read(sender.Buffer.Span, family == AddressFamily.InterNetworkV6);
+                UdpAddress from = SocketAddressFormat.TakeSender(sender, family);
                 int length = StunResponder.Respond(request.AsSpan(0, received), from, response);
                 if (length == 0 || !MayAnswer(from))
                     continue;
                 _counters.AddStunResponse();
-                await _socket.SendToAsync(response.AsMemory(0, length), SocketFlags.None, sender);
+                SocketAddressFormat.TryWrite(from, recipient.Buffer.Span, family == AddressFamily.InterNetworkV6);
+                await _socket.SendToAsync(response.AsMemory(0, length), SocketFlags.None, recipient);
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {

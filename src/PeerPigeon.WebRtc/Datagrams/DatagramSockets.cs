@@ -12,6 +12,11 @@ internal static class DatagramSockets
     /// <summary>The most datagrams that one <see cref="IDatagramSocket.Send"/> takes, whatever the socket.</summary>
     public const int MaxSegments = 50;
 
+    private const int MinBufferBytes = 256 * 1024;
+
+    // SIO_UDP_CONNRESET (ICMP "port unreachable") and SIO_UDP_NETRESET (ICMP "time exceeded").
+    private const int ConnectionResetControl = unchecked((int)0x9800_000C), NetworkResetControl = unchecked((int)0x9800_000F);
+
     /// <summary>Binds a UDP socket. On <c>[::]</c> it takes IPv4 as well; without IPv6 on the machine that means <c>0.0.0.0</c>.</summary>
     /// <param name="local">Port 0 lets the system choose.</param>
     /// <param name="preferred">What to use if the system has it.</param>
@@ -21,7 +26,7 @@ internal static class DatagramSockets
         Socket socket = Open(local);
         try
         {
-            return preferred != DatagramSocketKind.Plain && OperatingSystem.IsLinux()
+            return preferred != DatagramSocketKind.Plain && Platform.UsesLinuxFeatures
                 ? new LinuxDatagramSocket(socket, preferred == DatagramSocketKind.Segmented)
                 : new PlainDatagramSocket(socket);
         }
@@ -54,6 +59,22 @@ internal static class DatagramSockets
         return OpenExactly(new(IPAddress.Any, local.Port));
     }
 
+    /// <summary>Keeps Windows from reporting the ICMP error for an earlier datagram as a failure of the next receive.</summary>
+    public static void IgnoreUnreachable(Socket socket)
+    {
+        if (!OperatingSystem.IsWindows())
+            return;
+        try
+        {
+            socket.IOControl(ConnectionResetControl, [0, 0, 0, 0], null);
+            socket.IOControl(NetworkResetControl, [0, 0, 0, 0], null);
+        }
+        catch (SocketException)
+        {
+            // A socket provider may lack these controls. The receive loops skip such errors too, at the cost of an exception each.
+        }
+    }
+
     private static Socket OpenExactly(IPEndPoint local)
     {
         var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
@@ -62,8 +83,7 @@ internal static class DatagramSockets
             if (local.AddressFamily == AddressFamily.InterNetworkV6)
                 socket.DualMode = true;
             Enlarge(socket);
-            if (OperatingSystem.IsWindows())
-                IgnoreUnreachable(socket);
+            IgnoreUnreachable(socket);
             socket.Bind(local);
             return socket;
         }
@@ -76,17 +96,18 @@ internal static class DatagramSockets
 
     private static void Enlarge(Socket socket)
     {
-        try
+        for (int bytes = BufferBytes; bytes >= MinBufferBytes; bytes /= 2)
         {
-            socket.ReceiveBufferSize = BufferBytes;
-            socket.SendBufferSize = BufferBytes;
-        }
-        catch (SocketException)
-        {
-            // some systems refuse instead of giving what they have; their default serves
+            try
+            {
+                socket.ReceiveBufferSize = bytes;
+                socket.SendBufferSize = bytes;
+                return;
+            }
+            catch (SocketException)
+            {
+                // Linux grants its maximum, but macOS can refuse a size above kern.ipc.maxsockbuf.
+            }
         }
     }
-
-    /// <summary>Windows reports an unreachable destination as an error of a later receive (SIO_UDP_CONNRESET turns that off).</summary>
-    private static void IgnoreUnreachable(Socket socket) => socket.IOControl(unchecked((int)0x9800_000C), [0, 0, 0, 0], null);
 }

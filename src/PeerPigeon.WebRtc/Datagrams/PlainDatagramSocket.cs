@@ -118,7 +118,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
             if (ReceiveOne() is not (>= 0 and var length))
                 break;
             count++;
-            sink.OnDatagram(SocketAddressFormat.Read(_from.Buffer.Span, _isIPv6), _buffer.AsSpan(0, length));
+            sink.OnDatagram(SocketAddressFormat.TakeSender(_from, _socket.AddressFamily), _buffer.AsSpan(0, length));
         }
         while (count < MaxBatch && _socket.Available > 0);
         return count;

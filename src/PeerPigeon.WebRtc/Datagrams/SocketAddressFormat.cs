@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
@@ -24,6 +25,17 @@ internal static class SocketAddressFormat
         if (!isIPv6)
             return UdpAddress.FromIPv4(BinaryPrimitives.ReadUInt32BigEndian(address[IPv4At..]), port);
         return new(BinaryPrimitives.ReadUInt128BigEndian(address[IPv6At..]), port, BitConverter.ToUInt32(address[ScopeAt..]));
+    }
+
+    /// <summary>Reads the sender that a receive stored in <paramref name="address"/>, and prepares it for the next receive.</summary>
+    /// <param name="address">Was created for <paramref name="socketFamily"/>.</param>
+    /// <param name="socketFamily">The family of the receiving socket.</param>
+    /// <remarks>On macOS a dual-mode socket reports an IPv4 sender as a shorter sockaddr_in, not as a mapped IPv6 address.</remarks>
+    public static UdpAddress TakeSender(SocketAddress address, AddressFamily socketFamily)
+    {
+        UdpAddress sender = Read(address.Buffer.Span, address.Family == AddressFamily.InterNetworkV6);
+        address.Size = SizeOf(socketFamily);
+        return sender;
     }
 
     /// <returns>False if a socket of IPv4 cannot reach <paramref name="to"/>.</returns>

@@ -19,6 +19,9 @@ internal sealed class MdnsWire : IMdnsWire
     private static readonly IPEndPoint Group4 = new(new IPAddress([224, 0, 0, 251]), Port);
     private static readonly IPEndPoint Group6 = new(IPAddress.Parse("ff02::fb"), Port);
 
+    // A socket bound to the group takes no unicast that is meant for another responder here. Windows cannot bind to a multicast address.
+    private static readonly IPEndPoint GroupBinding = Platform.UsesLinuxFeatures || OperatingSystem.IsMacOS() ? Group4 : new(IPAddress.Any, Port);
+
     private readonly Lock _sending = new();
     private readonly HashSet<int> _joined = [];
     private Socket? _group;
@@ -39,7 +42,7 @@ internal sealed class MdnsWire : IMdnsWire
                 _isOpen = true;
                 _v4 = Open(new(IPAddress.Any, 0), taken);
                 _v6 = Open(new(IPAddress.IPv6Any, 0), taken);
-                _group = Open(Group4, taken);
+                _group = Open(GroupBinding, taken);
             }
 
             foreach ((int index4, int index6) in Interfaces())
@@ -71,7 +74,7 @@ internal sealed class MdnsWire : IMdnsWire
             socket = new(at.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
             if (at.AddressFamily == AddressFamily.InterNetworkV6)
                 socket.DualMode = false;
-            // Bound to the group itself, it takes nothing that is meant for another responder here.
+            DatagramSockets.IgnoreUnreachable(socket);
             if (at.Port == Port)
                 socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
             socket.Bind(at);
@@ -146,6 +149,11 @@ internal sealed class MdnsWire : IMdnsWire
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 taken((IPEndPoint)got.RemoteEndPoint, buffer.AsMemory(0, got.ReceivedBytes));
                 faults = 0;
+            }
+            catch (SocketException e) when (e.SocketErrorCode == SocketError.MessageSize)
+            {
+                // Windows reports an oversized datagram as an error, where Unix truncates it. The socket is intact.
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
             catch (SocketException e) when (e.SocketErrorCode != SocketError.OperationAborted)
             {
