@@ -17,7 +17,13 @@ internal sealed class BenchView(Surroundings around, bool isJson)
     public bool Held { get; private set; } = true;
 
     /// <param name="what">What is measured, as a sentence begins with it.</param>
-    public void Begin(string what) => Say($"{what} on {Machine.Describe()}; load {Machine.Load():0.0} (runnable threads, mean of the last minute)");
+    public void Begin(string what)
+    {
+        if (Machine.Load() is { } load)
+            Say($"{what} on {Machine.Describe()}; load {load:0.0} (runnable threads, mean of the last minute)");
+        else
+            Say($"{what} on {Machine.Describe()}");
+    }
 
     public void Add(BenchCase one)
     {
@@ -61,13 +67,15 @@ internal sealed class BenchView(Surroundings around, bool isJson)
         if (isJson)
         {
             WriteLine(EventLine.Of(
-                around.Time, "result", peer: null, ("machine", Machine.Describe()), ("load", Math.Round(Machine.Load(), 2)), ("seconds", seconds),
+                around.Time, "result", peer: null, ("machine", Machine.Describe()), ("load", Machine.Load()), ("seconds", seconds),
                 ("cases", _cases), ("notes", _notes)));
             return;
         }
 
+        if (Machine.Load() is not { } load)
+            return;
         WriteLine("");
-        Say($"load at the end {Machine.Load():0.0}; above the number of cores, compare ratios within this run only");
+        Say($"load at the end {load:0.0}; above the number of cores, compare ratios within this run only");
     }
 
     private static int Width(BenchColumn column) => Math.Max(12, column.Title.Length + 2);

@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Runtime.Loader;
 using Microsoft.Win32.SafeHandles;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Hosting;
 
@@ -24,7 +25,7 @@ internal static class SqliteLibrary
         using Stream? library = Assembly.GetExecutingAssembly().GetManifestResourceStream(Resource);
         if (library is null)
             return 0;
-        return OperatingSystem.IsLinux() && TryFromMemory(library, out nint handle) ? handle : FromTemporaryFile(library);
+        return Platform.UsesLinuxFeatures && TryFromMemory(library, out nint handle) ? handle : FromTemporaryFile(library);
     }
 
     private static bool TryFromMemory(Stream library, out nint handle)

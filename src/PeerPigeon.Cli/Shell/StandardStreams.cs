@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Shell;
 
@@ -26,7 +27,7 @@ internal static class StandardStreams
     public static bool HasRoom(int stream)
     {
         var question = new Question { File = stream, Wanted = Writable };
-        return OperatingSystem.IsLinux() && Poll(ref question, 1, 0) == 1 && question.Got == Writable;
+        return Platform.UsesLinuxFeatures && Poll(ref question, 1, 0) == 1 && question.Got == Writable;
     }
 
     [DllImport("libc", EntryPoint = "poll")]

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
@@ -9,7 +10,7 @@ internal static class LinkSockets
     private const int TcpLevel = 6;
 
     // TCP_NOTSENT_LOWAT. Windows has no such option, and sizes its send buffer by the congestion window instead.
-    private static readonly int? LowWaterOption = OperatingSystem.IsLinux() ? 25 : OperatingSystem.IsMacOS() ? 0x201 : null;
+    private static readonly int? LowWaterOption = Platform.UsesLinuxFeatures ? 25 : OperatingSystem.IsMacOS() ? 0x201 : null;
 
     public static void LimitUnsent(Socket? socket)
     {

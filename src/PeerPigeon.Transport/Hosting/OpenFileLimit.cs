@@ -1,29 +1,24 @@
-using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Transport;
 
 /// <summary>How many files and sockets this process may have open (<c>ulimit -n</c>).</summary>
 internal static class OpenFileLimit
 {
-    private const string Limits = "/proc/self/limits";
-    private const string Line = "Max open files";
-
-    /// <summary>The limit; null on systems other than Linux. It is read once, because a process at the limit cannot open the file.</summary>
+    /// <summary>The limit; null if there is none, as on Windows.</summary>
     public static int? OfProcess { get; } = Read();
 
     private static int? Read()
     {
-        try
-        {
-            string? line = File.Exists(Limits)
-                ? File.ReadLines(Limits).FirstOrDefault(line => line.StartsWith(Line, StringComparison.Ordinal))
-                : null;
-            string? soft = line?[Line.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault();
-            return int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out int limit) ? limit : null;
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
+        // RLIMIT_NOFILE
+        int? resource = OperatingSystem.IsLinux() ? 7 : OperatingSystem.IsMacOS() ? 8 : null;
+
+        // struct rlimit: the soft limit, then the hard one. It has room for 64-bit fields, which musl uses on 32-bit systems too.
+        var limits = new nuint[4];
+        return resource is { } files && GetLimit(files, limits) == 0 && limits[0] <= int.MaxValue ? (int)limits[0] : null;
     }
+
+    [DllImport("libc", EntryPoint = "getrlimit")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int GetLimit(int resource, [Out] nuint[] limits);
 }

@@ -55,7 +55,8 @@ internal static class CurvePoint
         if (!IsValid(theirs))
             return false;
         using var other = ECDiffieHellman.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, Q = CoordinatesOf(theirs) });
-        secret = ours.DeriveRawSecretAgreement(other.PublicKey);
+        using ECDiffieHellmanPublicKey publicKey = other.PublicKey;
+        secret = ours.DeriveRawSecretAgreement(publicKey);
         return true;
     }
 

@@ -47,6 +47,12 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
                     "the private key must be one PKCS#8 structure with a P-256 key; create a new one or give the right file");
             return new(key);
         }
+        catch (PlatformNotSupportedException unknownCurve)
+        {
+            // Which curves exist depends on the operating system.
+            key.Dispose();
+            throw new CryptographicException("the private key is not a P-256 key; create a new one or give the right file", unknownCurve);
+        }
         catch
         {
             key.Dispose();

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Security.Cryptography;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
@@ -15,7 +16,7 @@ internal sealed class OpenSslKeyContext : SafeHandle
 
     /// <summary>Whether .NET uses the library that is called here. A key of another one must not be given to it.</summary>
     [SupportedOSPlatformGuard("linux")]
-    public static bool IsSupported { get; } = OperatingSystem.IsLinux() && IsTheLibraryOfDotnet();
+    public static bool IsSupported { get; } = Platform.UsesLinuxFeatures && IsTheLibraryOfDotnet();
 
     public override bool IsInvalid => handle == 0;
 

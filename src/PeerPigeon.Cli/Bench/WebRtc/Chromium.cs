@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Bench.WebRtc;
 
@@ -45,10 +46,11 @@ internal sealed class Chromium : IAsyncDisposable
     /// <summary>Processor time of all its processes; null where the system does not tell.</summary>
     public TimeSpan? Cpu => ProcessTree.Cpu(_process.Id);
 
-    /// <summary>The program on the PATH; null if there is none.</summary>
+    /// <summary>The program on the PATH, or where its installer puts it; null if there is none.</summary>
     public static string? Find() =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
         .SelectMany(directory => Names.Select(name => Path.Combine(directory, name)))
+        .Concat(InstalledPaths())
         .FirstOrDefault(File.Exists);
 
     /// <summary>Opens a page; it opens others itself.</summary>
@@ -84,6 +86,16 @@ internal sealed class Chromium : IAsyncDisposable
         await RemoveAsync(_profile);
     }
 
+    private static IEnumerable<string> InstalledPaths()
+    {
+        if (OperatingSystem.IsMacOS())
+            return ["/Applications/Chromium.app/Contents/MacOS/Chromium", "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome"];
+        Environment.SpecialFolder[] roots = OperatingSystem.IsWindows()
+            ? [Environment.SpecialFolder.ProgramFiles, Environment.SpecialFolder.ProgramFilesX86, Environment.SpecialFolder.LocalApplicationData]
+            : [];
+        return roots.Select(root => Path.Combine(Environment.GetFolderPath(root), @"Google\Chrome\Application\chrome.exe"));
+    }
+
     /// <summary>Where loopback is the only interface, a page without camera and microphone offers no candidate.</summary>
     private static void AllowMedia(string profile, Uri page)
     {
@@ -116,7 +128,7 @@ internal sealed class Chromium : IAsyncDisposable
             {
                 return;
             }
-            catch (IOException) when (tries > 1)
+            catch (Exception inUse) when (tries > 1 && inUse is IOException or UnauthorizedAccessException)
             {
                 await Task.Delay(50);
             }
@@ -148,7 +160,7 @@ internal static class ProcessTree
     /// <summary>Processor time of a process and of all below it that live; null where there is no /proc.</summary>
     public static TimeSpan? Cpu(int root)
     {
-        if (!OperatingSystem.IsLinux())
+        if (!Platform.UsesLinuxFeatures)
             return null;
         List<(int Id, int Parent, long Ticks)> all = [.. Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int, int, long)>()];
         HashSet<int> tree = [root];
