@@ -21,8 +21,6 @@ namespace PeerPigeon.Cli.CommandLine;
 /// <summary>From arguments to an exit code.</summary>
 internal static class PigeonProgram
 {
-    private const int BrokenPipe = 32;      // EPIPE, on Linux and macOS alike
-
     private static readonly (string Name, Func<Surroundings, Command> Create)[] Verbs =
     [
         ("demo", DemoCommand.Create), ("hub", HubCommand.Create), ("join", JoinCommand.Create), ("networks", NetworksCommand.Create),
@@ -57,7 +55,7 @@ internal static class PigeonProgram
                 around.Error.WriteLine(known.Message);
             return known.ExitCode;
         }
-        catch (IOException gone) when (gone.HResult == BrokenPipe)
+        catch (IOException gone) when (gone.HResult == StandardStreams.BrokenPipe)
         {
             return Endings.OutputClosed.ExitCode;
         }

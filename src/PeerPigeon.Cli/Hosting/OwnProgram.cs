@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Hosting;
 
@@ -23,7 +24,10 @@ internal static class OwnProgram
         bool isLibrary = Path.GetExtension(start).Equals(".dll", StringComparison.OrdinalIgnoreCase);
         return new(isLibrary ? isHost ? host : "dotnet" : start, [.. isLibrary ? [start] : Array.Empty<string>(), .. arguments])
         {
-            UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true
+            UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
+
+            // The default on Windows is the console's code page.
+            StandardInputEncoding = Surroundings.Utf8, StandardOutputEncoding = Surroundings.Utf8,
         };
     }
 

@@ -57,6 +57,7 @@ internal sealed class LabProcess : IAsyncDisposable
     public static LabProcess Start(string name, ProcessStartInfo start, string? report, Action<JObject> heard, LabJournal journal)
     {
         start.RedirectStandardError = true;
+        start.StandardErrorEncoding = Surroundings.Utf8;
         start.Environment[OwnProgram.Parent] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         return new(name, start, report, heard, journal);
     }

@@ -12,6 +12,9 @@ internal static class StandardStreams
     public const int Output = 1;
     public const int Error = 2;
 
+    /// <summary>The <see cref="Exception.HResult"/> of a write to a pipe without a reader: EPIPE, on Linux and macOS alike.</summary>
+    public const int BrokenPipe = 32;
+
     private const int GetFlags = 1;         // F_GETFD, on Linux and macOS alike
     private const int ClosedOnExec = 1;     // FD_CLOEXEC
     private const short Writable = 4;       // POLLOUT

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
 using PeerPigeon.Cli.Terminal;
@@ -7,7 +8,8 @@ namespace PeerPigeon.Cli.Shell;
 /// <summary>What the program touches of the process around it: streams, terminal, clock.</summary>
 internal sealed record Surroundings
 {
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
+    /// <summary>The encoding of redirected streams, on every system.</summary>
+    public static readonly Encoding Utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 
     public required Stream In { get; init; }
 
@@ -39,15 +41,35 @@ internal sealed record Surroundings
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Those of this process. <see cref="Out"/> is buffered: whoever writes flushes.</summary>
-    public static Surroundings OfProcess() => new()
+    public static Surroundings OfProcess() => OperatingSystem.IsWindows() ? OfWindowsProcess() : OfStreams(
+        StandardStreams.IsGiven(StandardStreams.Input) ? new InputThread(Console.OpenStandardInput()) : Stream.Null,
+        StandardStreams.IsGiven(StandardStreams.Output) ? OutWriter(OpenUnixOut(), Utf8) : TextWriter.Null,
+        StandardStreams.IsGiven(StandardStreams.Error) ? ErrorWriter(Utf8) : TextWriter.Null);
+
+    [SupportedOSPlatform("windows")]
+    private static Surroundings OfWindowsProcess()
     {
-        In = StandardStreams.IsGiven(StandardStreams.Input) ? new InputThread(Console.OpenStandardInput()) : Stream.Null,
-        Out = StandardStreams.IsGiven(StandardStreams.Output) ? new StreamWriter(OpenOut(), Utf8, bufferSize: 16 * 1024) : TextWriter.Null,
+        WindowsConsole.UseUnicode();
+        Encoding utf16 = WindowsConsole.Utf16;
+        Stream input = Console.OpenStandardInput();
+        Surroundings around = OfStreams(
+            new InputThread(Console.IsInputRedirected ? input : Encoding.CreateTranscodingStream(input, utf16, Utf8)),
+            Console.IsOutputRedirected ? OutWriter(WindowsConsole.OpenRedirectedOutput(), Utf8) : OutWriter(Console.OpenStandardOutput(), utf16),
+            ErrorWriter(Console.IsErrorRedirected ? Utf8 : utf16));
+
+        // Console.Error would now write UTF-16 to a file or a pipe too.
+        Console.SetError(around.Error);
+        return WindowsConsole.EnableEscapeSequences(WindowsConsole.Output) && WindowsConsole.EnableEscapeSequences(WindowsConsole.Error)
+            ? around
+            : around with { ErrorIsTerminal = false, Variable = static name => name == "TERM" ? "dumb" : Environment.GetEnvironmentVariable(name) };
+    }
+
+    private static Surroundings OfStreams(Stream input, TextWriter output, TextWriter error) => new()
+    {
+        In = input,
+        Out = output,
         OutHasRoom = Console.IsOutputRedirected ? static () => StandardStreams.HasRoom(StandardStreams.Output) : null,
-        Error = StandardStreams.IsGiven(StandardStreams.Error) ? TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), Utf8)
-        {
-            AutoFlush = true
-        }) : TextWriter.Null,
+        Error = error,
         InIsTerminal = !Console.IsInputRedirected,
         OutIsTerminal = !Console.IsOutputRedirected,
         ErrorIsTerminal = !Console.IsErrorRedirected,
@@ -55,10 +77,16 @@ internal sealed record Surroundings
         OwnsStreams = true,
     };
 
+    // Lines end with LF on every system, like those of LineWriter, so that one output never mixes two line ends.
+    private static StreamWriter OutWriter(Stream stream, Encoding encoding) => new(stream, encoding, bufferSize: 16 * 1024) { NewLine = "\n" };
+
+    private static TextWriter ErrorWriter(Encoding encoding) =>
+        TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), encoding) { AutoFlush = true, NewLine = "\n" });
+
     // The console's own stream swallows the error of a pipe whose reader has gone; a peer would talk to nobody for ever.
-    private static Stream OpenOut()
+    private static Stream OpenUnixOut()
     {
-        if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
+        if (Console.IsOutputRedirected)
         {
             FileStream output = new(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
             if (!output.CanSeek)

@@ -30,6 +30,7 @@ internal static class CrowdProcess
     {
         ProcessStartInfo start = OwnProgram.With(Words(arguments));
         start.RedirectStandardInput = start.RedirectStandardOutput = false;
+        start.StandardInputEncoding = start.StandardOutputEncoding = null;
         start.Environment[OwnProgram.Parent] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         start.Environment[Collector] = "1";
         int heaps = Math.Min(Environment.ProcessorCount, 8);

@@ -44,12 +44,21 @@ internal sealed class Keys(Func<ConsoleKeyInfo> read, Func<bool> available, int 
     // The bytes behind a key: Alt is an escape before it.
     private static string Of(ConsoleKeyInfo key) => key.Modifiers.HasFlag(ConsoleModifiers.Alt) ? $"\u001b{key.KeyChar}" : key.KeyChar.ToString();
 
-    private ConsoleKeyInfo Next() => _ahead.TryDequeue(out ConsoleKeyInfo key) ? key : read();
+    // Windows reports AltGr as Ctrl+Alt. Many keyboard layouts need it for characters such as @, { and the backslash.
+    private ConsoleKeyInfo ReadKey()
+    {
+        ConsoleKeyInfo key = read();
+        return key.Modifiers.HasFlag(ConsoleModifiers.Control | ConsoleModifiers.Alt) && !char.IsControl(key.KeyChar)
+            ? new(key.KeyChar, ConsoleKey.None, shift: false, alt: false, control: false)
+            : key;
+    }
+
+    private ConsoleKeyInfo Next() => _ahead.TryDequeue(out ConsoleKeyInfo key) ? key : ReadKey();
 
     private ConsoleKeyInfo Peek()
     {
         if (_ahead.Count == 0)
-            _ahead.Enqueue(read());
+            _ahead.Enqueue(ReadKey());
         return _ahead.Peek();
     }
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Bench.Processes;
 
@@ -32,6 +33,7 @@ internal sealed class BenchProcess : IAsyncDisposable
         _ended = ended;
         ProcessStartInfo start = OwnProgram.With([.. arguments, "--json"]);
         start.RedirectStandardError = true;
+        start.StandardErrorEncoding = Surroundings.Utf8;
         start.Environment[OwnProgram.Parent] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         _process = Process.Start(start)!;
         // The writer that comes with it flushes after every line.
