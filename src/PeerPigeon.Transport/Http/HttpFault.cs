@@ -13,12 +13,18 @@ internal static class HttpFault
     // Nor does a hub have much to say.
     private const int MaxProblemBytes = 1_024;
 
+    // Only OpenSSL reads that variable, and .NET does not use OpenSSL on Windows and macOS.
+    private static string TrustRemedy =>
+        OperatingSystem.IsWindows() ? "add the certificate of its authority to the Trusted Root Certification Authorities of Windows"
+        : OperatingSystem.IsMacOS() ? "trust the certificate of its authority in Keychain Access"
+        : "name the certificate of whoever signed it in SSL_CERT_FILE";
+
     /// <summary>The cause under an exception of <see cref="HttpClient"/>, and what to do about it where that is known.</summary>
     public static string Cause(Exception fault, Uri asked) => Innermost(fault) switch
     {
         AuthenticationException tls when tls.Message.Contains("certificate", StringComparison.OrdinalIgnoreCase) =>
             $"this machine does not trust its certificate ({tls.Message[(tls.Message.LastIndexOf(": ", StringComparison.Ordinal) + 1)..].Trim()});"
-                + $" check that it is for {asked.IdnHost}, and name the certificate of whoever signed it in SSL_CERT_FILE",
+                + $" check that it is for {asked.IdnHost}, and {TrustRemedy}",
         AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it speaks no TLS, use ws:// or http://",
         HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } when asked.Scheme is "ws" or "http" =>
             "it closed the connection without an answer; if it speaks TLS, use wss:// or https://",
