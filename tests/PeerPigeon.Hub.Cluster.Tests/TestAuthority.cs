@@ -42,7 +42,7 @@ public sealed class TestAuthority : IDisposable
 
         using X509Certificate2 signed = request.Create(Certificate, from ?? From, until ?? Until, RandomNumberGenerator.GetBytes(8));
         using X509Certificate2 whole = signed.CopyWithPrivateKey(key);
-        return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null);
+        return X509CertificateLoader.LoadPkcs12(whole.Export(X509ContentType.Pkcs12), password: null, X509KeyStorageFlags.Exportable);
     }
 
     /// <summary>The options with a new certificate of this authority.</summary>

@@ -147,7 +147,7 @@ public class DurabilityTests
         Assert.Equal(["a=\"v\""], (await directory.ReopenAsync()).Records);
     }
 
-    [UnixFact]
+    [UnixFact("file modes")]
     [UnsupportedOSPlatform("windows")]
     public async Task A_file_of_records_is_readable_by_its_owner_alone()
     {

@@ -235,7 +235,7 @@ public sealed class DirectLinkTests
         await atB.Closed.InTime();
     }
 
-    [Fact]
+    [LinuxFact("/proc")]
     public async Task Two_hundred_links_opened_and_closed_leave_no_socket_behind()
     {
         await using var pair = new DirectPair();

@@ -14,7 +14,8 @@ public sealed class HubFaultTests
     private static readonly PeerId Self = PeerId.Parse(new string('a', PeerId.TextLength));
 
     [Fact]
-    public async Task A_certificate_that_is_not_trusted_is_named() => await AssertBothAsync("wss", "does not trust its certificate", "SSL_CERT_FILE");
+    public async Task A_certificate_that_is_not_trusted_is_named() =>
+        await AssertBothAsync("wss", "does not trust its certificate", OperatingSystem.IsLinux() ? "SSL_CERT_FILE" : "its authority");
 
     [Fact]
     public async Task A_server_that_speaks_no_TLS_is_named() => await AssertBothAsync("wss", tls: false, "if it speaks no TLS, use ws://");
@@ -30,8 +31,9 @@ public sealed class HubFaultTests
         Uri hub = new($"ws://{gone.LocalEndpoint}");
         gone.Stop();
 
+        string refused = new SocketException((int)SocketError.ConnectionRefused).Message;
         foreach (string message in await BothAsync(hub))
-            Assert.Contains($"Connection refused (127.0.0.1:{hub.Port})", message, StringComparison.Ordinal);
+            Assert.Contains($"{refused} (127.0.0.1:{hub.Port})", message, StringComparison.Ordinal);
     }
 
     [Theory]

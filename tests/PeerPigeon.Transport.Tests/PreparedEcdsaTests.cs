@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport.Tests;
 
@@ -128,8 +129,8 @@ public sealed class PreparedEcdsaTests
     {
         public OpenSsl3FactAttribute()
         {
-            if (!OperatingSystem.IsLinux() || SafeEvpPKeyHandle.OpenSslVersion >> 28 != 3)
-                Skip = "contexts are kept on Linux with OpenSSL 3 alone";
+            if (!Platform.UsesLinuxFeatures || SafeEvpPKeyHandle.OpenSslVersion >> 28 != 3)
+                Skip = $"contexts are kept only on Linux with OpenSSL 3, and without {Platform.PortableVariable}";
         }
     }
 }

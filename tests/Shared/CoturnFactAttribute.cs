@@ -4,10 +4,12 @@ namespace PeerPigeon.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class CoturnFactAttribute : FactAttribute
 {
-    public CoturnFactAttribute()
+    /// <param name="linuxNeed">What the test uses that only Linux has; null if nothing.</param>
+    public CoturnFactAttribute(string? linuxNeed = null)
     {
+        Skip = linuxNeed is null ? SkipReason.UnlessUnix("coturn") : SkipReason.UnlessLinux(linuxNeed);
         bool isThere = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(d => File.Exists(Path.Combine(d, "turnserver")));
         if (!isThere && Environment.GetEnvironmentVariable("PIGEON_REQUIRE_INTEROP") != "1")
-            Skip = "turnserver is not in PATH; on Debian: apt-get install coturn";
+            Skip ??= "turnserver is not in PATH; on Debian: apt-get install coturn";
     }
 }

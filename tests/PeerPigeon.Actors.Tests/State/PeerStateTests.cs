@@ -186,7 +186,7 @@ public sealed class PeerStateTests : IDisposable
         Assert.Equal([state.Key.Id], state.FormerIds(PeerId.Parse(new string('a', PeerId.TextLength))));
     }
 
-    [UnixFact]
+    [UnixFact("file modes")]
     [UnsupportedOSPlatform("windows")]
     public void Everything_in_the_directory_is_for_its_owner_alone()
     {

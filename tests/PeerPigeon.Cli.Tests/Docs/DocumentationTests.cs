@@ -11,7 +11,7 @@ public partial class DocumentationTests
             "README.md", "CONTRIBUTING.md", "docs/getting-started.md", "docs/networks.md", "docs/embedding.md", "docs/hub.md", "docs/testing.md",
             "docs/cli.md", "docs/dashboard.md", "docs/operations.md", "docs/security.md", "docs/telemetry.md", "docs/api.md");
 
-    [Theory]
+    [LinuxTheory("the pages are run with bash, curl and signals")]
     [MemberData(nameof(Pages))]
     [Trait("Category", "Long")]
     public async Task Every_command_of_a_page_does_what_a_reader_expects(string page)

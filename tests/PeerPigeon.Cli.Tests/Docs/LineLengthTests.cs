@@ -19,9 +19,8 @@ public sealed partial class LineLengthTests
         string setting = Repository.LinesOf(".editorconfig").First(line => line.StartsWith(Setting, StringComparison.Ordinal));
         int most = int.Parse(setting[Setting.Length..], CultureInfo.InvariantCulture);
 
-        Assert.Empty(Directory.GetFiles(Repository.PathOf(project), "*.cs", SearchOption.AllDirectories)
-            .Where(path => !path.Contains("/obj/", StringComparison.Ordinal) && !path.Contains("/bin/", StringComparison.Ordinal))
-            .SelectMany(path => Multiline().Replace(File.ReadAllText(path), "\"\"").Split('\n')
+        Assert.Empty(Repository.SourcesOf(project)
+            .SelectMany(path => Multiline().Replace(File.ReadAllText(path).ReplaceLineEndings("\n"), "\"\"").Split('\n')
                 .Where(line => line.Length > most && Text().Replace(line, "\"\"").Length > most)
                 .Select(line => $"{Path.GetFileName(path)}: {line.Trim()}")));
     }

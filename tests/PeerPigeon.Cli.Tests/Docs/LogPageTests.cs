@@ -29,8 +29,7 @@ public sealed partial class LogPageTests
     [Fact]
     public void No_library_logs_at_information_or_above_without_a_number() => Assert.All(
         ((string[])["Actors", "Hub", "Transport", "Storage", "WebRtc", "AspNetCore", "Dashboard", "Cli"])
-            .SelectMany(project => Directory.GetFiles(Repository.PathOf($"src/PeerPigeon.{project}"), "*.cs", SearchOption.AllDirectories))
-            .Where(path => !path.Contains("/obj/", StringComparison.Ordinal)),
+            .SelectMany(project => Repository.SourcesOf($"src/PeerPigeon.{project}")),
         path => Assert.False(Bare().IsMatch(File.ReadAllText(path)), $"{path} logs without a number; put the line into MeshLog"));
 
     private static string Name(LogLevel level) => level switch

@@ -9,6 +9,10 @@ internal static class Repository
 
     public static string[] LinesOf(string name) => File.ReadAllLines(PathOf(name));
 
+    /// <summary>The C# files of a project, without those that a build generates.</summary>
+    public static IEnumerable<string> SourcesOf(string project) => Directory.GetFiles(PathOf(project), "*.cs", SearchOption.AllDirectories)
+        .Where(path => !Path.GetRelativePath(Root, path).Split(Path.DirectorySeparatorChar).Any(folder => folder is "obj" or "bin"));
+
     private static string Find()
     {
         DirectoryInfo? at = new(AppContext.BaseDirectory);

@@ -14,6 +14,8 @@ internal sealed class Screen : TextWriter
     private readonly StringBuilder _line = new();
     private TaskCompletionSource _more = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public Screen() => NewLine = "\n";
+
     public override Encoding Encoding => Encoding.UTF8;
 
     public IReadOnlyList<string> Lines
@@ -35,7 +37,7 @@ internal sealed class Screen : TextWriter
                 return;
             }
 
-            _lines.Add(_line.ToString());
+            _lines.Add(OperatingSystem.IsWindows() ? _line.ToString().TrimEnd('\r') : _line.ToString());
             _line.Clear();
             _more.TrySetResult();
             _more = new(TaskCreationOptions.RunContinuationsAsynchronously);

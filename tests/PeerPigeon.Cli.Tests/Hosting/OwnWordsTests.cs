@@ -20,7 +20,7 @@ public sealed class OwnWordsTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    [Theory]
+    [UnixTheory("symbolic links and the quoting of sh")]
     [InlineData("tools/pigeon", "tools", "pigeon")]
     [InlineData("tools/pigeon", "bin", "pigeon")]
     [InlineData("tools/pigeon", "my build:tools", "tools/pigeon")]
@@ -31,14 +31,14 @@ public sealed class OwnWordsTests : IDisposable
     public void The_words_for_the_program_work_where_it_was_started(string process, string searched, string words) =>
         Assert.Equal(words, OwnWords.Of(At(process), At("app/pigeon.dll"), _root, string.Join(':', searched.Split(':').Select(At))));
 
-    [Fact]
+    [UnixFact("symbolic links and the quoting of sh")]
     public void A_program_beside_its_user_is_called_by_a_relative_path_and_elsewhere_by_the_whole_one()
     {
         Assert.Equal("./pigeon", OwnWords.Of(At("tools/pigeon"), "", At("tools"), null));
         Assert.Equal(At("tools/pigeon"), OwnWords.Of(At("tools/pigeon"), "", At("bin"), null));
     }
 
-    [Theory]
+    [UnixTheory("symbolic links and the quoting of sh")]
     [InlineData("ws://127.0.0.1:3000", "ws://127.0.0.1:3000")]
     [InlineData("ws://[::1]:3000", "'ws://[::1]:3000'")]
     [InlineData("it's", @"'it'\''s'")]

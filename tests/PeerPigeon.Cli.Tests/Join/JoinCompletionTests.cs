@@ -63,10 +63,22 @@ public class JoinCompletionTests
     [InlineData("C:\\boot.ini", "boot.ini")]
     [InlineData(".bashrc", "_.bashrc")]
     [InlineData("..", "stream-ab12")]
+    [InlineData("NUL", "_NUL")]
+    [InlineData("com1.tar.gz", "_com1.tar.gz")]
+    [InlineData("Aux .txt", "_Aux .txt")]
+    [InlineData("LPT²", "_LPT²")]
+    [InlineData("CONOUT$", "_CONOUT$")]
+    [InlineData("con. .", "_con")]
+    [InlineData("console.log", "console.log")]
+    [InlineData("setup.exe. ", "setup.exe")]
     [InlineData(null, "stream-ab12")]
     [InlineData("a\u001b[31mb.txt", "au001b[31mb.txt")]
     public void Names_of_strangers_files_stay_in_the_directory(string? theirs, string ours) =>
         Assert.Equal(ours, FileReceiver.SafeName(theirs, "ab-12"));
+
+    [Fact]
+    public void Shortening_a_name_does_not_produce_a_device_name() =>
+        Assert.Equal("_NUL", FileReceiver.SafeName($"NUL{new string(' ', 300)}x", "ab-12"));
 
     private static PeerId Id(char digit) => PeerId.Parse(new string(digit, 4) + new string('0', 36));
 }

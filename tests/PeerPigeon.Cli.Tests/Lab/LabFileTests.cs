@@ -9,13 +9,17 @@ public sealed class LabFileTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();
 
+    // Windows refuses a lab that freezes a process.
+    private static string[] ShippedLabs => [.. Directory.GetFiles(Repository.PathOf("hocon/lab"), "*.conf")
+        .Where(file => !OperatingSystem.IsWindows() || !File.ReadAllText(file).Contains("{ freeze", StringComparison.Ordinal))];
+
     public void Dispose() => File.Delete(_file);
 
     [Fact]
     public void The_files_in_hocon_lab_can_be_played_and_name_themselves()
     {
         Environment.SetEnvironmentVariable("PIGEON_0_1_0", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
-        string[] files = Directory.GetFiles(Repository.PathOf("hocon/lab"), "*.conf");
+        string[] files = ShippedLabs;
         Assert.NotEmpty(files);
         Assert.All(files, file => Assert.Equal(Path.GetFileNameWithoutExtension(file), LabFile.Read(new(file)).Name));
         Assert.All(
@@ -27,7 +31,7 @@ public sealed class LabFileTests : IDisposable
     public void Shipped_labs_allow_a_slow_machine_a_minute_for_each_step()
     {
         Environment.SetEnvironmentVariable("PIGEON_0_1_0", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
-        IEnumerable<LabStep> steps = Directory.GetFiles(Repository.PathOf("hocon/lab"), "*.conf").SelectMany(file => LabFile.Read(new(file)).Steps);
+        IEnumerable<LabStep> steps = ShippedLabs.SelectMany(file => LabFile.Read(new(file)).Steps);
         Assert.DoesNotContain(steps, step => step.Within > TimeSpan.Zero && step.Within < TimeSpan.FromMinutes(1));
     }
 

@@ -56,7 +56,7 @@ public sealed class BenchTests
                 figure.Name is "lost" or "doubled" or "errors" ? (double)figure.Value == 0 : (double)figure.Value > 0, figure.ToString()));
     }
 
-    [Theory]
+    [LinuxTheory("signals and /proc")]
     [InlineData(1, "webrtc", "--no-chromium")]
     [InlineData(6, "gossip")]
     public async Task An_interrupted_benchmark_ends_at_once_and_leaves_no_process_behind(int processes, params string[] arguments)

@@ -49,6 +49,8 @@ public sealed partial class BridgeTests : IDisposable
         await carries.EventAsync("dropped", line => ((string?)line["from"], (string?)line["reason"]) == ("work", "direction-off"));
         Assert.DoesNotContain(ann.Events, line => (string?)line["event"] == "message");
 
+        if (OperatingSystem.IsWindows())
+            return;      // no signals there
         carries.Signal(PosixSignal.SIGTERM);
         Assert.Equal(143, await carries.ExitAsync(Patience.Stop));
     }

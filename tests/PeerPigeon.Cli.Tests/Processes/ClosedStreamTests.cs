@@ -9,7 +9,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 [Collection(ProcessCollection.Name)]
 public class ClosedStreamTests
 {
-    [Theory]
+    [UnixTheory("sh closes the streams")]
     [InlineData("sim --list >&-", 0)]
     [InlineData("sim --list >&- <&-", 0)]
     [InlineData("networks nowhere >&- 2>&-", 2)]
@@ -22,7 +22,7 @@ public class ClosedStreamTests
         Assert.Equal((code, ""), (shell.ExitCode, await said));
     }
 
-    [Fact]
+    [UnixFact("sh closes the streams")]
     public async Task A_hub_whose_output_was_closed_at_the_start_serves_on()
     {
         int port = FreePort();

@@ -24,8 +24,9 @@ public class CrowdTests
     {
         public CrowdFactAttribute()
         {
+            Skip = SkipReason.UnlessLinux("signals and /proc");
             if (!CrowdProcess.HasRoom)
-                Skip = "a crowd gets a process of its own only on a machine with two processors and 4 GiB of memory";
+                Skip ??= "a crowd gets a process of its own only on a machine with two processors and 4 GiB of memory";
         }
     }
 }

@@ -33,7 +33,7 @@ public sealed class HubTraversalTests : IDisposable
         Assert.False((bool)ready["relay"]!);
     }
 
-    [CoturnFact]
+    [CoturnFact(linuxNeed: "SSL_CERT_FILE")]
     [Trait("Category", "Long")]
     public async Task Coturn_accepts_the_credentials_of_the_hub_over_TLS_from_a_peer_that_trusts_its_certificate()
     {

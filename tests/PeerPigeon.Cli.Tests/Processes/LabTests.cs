@@ -42,7 +42,7 @@ public sealed class LabTests : IDisposable
             File.ReadLines(Path.Combine(report, "gamer-1.jsonl")).Count(line => line.StartsWith("""{"event":"ready",""", StringComparison.Ordinal)));
     }
 
-    [Theory]
+    [LinuxTheory("signals and /proc")]
     [InlineData(PosixSignal.SIGINT, 130)]
     [InlineData((PosixSignal)9, 137)]
     public async Task No_process_outlives_the_lab_not_even_one_that_stands_still(PosixSignal signal, int exitCode)

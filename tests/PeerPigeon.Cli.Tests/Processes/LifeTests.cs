@@ -10,7 +10,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 [Trait("Category", "Long")]
 public class LifeTests
 {
-    [Fact]
+    [UnixFact("signals")]
     public async Task A_peer_outlives_its_hub_and_its_input_and_keeps_its_id_in_its_state_directory()
     {
         string state = Directory.CreateTempSubdirectory("pigeon-state-").FullName;
@@ -91,7 +91,7 @@ public class LifeTests
         }
     }
 
-    [Theory]
+    [UnixTheory("signals")]
     [InlineData("hub", "--listen", "http://127.0.0.1:0")]
     [InlineData("join", "ws://127.0.0.1:1", "--network", "gaming", "--http", "0")]
     public async Task The_first_start_on_a_machine_leaves_no_key_in_the_home_directory_and_warns_of_none(params string[] arguments)
@@ -151,7 +151,7 @@ public class LifeTests
         Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(1));
     }
 
-    [Fact]
+    [UnixFact("signals")]
     public async Task The_demo_serves_a_browser_as_a_peer_and_the_hubs_page_opens_to_others_with_its_token()
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-npm-").FullName;

@@ -10,7 +10,7 @@ internal sealed class MachinesFactAttribute : FactAttribute
     // xUnit creates attributes on several threads, and two probes at once would collide on the name.
     private static readonly Lazy<string?> Obstacle = new(Probe);
 
-    public MachinesFactAttribute() => Skip = Obstacle.Value;
+    public MachinesFactAttribute() => Skip = SkipReason.UnlessLinux("network namespaces") ?? Obstacle.Value;
 
     private static string? Probe()
     {

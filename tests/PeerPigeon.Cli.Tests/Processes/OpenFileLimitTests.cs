@@ -22,7 +22,7 @@ public sealed class OpenFileLimitTests : IDisposable
         _hang.Dispose();
     }
 
-    [LinuxFact]
+    [UnixFact("ulimit")]
     public async Task A_hub_at_the_limit_refuses_new_clients_keeps_its_sessions_and_recovers()
     {
         await using var hub = PigeonProcess.StartAfter($"ulimit -n {Limit}", "hub", "--listen", "http://127.0.0.1:0", "--json");
@@ -45,7 +45,7 @@ public sealed class OpenFileLimitTests : IDisposable
         await StopAsync(hub);
     }
 
-    [LinuxFact]
+    [UnixFact("ulimit")]
     public async Task A_peer_survives_more_connections_to_its_API_and_its_direct_listener_than_it_may_have_open_files()
     {
         int directPort = FreePort();

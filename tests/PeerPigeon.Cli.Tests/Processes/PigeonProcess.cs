@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Text;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Tests.Fakes;
 
@@ -9,6 +10,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 internal sealed partial class PigeonProcess : IAsyncDisposable
 {
     private static readonly string Dll = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
+    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
     private readonly Process _process;
     private readonly string _name;
@@ -79,6 +81,9 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardInputEncoding = Utf8,
+            StandardOutputEncoding = Utf8,
+            StandardErrorEncoding = Utf8,
         };
         start.Environment["DOTNET_TieredPGO"] = "0";
         foreach ((string name, string value) in environment)

@@ -7,7 +7,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 [Trait("Category", "Long")]
 public class StoreWatchTests
 {
-    [Theory]
+    [UnixTheory("signals")]
     [InlineData(PosixSignal.SIGINT, 130)]
     [InlineData(PosixSignal.SIGTERM, 143)]
     public async Task Watching_ends_with_a_signal(PosixSignal signal, int code)

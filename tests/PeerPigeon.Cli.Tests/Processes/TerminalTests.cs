@@ -5,7 +5,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 [Collection(ProcessCollection.Name)]
 public class TerminalTests
 {
-    [Fact]
+    [LinuxFact("script of util-linux")]
     public async Task A_person_pastes_several_lines_as_one_and_gets_the_terminal_back_after_control_c()
     {
         await using Pty terminal = new(

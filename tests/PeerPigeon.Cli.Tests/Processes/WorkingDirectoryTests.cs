@@ -11,7 +11,7 @@ public sealed class WorkingDirectoryTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [LinuxFact]
+    [LinuxFact("/proc")]
     public async Task Hub_and_peer_run_in_a_deleted_directory_and_watch_no_files()
     {
         await using PigeonProcess hub = StartInDeletedDirectory("hub", "--listen", "http://127.0.0.1:0", "--json");
@@ -26,7 +26,7 @@ public sealed class WorkingDirectoryTests : IDisposable
             "anon_inode:inotify", new DirectoryInfo($"/proc/{process.Id}/fd").GetFileSystemInfos().Select(file => file.LinkTarget)));
     }
 
-    [LinuxFact]
+    [UnixFact("sh")]
     public async Task A_hub_finds_a_certificate_by_a_relative_path_and_ignores_a_malformed_appsettings_file()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

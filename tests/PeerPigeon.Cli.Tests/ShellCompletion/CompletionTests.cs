@@ -11,7 +11,7 @@ public class CompletionTests
         In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null
     }));
 
-    [Theory]
+    [UnixTheory("bash")]
     [InlineData("pigeon jo", "join")]
     [InlineData("pigeon dht ", "put get delete --help")]
     [InlineData("pigeon store ", "put get list delete watch grant revoke map set counter usage block unblock reencrypt export import --help")]

@@ -139,6 +139,16 @@ public class PromptTests
         Assert.Equal(2, terminal.ToString().Split("[?2004").Length - 1);
     }
 
+    [Fact]
+    public async Task Characters_typed_with_AltGr_on_Windows_are_text()
+    {
+        static ConsoleKeyInfo AltGr(char typed, ConsoleKey key) => new(typed, key, shift: false, alt: true, control: true);
+        using Prompt prompt = Bursts(
+            new StringWriter(), new([AltGr('{', ConsoleKey.B), .. Keys("a"), AltGr('@', ConsoleKey.Q), AltGr('\0', ConsoleKey.X), Enter]));
+
+        Assert.Equal("{a@", await LineAsync(prompt));
+    }
+
     private static Prompt Bursts(TextWriter terminal, Queue<ConsoleKeyInfo> keys) =>
         new(terminal, () => keys.Dequeue(), () => keys.Count > 0, () => 80, History.InMemory());
 

@@ -11,7 +11,7 @@ public sealed class DiscoveryTests
 {
     private static readonly IPAddress[] Processes = [IPAddress.Parse("127.0.0.21"), IPAddress.Parse("127.0.0.22"), IPAddress.Parse("127.0.0.23")];
 
-    [Fact]
+    [LoopbackAddressesFact]
     public async Task Processes_find_each_other_by_DNS()
     {
         FakeDns dns = new(Processes);
@@ -19,7 +19,7 @@ public sealed class DiscoveryTests
         Assert.Equal(["hubs.example"], dns.Asked.Distinct());
     }
 
-    [Fact]
+    [LoopbackAddressesFact]
     public async Task Processes_find_each_other_by_the_API_of_Kubernetes()
     {
         await using FakeKubernetes api = await FakeKubernetes.StartAsync(isSecure: true);
@@ -93,5 +93,23 @@ public sealed class DiscoveryTests
         using TcpListener listener = new(Processes[0], 0);
         listener.Start();
         return ((IPEndPoint)listener.LocalEndpoint).Port;
+    }
+}
+
+/// <summary>A test that listens on further loopback addresses. Skipped where only 127.0.0.1 is configured, as on macOS.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class LoopbackAddressesFactAttribute : FactAttribute
+{
+    public LoopbackAddressesFactAttribute()
+    {
+        try
+        {
+            using TcpListener probe = new(IPAddress.Parse("127.0.0.21"), 0);
+            probe.Start();
+        }
+        catch (SocketException)
+        {
+            Skip = "needs 127.0.0.21 to 127.0.0.23; on macOS, for each: sudo ifconfig lo0 alias 127.0.0.21";
+        }
     }
 }

@@ -23,7 +23,10 @@ internal static class NpmPackage
         if (IsInstalled)
             return;
         // The signalling server needs no native module, so no package runs a script here.
-        await RunAsync("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund");
+        string[] install = ["ci", "--ignore-scripts", "--no-audit", "--no-fund"];
+
+        // On Windows npm is a batch file.
+        await (OperatingSystem.IsWindows() ? RunAsync("cmd.exe", ["/c", "npm", .. install]) : RunAsync("npm", install));
         File.Copy(LockFile, Mark, overwrite: true);
     }
 

@@ -21,6 +21,20 @@ public sealed class PlainDatagramSocketTests() : DatagramSocketTests(DatagramSoc
         Assert.Equal(0, await waiting.WaitAsync(Side.Patience));
     }
 
+    [Theory]
+    [InlineData("192.0.2.7")]       // as macOS reports it
+    [InlineData("::ffff:192.0.2.7")]
+    public void A_dual_mode_socket_reads_an_IPv4_sender_in_either_form(string reported)
+    {
+        SocketAddress sender = new IPEndPoint(IPAddress.Parse(reported), 3478).Serialize();
+        SocketAddress received = new(AddressFamily.InterNetworkV6, SocketAddressFormat.IPv6Bytes);
+        sender.Buffer[..sender.Size].CopyTo(received.Buffer);
+        received.Size = sender.Size;
+
+        Assert.Equal(UdpAddress.From(IPAddress.Parse("192.0.2.7"), 3478), SocketAddressFormat.TakeSender(received, AddressFamily.InterNetworkV6));
+        Assert.Equal(SocketAddressFormat.IPv6Bytes, received.Size);
+    }
+
     private sealed class NoSink : IDatagramSink
     {
         public void OnDatagram(UdpAddress from, Span<byte> datagram) => Assert.Fail("nobody sends");
@@ -31,7 +45,15 @@ public sealed class BatchedDatagramSocketTests() : DatagramSocketTests(DatagramS
 
 public sealed class SegmentedDatagramSocketTests() : DatagramSocketTests(DatagramSocketKind.Segmented)
 {
-    [LinuxFact]
+    [Fact]
+    public void Linux_system_calls_are_used_unless_the_portable_code_is_selected()
+    {
+        using IDatagramSocket socket = DatagramSockets.Bind(new(IPAddress.Loopback, 0));
+
+        Assert.Equal(Platform.UsesLinuxFeatures, socket is not PlainDatagramSocket);
+    }
+
+    [LinuxFact("UDP segmentation offload")]
     [SupportedOSPlatform("linux")]
     public void Where_the_system_refuses_segments_the_datagrams_go_one_by_one()
     {
@@ -50,16 +72,6 @@ public sealed class SegmentedDatagramSocketTests() : DatagramSocketTests(Datagra
         Assert.Equal([1_000, 1_000, 1_000, 1_000, 1_000, 500], taken.Select(one => one.Bytes.Length));
         Assert.Equal(datagrams, taken.SelectMany(one => one.Bytes));
         Assert.Equal(0, here.DroppedSends);
-    }
-
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class LinuxFactAttribute : FactAttribute
-    {
-        public LinuxFactAttribute()
-        {
-            if (!OperatingSystem.IsLinux())
-                Skip = "only Linux cuts one buffer into datagrams";
-        }
     }
 }
 
@@ -290,7 +302,7 @@ public abstract class DatagramSocketTests
         long before = GC.GetAllocatedBytesForCurrentThread();
         Exchange(here, there, datagrams, sink, 200);
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, _kind == DatagramSocketKind.Plain ? 200 * 1_000 : 0);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, here is PlainDatagramSocket ? 200 * 1_000 : 0);
     }
 
     private static void Exchange(IDatagramSocket here, IDatagramSocket there, byte[] datagrams, Counter sink, int times)

@@ -1,0 +1,91 @@
+using System.Runtime.Versioning;
+using System.Security.AccessControl;
+using System.Security.Principal;
+using Microsoft.Data.Sqlite;
+
+namespace PeerPigeon.Storage.Tests;
+
+public sealed class PrivateFilesTests : IDisposable
+{
+    private const int SharingViolation = unchecked((int)0x8007_0020);
+
+    private readonly StorageDirectory _root = new();
+
+    private string Folder => Path.Combine(_root.Path, "parent", "state");
+
+    private string Key => Path.Combine(_root.Path, "key");
+
+    public void Dispose() => _root.Dispose();
+
+    [UnixFact("file modes")]
+    [UnsupportedOSPlatform("windows")]
+    public void Only_the_owner_has_rights_on_Unix()
+    {
+        PrivateFiles.CreateDirectory(Folder);
+        PrivateFiles.Create(Key, FileMode.CreateNew).Dispose();
+
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(Folder));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Key));
+    }
+
+    [WindowsFact("access control lists")]
+    [SupportedOSPlatform("windows")]
+    public void Only_the_user_the_system_and_administrators_have_rights_on_Windows()
+    {
+        PrivateFiles.CreateDirectory(Folder);
+        PrivateFiles.Create(Key, FileMode.CreateNew).Dispose();
+        string inheriting = Path.Combine(Folder, "log");
+        File.WriteAllText(inheriting, "");
+
+        using var user = WindowsIdentity.GetCurrent();
+        HashSet<string> allowed = [user.User!.Value, "S-1-5-18", "S-1-5-32-544"];
+        FileSystemSecurity[] lists =
+            [new DirectoryInfo(Folder).GetAccessControl(), new FileInfo(Key).GetAccessControl(), new FileInfo(inheriting).GetAccessControl()];
+        foreach (FileSystemSecurity list in lists)
+        {
+            AuthorizationRuleCollection rules = list.GetAccessRules(includeExplicit: true, includeInherited: true, typeof(SecurityIdentifier));
+            Assert.True(allowed.SetEquals(rules.Cast<AuthorizationRule>().Select(rule => rule.IdentityReference.Value)));
+        }
+    }
+
+    [Fact]
+    public void A_rename_is_retried_while_either_file_is_in_use()
+    {
+        Queue<Exception> failures = new([new IOException("source is open", SharingViolation), new UnauthorizedAccessException()]);
+        List<TimeSpan> pauses = [];
+
+        PrivateFiles.RetryWhileInUse(
+            () =>
+            {
+                if (failures.TryDequeue(out Exception? failure))
+                    throw failure;
+            },
+            pauses.Add);
+
+        Assert.Equal(2, pauses.Count);
+    }
+
+    [Theory]
+    [InlineData(SharingViolation, PrivateFiles.MoveAttempts - 1)]
+    [InlineData(unchecked((int)0x8007_00B7), 0)]        // the target exists
+    public void A_lasting_failure_of_a_rename_is_thrown(int code, int retries)
+    {
+        List<TimeSpan> pauses = [];
+
+        Assert.Throws<IOException>(() => PrivateFiles.RetryWhileInUse(() => throw new IOException("failed", code), pauses.Add));
+        Assert.Equal(retries, pauses.Count);
+    }
+
+    [Theory]
+    [InlineData(DiskSync.Full, "fullfsync", 1)]
+    [InlineData(DiskSync.Normal, "fullfsync", 0)]
+    [InlineData(DiskSync.Normal, "checkpoint_fullfsync", 1)]
+    public void SQLite_is_told_when_to_empty_the_drive_cache_of_macOS(DiskSync sync, string pragma, long value)
+    {
+        using SqliteConnection connection = SqliteFileOpener.Open(_root.File, new(7, 1, "rows"), new() { Sync = sync }, out _);
+        using SqliteCommand command = connection.CreateCommand();
+        command.CommandText = $"PRAGMA {pragma}";
+
+        Assert.Equal(value, command.ExecuteScalar());
+    }
+}
