@@ -70,4 +70,4 @@ jobs:
       - name: Publish
         run: dotnet publish src/PeerPigeon.Cli -c Release -r ${{ matrix.runtime }} --self-contained -p:PublishSingleFile=true -o artifacts/pigeon
       - name: Run the demo
-        run: ./artifacts/pigeon/pigeon demo --seconds 10
+        run: ./artifacts/pigeon/pigeon demo

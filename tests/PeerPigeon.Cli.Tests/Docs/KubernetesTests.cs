@@ -35,7 +35,7 @@ public sealed class KubernetesTests : IDisposable
         Assert.IsType<DnsDiscovery>(hub.Cluster.Discovery);
         Assert.Equal(processes.Metadata.Name, hub.Cluster.Service);
         Assert.True(processes.Spec.PublishNotReadyAddresses, "processes would have to be ready before they find each other");
-        Assert.Equal(Path.Combine(_secret, "tls-combined.pem"), hub.Cluster.CertificateFile);
+        Assert.Equal(Path.Combine(_secret, "tls-combined.pem"), Path.GetFullPath(hub.Cluster.CertificateFile!));
         Assert.Null(Container.VolumeMounts.Single().SubPath);      // Kubernetes would not update the files when the certificate is renewed
     }
 
