@@ -38,7 +38,7 @@ internal static class DirectMessageScenario
         SimulatedPeer[] left = [.. ours.Where(peer => peer.IsUp)];
         story.Expect(
             nameof(AcknowledgedArrived), calm.Share >= Promised,
-            $"{calm.Acknowledged} of {calm.Lived} direct messages among survivors were acknowledged");
+            $"{calm.Acknowledged} of {calm.Lived} direct messages among survivors were acknowledged{calm.FirstFailure}");
 
         Phase foreign = Send(story, watch, 5 * tabs.Length, () => (story.Pick(left), story.Pick(tabs).Id));
         story.Expect(
@@ -126,6 +126,10 @@ internal static class DirectMessageScenario
         public int Lived => Survivors.Length;
 
         public int Acknowledged => Survivors.Count(message => message.IsAcknowledged);
+
+        public string FirstFailure => Survivors.FirstOrDefault(message => !message.IsAcknowledged) is { } first
+            ? $"; '{first.Text}' from {first.Sender.Id} to {first.To} at {first.At:HH:mm:ss.fff} arrived {first.Arrivals} times ({first.Error})"
+            : "";
 
         public double Share => Acknowledged / (double)Math.Max(1, Lived);
 
