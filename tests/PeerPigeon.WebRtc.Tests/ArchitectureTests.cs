@@ -7,5 +7,6 @@ public sealed class ArchitectureTests
         Assert.DoesNotContain(
             typeof(RtcEndpoint).Assembly.GetReferencedAssemblies(),
             reference => !reference.Name!.StartsWith("System.", StringComparison.Ordinal)
-                && !reference.Name.StartsWith("Microsoft.", StringComparison.Ordinal));
+                && !reference.Name.StartsWith("Microsoft.", StringComparison.Ordinal)
+                && reference.Name != "BouncyCastle.Cryptography");
 }

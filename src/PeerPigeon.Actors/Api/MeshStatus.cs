@@ -77,6 +77,12 @@ public sealed record MeshStatus
             ? "open: whoever knows the network's name can join and read, but for direct messages, which are encrypted"
             : "open: whoever knows the network's name can join and read, also direct messages, because this peer has a given id and no key";
 
+    /// <summary>
+    /// The implementation of DTLS that encrypts WebRTC links: <c>openssl</c> or <c>managed</c>. Null before the start, without WebRTC links,
+    /// and with another stack than the built-in one.
+    /// </summary>
+    public string? Dtls { get; init; }
+
     /// <summary>Whether a connect was asked for and no disconnect since; back-off counts as connected.</summary>
     public bool IsActive { get; init; }
 }

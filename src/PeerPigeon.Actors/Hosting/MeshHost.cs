@@ -135,6 +135,7 @@ internal sealed class MeshHost
             WarnOfFallback(log);
             SharedSockets sockets = SharedSockets.Of(system);
             ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
+            _view.ShowDtls(links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.Dtls);
             if (_options.StatePath is { } directory)
             {
                 _records = await SqliteRecordStorage.OpenAsync(

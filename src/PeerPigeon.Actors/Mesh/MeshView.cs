@@ -159,6 +159,9 @@ public sealed class MeshView
 
     internal void Show(MeshStatus status) => Volatile.Write(ref _status, status);
 
+    /// <summary>Called before the actors start, which take their first status from here.</summary>
+    internal void ShowDtls(string? dtls) => Show(_status with { Dtls = dtls });
+
     internal void Note(MeshStatusChanged change) => StatusNoted?.Invoke(change);
 
     internal void Note(PeerLinked linked) => LinkNoted?.Invoke(linked);

@@ -21,6 +21,7 @@ internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions L
         {
             Bind = address,
             Port = read.Count("webrtc.port", 0, ushort.MaxValue),
+            Dtls = read.OneOf<WebRtc.DtlsProvider>("webrtc.dtls"),
             IceServers = IceServers(read),
             RelayOnly = relay == RelayUse.Always,
         };

@@ -36,6 +36,7 @@ internal static partial class MeshJson
         ["xorRouting"] = status.XorRouting,
         ["isPrivate"] = status.OriginalNetworkName.IsPrivate,
         ["privacy"] = status.Privacy,
+        ["dtls"] = status.Dtls,
         ["fallback"] = new JObject
         {
             ["state"] = status.Fallback.State.ToString().ToLowerInvariant(),

@@ -52,7 +52,7 @@ internal static class DoctorCommand
             ]),
             ("Looks at",
             [
-                "openssl, udp   what webrtc links need",
+                "openssl, udp   which DTLS encrypts webrtc links, and their socket",
                 "ipv6           whether this machine has a public IPv6 address",
                 "http           the port of the HTTP API, with --http",
                 "state, disk    the state directory, with --state",

@@ -35,9 +35,9 @@ internal static class IceChecks
                 "ice", Printable.Of(gathering.Trouble ?? $"{server} does not answer within {Patience.TotalSeconds:0} s"),
                 Remedy(server, isFromHub));
         }
-        catch (Exception missing) when (missing is WebRtc.OpenSslMissingException or IOException)
+        catch (IOException refused)
         {
-            return Finding.Error("ice", $"{server} cannot be asked: {Printable.Of(missing.Message)}", "see the finding openssl");
+            return Finding.Error("ice", $"{server} cannot be asked: {Printable.Of(refused.Message)}", "see the finding udp");
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
-using System.Security.Cryptography;
 using PeerPigeon.Transport;
 using PeerPigeon.WebRtc;
 
@@ -14,26 +13,22 @@ internal static class MachineChecks
     private const long EnoughFree = 1L << 30;
     private const int EnoughFiles = 4096;
 
-    /// <summary>OpenSSL 3, and the UDP socket of webrtc links.</summary>
+    /// <summary>The implementation of DTLS that a peer gets by default, and the UDP socket of webrtc links.</summary>
     public static async Task<IReadOnlyList<Finding>> WebRtcAsync(IPEndPoint udp)
     {
+        Finding dtls = Finding.Ok(
+            "openssl",
+            DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.OpenSsl ? $"OpenSSL {OpenSslLibraries.Version} carries webrtc links"
+            : Platform.IsPortableForced ? $"the managed DTLS carries webrtc links, because {Platform.PortableVariable} is set"
+            : "the managed DTLS carries webrtc links; OpenSSL 3 was not found and is not needed");
         try
         {
             await using RtcStack stack = new(new() { Bind = udp.Address, Port = udp.Port });
-            return [
-                Finding.Ok("openssl", $"OpenSSL {OpenSslVersion()} carries webrtc links"),
-                Finding.Ok("udp", $"UDP {udp} can be bound{(udp.Port == 0 ? " (the system picks the port)" : "")}")];
-        }
-        catch (OpenSslMissingException missing)
-        {
-            return [
-                Finding.Error("openssl", missing.Message, "install OpenSSL 3 (Debian: apt-get install libssl3), or use direct links: --link direct")];
+            return [dtls, Finding.Ok("udp", $"UDP {udp} can be bound{(udp.Port == 0 ? " (the system picks the port)" : "")}")];
         }
         catch (IOException taken)
         {
-            return [
-                Finding.Ok("openssl", $"OpenSSL {OpenSslVersion()} is there"),
-                Finding.Error("udp", taken.Message, "choose another --udp IP:PORT, or port 0")];
+            return [dtls, Finding.Error("udp", taken.Message, "choose another --udp IP:PORT, or port 0")];
         }
     }
 
@@ -124,19 +119,4 @@ internal static class MachineChecks
     // 2000::/3
     private static bool IsGlobalIPv6(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetworkV6 && address.GetAddressBytes()[0] >> 5 == 1 && !address.IsIPv6Teredo;
-
-    private static string OpenSslVersion()
-    {
-        if (OperatingSystem.IsWindows())
-            return "3";
-        try
-        {
-            long version = SafeEvpPKeyHandle.OpenSslVersion;
-            return $"{version >> 28}.{(version >> 20) & 0xFF}.{(version >> 4) & 0xFFFF}";
-        }
-        catch (PlatformNotSupportedException)
-        {
-            return "3";
-        }
-    }
 }

@@ -61,6 +61,7 @@ internal static class StatusCommand
             ("links", string.Create(
                 CultureInfo.InvariantCulture,
                 $"{NodeAnswer.Number(status["connectedCount"])} open of {NodeAnswer.Number(status["minPeers"])} to {NodeAnswer.Number(status["maxPeers"])}, peers known: {NodeAnswer.Number(status["discoveredCount"])}")),
+            .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeAnswer.Text(dtls))] : Array.Empty<(string, string)>(),
             ("hub", $"{connection} {NodeAnswer.Text(NodeAnswer.Raw(hub["url"]) ?? status["signalingUrl"])}"),
             .. NodeAnswer.Objects(status["unreachablePeers"]).Select(peer => ("no link", around.Paint.Warning(
                 $"{NodeAnswer.Text(peer["peerId"])}: {NodeAnswer.Text(peer["cause"])}. To fix it, {NodeAnswer.Text(peer["remedy"])}"))),

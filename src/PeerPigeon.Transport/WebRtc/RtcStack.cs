@@ -22,7 +22,7 @@ public sealed class RtcStack : IRtcStack
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
     /// <param name="options">Of every endpoint; a fixed port is the first one's.</param>
     /// <param name="time">Null for the system's.</param>
-    /// <exception cref="OpenSslMissingException">There is no OpenSSL 3 here.</exception>
+    /// <exception cref="OpenSslMissingException"><see cref="RtcStackOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
     /// <exception cref="IOException">The address is taken, or not this machine's.</exception>
     public RtcStack(RtcStackOptions? options = null, TimeProvider? time = null)
     {
@@ -32,6 +32,7 @@ public sealed class RtcStack : IRtcStack
             Bind = options.Bind,
             Port = options.Port,
             IncludeLoopback = options.Loopback,
+            Dtls = DtlsContext.Resolve(options.Dtls),
             SendLimit = SendLimit,
             Trouble = options.Trouble,
             IceServers = [.. options.IceServers.Select(server => server.ToIceServer())],
@@ -40,7 +41,6 @@ public sealed class RtcStack : IRtcStack
             PathSilent = () => _firstPathSilent?.Invoke(),
         };
         _time = time ?? TimeProvider.System;
-        RtcEndpoint.EnsureSupported();
         try
         {
             _first = new(_options, _time);
@@ -51,6 +51,9 @@ public sealed class RtcStack : IRtcStack
                 $"UDP {new IPEndPoint(_options.Bind, _options.Port)} for WebRTC links cannot be bound: {e.Message}; choose another address or port, or port 0 to take any", e);
         }
     }
+
+    /// <inheritdoc cref="RtcEndpoint.Dtls" />
+    internal DtlsProvider Dtls => _options.Dtls;
 
     /// <inheritdoc />
     public IRtcConnection Create(IRtcObserver observer, PeerId local, PeerId remote)

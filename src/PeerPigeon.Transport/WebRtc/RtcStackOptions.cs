@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
@@ -19,6 +20,9 @@ public sealed record RtcStackOptions
 
     /// <summary>STUN and TURN servers. Default none: a mesh then uses those that its hub names.</summary>
     public ImmutableArray<RtcIceServer> IceServers { get; init; } = [];
+
+    /// <summary>The implementation of DTLS in the built-in stack. Default: OpenSSL where it loads, otherwise the managed one.</summary>
+    public DtlsProvider Dtls { get; init; }
 
     /// <summary>Told in words what no link can tell: a STUN or TURN server that does not answer, a fault of the stack. Any thread.</summary>
     public Action<string>? Trouble { get; init; }

@@ -51,6 +51,9 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     /// <summary>The open links, for status pages; each also counts frames (<see cref="ILinkStatistics"/>).</summary>
     public IReadOnlyCollection<ILink> Links => [.. _links.Keys];
 
+    /// <summary>The implementation of DTLS, as the setting names it; null with another stack than the built-in one.</summary>
+    internal string? Dtls => (_stack as RtcStack)?.Dtls.ToString().ToLowerInvariant();
+
     internal WebRtcLinkOptions Options { get; }
 
     internal ISignatureVerifier Verifier { get; }

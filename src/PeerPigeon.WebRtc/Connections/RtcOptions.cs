@@ -44,6 +44,9 @@ public sealed record RtcOptions
     /// <summary>Which system calls move datagrams. Default: the fastest that works here.</summary>
     public DatagramSocketKind Sockets { get; init; } = DatagramSocketKind.Segmented;
 
+    /// <summary>The implementation of DTLS. Default: OpenSSL where it loads, otherwise the managed one.</summary>
+    public DtlsProvider Dtls { get; init; }
+
     /// <summary>Puts something around the endpoint's socket, for tests that need one with faults.</summary>
     internal Func<IDatagramSocket, IDatagramSocket> AroundSocket { get; init; } = static socket => socket;
 

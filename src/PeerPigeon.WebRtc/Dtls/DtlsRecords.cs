@@ -5,8 +5,14 @@ namespace PeerPigeon.WebRtc;
 /// <summary>Numbers of DTLS records (RFC 6347 §4.1).</summary>
 internal static class DtlsRecords
 {
+    /// <summary>Content type of the record that switches to the negotiated keys.</summary>
+    public const byte ChangeCipherSpec = 20;
+
     /// <summary>Content type of alerts.</summary>
     public const byte Alert = 21;
+
+    /// <summary>Content type of handshake messages.</summary>
+    public const byte Handshake = 22;
 
     /// <summary>Content type of application data.</summary>
     public const byte ApplicationData = 23;
@@ -26,8 +32,23 @@ internal static class DtlsRecords
     /// <summary>IPv4 and UDP headers.</summary>
     public const int UdpOverhead = 28;
 
-    private const int EpochAt = 3;
-    private const int LengthAt = 11;
+    /// <summary>The version number of DTLS 1.2.</summary>
+    public const ushort Version12 = 0xFEFD;
+
+    /// <summary>Offsets in a record's header. The 16-bit epoch is followed by the 48-bit sequence number.</summary>
+    public const int VersionAt = 1, EpochAt = 3, LengthAt = 11;
+
+    public static int EpochOf(ReadOnlySpan<byte> record) => BinaryPrimitives.ReadUInt16BigEndian(record[EpochAt..]);
+
+    public static long SequenceOf(ReadOnlySpan<byte> record) => BinaryPrimitives.ReadInt64BigEndian(record[EpochAt..]) & 0xFFFF_FFFF_FFFF;
+
+    /// <summary>Removes the first record from a datagram that <see cref="ValidPrefix"/> has cut to whole records.</summary>
+    public static ReadOnlySpan<byte> TakeFirst(scoped ref ReadOnlySpan<byte> records)
+    {
+        ReadOnlySpan<byte> first = records[..(HeaderBytes + BinaryPrimitives.ReadUInt16BigEndian(records[LengthAt..]))];
+        records = records[first.Length..];
+        return first;
+    }
 
     /// <summary>
     /// How much of a datagram is whole records of a possible length. libssl ends a connection for a sealed record that
@@ -42,7 +63,7 @@ internal static class DtlsRecords
         {
             ReadOnlySpan<byte> record = datagram[valid..];
             int length = BinaryPrimitives.ReadUInt16BigEndian(record[LengthAt..]);
-            bool isSealed = BinaryPrimitives.ReadUInt16BigEndian(record[EpochAt..]) != 0;
+            bool isSealed = EpochOf(record) != 0;
             if (length > record.Length - HeaderBytes || length > MaxPlaintext + (isSealed ? seal : 0) || (isSealed && length < seal))
                 break;
             valid += HeaderBytes + length;

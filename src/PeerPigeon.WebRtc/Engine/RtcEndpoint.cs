@@ -18,7 +18,7 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <param name="options">Addresses and bounds; null for the defaults.</param>
     /// <param name="time">Drives every time-out; null for the system's.</param>
     /// <param name="random">Null for the operating system's source.</param>
-    /// <exception cref="OpenSslMissingException">There is no OpenSSL 3 here.</exception>
+    /// <exception cref="OpenSslMissingException"><see cref="RtcOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="FormatException">An ICE server's URL cannot be used.</exception>
     /// <exception cref="System.Net.Sockets.SocketException">The address cannot be bound.</exception>
@@ -31,6 +31,9 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <summary>What the socket is bound to.</summary>
     public IPEndPoint LocalEndPoint => _engine.Local.ToEndPoint();
 
+    /// <summary>The implementation of DTLS in use; never <see cref="DtlsProvider.Auto"/>.</summary>
+    public DtlsProvider Dtls => _engine.Dtls;
+
     /// <summary>What happened so far.</summary>
     public RtcCounters Counters { get; } = new();
 
@@ -40,9 +43,13 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <summary>Paths, user names and timers held, for tests that look for what is left behind.</summary>
     internal (int Routes, int Ufrags, int Timers, int Connections) Held => _engine.Held;
 
-    /// <summary>Finds out now whether connections can be made here.</summary>
-    /// <exception cref="OpenSslMissingException">There is no OpenSSL 3 here.</exception>
-    public static void EnsureSupported() => OpenSslLibraries.Ensure();
+    /// <summary>Checks that an endpoint with the default options can make connections here.</summary>
+    /// <exception cref="PlatformNotSupportedException">The platform has neither OpenSSL nor AES-GCM.</exception>
+    public static void EnsureSupported()
+    {
+        if (DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.Managed && !AesGcm.IsSupported)
+            throw new PlatformNotSupportedException("WebRTC needs OpenSSL 3 or .NET's AES-GCM, and this platform has neither.");
+    }
 
     /// <summary>A fresh connection; nothing happens before it offers or answers.</summary>
     /// <exception cref="InvalidOperationException"><see cref="RtcOptions.MaxConnections"/> are there already.</exception>

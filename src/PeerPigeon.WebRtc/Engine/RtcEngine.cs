@@ -39,7 +39,6 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     private readonly IceServers _servers;
     private readonly DatagramSender _sender;
     private readonly NameLookup _names;
-    private readonly DtlsCertificate _certificate;
     private readonly DtlsContext _dtls;
     private List<LiveConnection> _dirty = [];
     private List<LiveConnection> _flushing = [];
@@ -65,12 +64,10 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
             _names = new(
                 options.ResolveLocalNames ? options.NameResolver ?? new MdnsResolver(new MdnsWire(), time, RandomNumberGenerator.Fill) : null, _inbox,
                 counters);
-            _certificate = DtlsCertificate.Create(time.GetUtcNow());
-            _dtls = new(_certificate);
+            _dtls = DtlsContext.Create(options.Dtls, time.GetUtcNow());
         }
         catch
         {
-            _certificate?.Dispose();
             _socket.Dispose();
             throw;
         }
@@ -84,7 +81,10 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     public UdpAddress Local => _socket.Local;
 
     /// <summary>Of our certificate.</summary>
-    public DtlsFingerprint Fingerprint => _certificate.Fingerprint;
+    public DtlsFingerprint Fingerprint => _dtls.Fingerprint;
+
+    /// <inheritdoc cref="RtcEndpoint.Dtls" />
+    public DtlsProvider Dtls => _dtls.Provider;
 
     /// <summary>Connections that are not over. From any thread.</summary>
     public int Live => Volatile.Read(ref _live);
@@ -142,7 +142,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         return new(
             Options,
             new(new() { AllowLoopback = _hosts.AllowLoopback }, local, isControlling, Random),
-            expected => new DtlsRecordLayer(_dtls) { ExpectedFingerprint = expected },
+            expected => _dtls.NewRecordLayer(expected),
             Random,
             connection);
     }
@@ -291,7 +291,6 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         Try(_ => _servers.LastWordsAsync().Wait(LastWords));
         _socket.Dispose();
         _dtls.Dispose();
-        _certificate.Dispose();
     }
 
     private bool TakeWishes()

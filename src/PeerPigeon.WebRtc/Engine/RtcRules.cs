@@ -24,6 +24,8 @@ internal static class RtcRules
         Within(options, nameof(options.ConnectTimeout), options.ConnectTimeout.TotalMilliseconds, 1, int.MaxValue);
         Within(options, nameof(options.CloseTimeout), options.CloseTimeout.TotalMilliseconds, 0, int.MaxValue);
         Within(options, nameof(options.SilenceTimeout), options.SilenceTimeout.TotalMilliseconds, 100, int.MaxValue);
+        if (!Enum.IsDefined(options.Dtls))
+            throw new ArgumentException($"{nameof(options.Dtls)} {options.Dtls} is not Auto, OpenSsl or Managed", nameof(options));
         if (options is { RelayOnly: true, HasPacketRelay: false }
             && !options.IceServers.SelectMany(server => server.Parse()).Any(address => address.IsTurn))
             throw new ArgumentException(

@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Akka.Configuration;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using PeerPigeon.Hocon;
 using PeerPigeon.Transport;
@@ -23,6 +24,7 @@ public sealed class WebRtcHostingTests
     [InlineData("links = [pigeon]", "'pigeon', which is no kind of link")]
     [InlineData("webrtc.bind = everywhere", "peerpigeon.webrtc.bind (everywhere) must be an IP address")]
     [InlineData("webrtc.bind = 4000", "the port belongs in peerpigeon.webrtc.port")]
+    [InlineData("webrtc.dtls = boring", "peerpigeon.webrtc.dtls (boring) must be one of auto, openssl, managed")]
     [InlineData("webrtc = off", "peerpigeon.webrtc is a section")]
     [InlineData("webrtc.port = 70000", "peerpigeon.webrtc.port (70000)")]
     [InlineData("webrtc.ice-servers = [\"turn:host\"]", "peerpigeon.webrtc.ice-servers: a TURN server needs a user and a password")]
@@ -59,6 +61,18 @@ public sealed class WebRtcHostingTests
         Assert.Equal(("127.0.0.1", 4000, true), (given!.Bind.ToString(), given.Port, given.Loopback));
         Assert.Equal([new(false, "a", 1, false, null, null), new(true, "b", 3478, true, "u", "p@ss")], given.IceServers.ToArray());
         Assert.DoesNotContain("p@ss", given.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("webrtc { bind = \"127.0.0.1\", dtls = managed }", "managed")]
+    [InlineData("links = [direct]", null)]
+    public async Task The_status_names_the_dtls_in_use(string setting, string? dtls)
+    {
+        using IHost host = Build(setting, options => new RtcStack(options));
+        await host.StartAsync();
+
+        Assert.Equal(dtls, host.Services.GetRequiredService<IPeerPigeonMesh>().GetStatus().Dtls);
+        await host.StopAsync();
     }
 
     [Fact]

@@ -81,7 +81,7 @@ public sealed class MeshEventLineTests : IDisposable
         Assert.Equal(
             ["peerId", "connected", "signalingUrl", "networkName", "originalNetworkName", "isInFallbackMode", "allowGlobalFallback", "connectedCount", "totalPeerCount",
                 "minPeers", "maxPeers", "discoveredCount", "autoConnect", "autoDiscovery", "evictionStrategy", "xorRouting", "isPrivate", "privacy",
-                "fallback", "hub", "unreachablePeers"],
+                "dtls", "fallback", "hub", "unreachablePeers"],
             status.Properties().Select(property => property.Name));
         Assert.Equal(
             ["state", "homePeers", "unreachableHomePeers", "since", "nextCheck"], ((JObject)status["fallback"]!).Properties().Select(property => property.Name));

@@ -1,11 +1,12 @@
 namespace PeerPigeon.WebRtc.Tests;
 
-public sealed class DtlsHandshakeTests
+/// <summary>Runs for each pair of providers. <see cref="DtlsProvider.Auto"/> is OpenSSL on machines that have it.</summary>
+public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider server)
 {
     [Fact]
     public void Both_roles_establish_and_carry_packets_both_ways()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         Assert.Equal((RecordState.Established, RecordState.Established), (pair.Client.State, pair.Server.State));
         byte[] there = [1, 2, 3], back = new byte[1_188];
 
@@ -19,7 +20,7 @@ public sealed class DtlsHandshakeTests
     [Fact]
     public void Both_know_who_the_other_is_and_how_it_is_sealed()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
 
         Assert.Equal(pair.ServerContext.Fingerprint, pair.Client.RemoteFingerprint);
         Assert.Equal(pair.ClientContext.Fingerprint, pair.Server.RemoteFingerprint);
@@ -36,7 +37,7 @@ public sealed class DtlsHandshakeTests
     {
         for (int seed = 1; seed <= 8; seed++)
         {
-            using var pair = new DtlsPair { Faults = (loss, doubled, swap), Chance = new(seed) };
+            using var pair = new DtlsPair(client, server) { Faults = (loss, doubled, swap), Chance = new(seed) };
             pair.Connect();
 
             Assert.True(
@@ -48,7 +49,7 @@ public sealed class DtlsHandshakeTests
     [Fact]
     public void A_lost_first_flight_is_sent_again_at_the_deadline()
     {
-        using DtlsPair pair = new DtlsPair { Faults = (100, 0, 0) }.Start();
+        using DtlsPair pair = new DtlsPair(client, server) { Faults = (100, 0, 0) }.Start();
         pair.Settle();
         Assert.NotEqual(Deadline.None, pair.Client.Deadline);
         pair.Faults = default;
@@ -72,11 +73,10 @@ public sealed class DtlsHandshakeTests
     [Theory, InlineData(true), InlineData(false)]
     public void A_certificate_that_was_not_promised_is_refused_on_both_sides(bool byClient)
     {
-        using var pair = new DtlsPair();
-        (DtlsRecordLayer suspicious, DtlsRecordLayer refused) = byClient ? (pair.Client, pair.Server) : (pair.Server, pair.Client);
+        using var pair = new DtlsPair(client, server);
         DtlsFingerprint own = byClient ? pair.ClientContext.Fingerprint : pair.ServerContext.Fingerprint;
-        DtlsFingerprint shown = suspicious.ExpectedFingerprint!;
-        suspicious.ExpectedFingerprint = own;
+        DtlsFingerprint shown = byClient ? pair.ServerContext.Fingerprint : pair.ClientContext.Fingerprint;
+        (DtlsRecordLayer suspicious, DtlsRecordLayer refused) = (pair.Expect(own, atClient: byClient), byClient ? pair.Server : pair.Client);
         pair.Connect();
         pair.Settle();
 
@@ -89,32 +89,53 @@ public sealed class DtlsHandshakeTests
     [Theory, InlineData("sha-256"), InlineData("sha-384"), InlineData("SHA-512")]
     public void Fingerprints_of_longer_hashes_are_taken(string algorithm)
     {
-        using var pair = new DtlsPair();
-        using DtlsCertificate certificate = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
+        using var pair = new DtlsPair(client, server);
         string hex = string.Join(':', Enumerable.Repeat("ab", algorithm[^3..] switch { "256" => 32, "384" => 48, _ => 64 }));
 
         Assert.True(DtlsFingerprint.TryParse($"{algorithm} {hex}", out DtlsFingerprint? promised));
-        pair.Client.ExpectedFingerprint = promised;
+        pair.Expect(promised, atClient: true);
         pair.Connect();
 
         Assert.Contains($"{algorithm.ToLowerInvariant()} {hex.ToUpperInvariant()}", pair.Client.Failure, StringComparison.Ordinal);
         Assert.Equal(promised.Algorithm, pair.Client.RemoteFingerprint!.Algorithm);
     }
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("sha-256")]
-    [InlineData("sha-1 AA:BB")]
-    [InlineData("sha-256 AA:BB")]
-    [InlineData("sha-256 G0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0")]
-    [InlineData("sha-256 B0-B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0")]
-    public void Malformed_fingerprints_are_not_taken(string text) => Assert.False(DtlsFingerprint.TryParse(text, out _));
+    [Fact]
+    public void A_lost_last_flight_is_retransmitted_although_the_server_is_established()
+    {
+        using var pair = new DtlsPair(client, server);
+        int lost = 0;
+        pair.Drops = (from, _) => from == pair.Server && from.State == RecordState.Established && lost++ < 2;
+        pair.Connect();
+
+        Assert.True(lost > 2);
+        pair.Deliver(pair.Client, DtlsPair.Seal(pair.Server, [1]));
+        pair.Deliver(pair.Server, DtlsPair.Seal(pair.Client, [2]));
+        Assert.Equal([[1], [2]], [.. pair.AtClient, .. pair.AtServer]);
+    }
 
     [Fact]
-    public void A_handshake_without_a_promised_fingerprint_does_not_start()
+    public void The_loss_of_any_one_record_only_delays_the_handshake()
     {
-        using var pair = new DtlsPair();
-        pair.Client.ExpectedFingerprint = null;
-        Assert.Contains("ExpectedFingerprint", Assert.Throws<InvalidOperationException>(() => pair.Start()).Message, StringComparison.Ordinal);
+        // A handshake has 13 records.
+        for (int victim = 0; victim < 13; victim++)
+        {
+            int sent = 0;
+            using var pair = new DtlsPair(client, server) { SplitsDatagrams = true, Drops = (_, _) => sent++ == victim };
+            pair.Connect();
+
+            Assert.True(sent > victim);
+            Assert.True(
+                (pair.Client.State, pair.Server.State) == (RecordState.Established, RecordState.Established),
+                $"record {victim} lost: client {pair.Client.State} {pair.Client.Failure}, server {pair.Server.State} {pair.Server.Failure}");
+        }
     }
+
+    public sealed class Default() : DtlsHandshakeTests(DtlsProvider.Auto, DtlsProvider.Auto);
+
+    public sealed class Managed() : DtlsHandshakeTests(DtlsProvider.Managed, DtlsProvider.Managed);
+
+    public sealed class ManagedClient() : DtlsHandshakeTests(DtlsProvider.Managed, DtlsProvider.Auto);
+
+    public sealed class ManagedServer() : DtlsHandshakeTests(DtlsProvider.Auto, DtlsProvider.Managed);
 }

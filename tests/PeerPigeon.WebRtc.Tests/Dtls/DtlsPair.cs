@@ -2,7 +2,7 @@ namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>Two DTLS ends on a wire in memory that loses, doubles and reorders what a seed says; virtual time.</summary>
 /// <remarks>
-/// DTLS draws its own randomness and libssl has its own clock, so a seed fixes the faults and not the bytes: what is
+/// DTLS draws its own randomness and has its own clock, so a seed fixes the faults and not the bytes: what is
 /// tested is the outcome. The first timeout is short because a lost flight has to be waited for.
 /// </remarks>
 internal sealed class DtlsPair : IDisposable
@@ -10,27 +10,25 @@ internal sealed class DtlsPair : IDisposable
     private const int FirstTimeoutMicros = 16_000;
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(1);
 
-    private readonly DtlsCertificate[] _certificates;
     private readonly List<(DtlsRecordLayer To, byte[] Datagram)> _wire = [];
     private readonly byte[] _buffer = new byte[2_048];
     private long _now = 1_000_000;
 
-    public DtlsPair()
+    public DtlsPair(DtlsProvider client, DtlsProvider server)
     {
-        _certificates = [DtlsCertificate.Create(DateTimeOffset.UnixEpoch), DtlsCertificate.Create(DateTimeOffset.UnixEpoch)];
-        ClientContext = new(_certificates[0]);
-        ServerContext = new(_certificates[1]);
-        Client = new(ClientContext, FirstTimeoutMicros) { ExpectedFingerprint = ServerContext.Fingerprint };
-        Server = new(ServerContext, FirstTimeoutMicros) { ExpectedFingerprint = ClientContext.Fingerprint };
+        ClientContext = DtlsContext.Create(client, DateTimeOffset.UnixEpoch);
+        ServerContext = DtlsContext.Create(server, DateTimeOffset.UnixEpoch);
+        Client = ClientContext.NewRecordLayer(ServerContext.Fingerprint, FirstTimeoutMicros);
+        Server = ServerContext.NewRecordLayer(ClientContext.Fingerprint, FirstTimeoutMicros);
     }
 
     public DtlsContext ClientContext { get; }
 
     public DtlsContext ServerContext { get; }
 
-    public DtlsRecordLayer Client { get; }
+    public DtlsRecordLayer Client { get; private set; }
 
-    public DtlsRecordLayer Server { get; }
+    public DtlsRecordLayer Server { get; private set; }
 
     public Packets AtClient { get; } = new();
 
@@ -42,6 +40,21 @@ internal sealed class DtlsPair : IDisposable
     /// <summary>Decides about the faults.</summary>
     public Random Chance { get; set; } = new(1);
 
+    /// <summary>Whether each record travels in a datagram of its own, as some implementations send them.</summary>
+    public bool SplitsDatagrams { get; init; }
+
+    /// <summary>Selects datagrams that are lost, beside those of <see cref="Faults"/>.</summary>
+    public Func<DtlsRecordLayer, byte[], bool> Drops { get; set; } = static (_, _) => false;
+
+    /// <summary>Makes one side expect another certificate; before the start.</summary>
+    public DtlsRecordLayer Expect(DtlsFingerprint fingerprint, bool atClient)
+    {
+        (atClient ? Client : Server).Dispose();
+        return atClient
+            ? Client = ClientContext.NewRecordLayer(fingerprint, FirstTimeoutMicros)
+            : Server = ServerContext.NewRecordLayer(fingerprint, FirstTimeoutMicros);
+    }
+
     public DtlsPair Start()
     {
         Client.Start(_now, isClient: true);
@@ -49,10 +62,11 @@ internal sealed class DtlsPair : IDisposable
         return this;
     }
 
-    /// <summary>Starts, and goes on until both are established, or one has closed and the wire is silent.</summary>
-    public DtlsPair Connect()
+    public DtlsPair Connect() => Start().Finish();
+
+    /// <summary>Goes on until both are established, or one has closed and the wire is silent.</summary>
+    public DtlsPair Finish()
     {
-        Start();
         using var guard = new CancellationTokenSource(HangGuard);
         while (Client.State == RecordState.Handshaking || Server.State == RecordState.Handshaking)
         {
@@ -62,6 +76,8 @@ internal sealed class DtlsPair : IDisposable
             long due = Math.Min(Client.Deadline, Server.Deadline);
             if (due == Deadline.None)
                 break;
+            // The timers run on the machine's clock.
+            Thread.Sleep(1);
             _now = Math.Max(_now, due);
             Client.OnDeadline(_now);
             Server.OnDeadline(_now);
@@ -93,8 +109,6 @@ internal sealed class DtlsPair : IDisposable
         Server.Dispose();
         ClientContext.Dispose();
         ServerContext.Dispose();
-        foreach (DtlsCertificate certificate in _certificates)
-            certificate.Dispose();
     }
 
     private bool Step()
@@ -114,11 +128,15 @@ internal sealed class DtlsPair : IDisposable
     {
         while (from.Poll(_buffer) is > 0 and var length)
         {
-            if (Chance.Next(100) < Faults.Loss)
-                continue;
-            _wire.Add((to, _buffer[..length]));
-            if (Chance.Next(100) < Faults.Double)
-                _wire.Add((to, _buffer[..length]));
+            for (ReadOnlySpan<byte> rest = _buffer.AsSpan(0, length); !rest.IsEmpty; rest = SplitsDatagrams ? rest : [])
+            {
+                byte[] datagram = (SplitsDatagrams ? DtlsRecords.TakeFirst(ref rest) : rest).ToArray();
+                if (Chance.Next(100) < Faults.Loss || Drops(from, datagram))
+                    continue;
+                _wire.Add((to, datagram));
+                if (Chance.Next(100) < Faults.Double)
+                    _wire.Add((to, datagram));
+            }
         }
     }
 

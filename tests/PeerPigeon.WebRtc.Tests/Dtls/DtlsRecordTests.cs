@@ -1,11 +1,12 @@
 namespace PeerPigeon.WebRtc.Tests;
 
-public sealed class DtlsRecordTests
+/// <summary>Runs for each pair of providers. <see cref="DtlsProvider.Auto"/> is OpenSSL on machines that have it.</summary>
+public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
 {
     [Fact]
     public void Garbage_truncated_and_changed_datagrams_are_dropped()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] good = DtlsPair.Seal(pair.Client, [1, 2, 3]);
         var chance = new Random(7);
         for (int i = 0; i < Fuzz.Rounds(2_000); i++)
@@ -34,7 +35,7 @@ public sealed class DtlsRecordTests
     [Fact]
     public void A_replayed_datagram_is_dropped()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] first = DtlsPair.Seal(pair.Client, [1]), second = DtlsPair.Seal(pair.Client, [2]);
 
         foreach (byte[] datagram in new[] { second, first, first, second })
@@ -44,9 +45,31 @@ public sealed class DtlsRecordTests
     }
 
     [Fact]
+    public void A_record_is_accepted_once_within_the_replay_window_and_never_behind_it()
+    {
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
+        byte[][] sent = [.. Enumerable.Range(0, 200).Select(i => DtlsPair.Seal(pair.Client, [(byte)i]))];
+
+        foreach (int i in (int[])[1, 199, 1, 0, 135, 136, 136, 198, 199])
+            pair.Deliver(pair.Server, sent[i]);
+
+        Assert.Equal([[1], [199], [136], [198]], pair.AtServer);
+    }
+
+    [Fact]
+    public void A_record_that_is_reflected_to_its_sender_is_dropped()
+    {
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
+
+        pair.Deliver(pair.Client, DtlsPair.Seal(pair.Client, [1]));
+
+        Assert.Equal((0, RecordState.Established), (pair.AtClient.Count, pair.Client.State));
+    }
+
+    [Fact]
     public void Several_records_in_one_datagram_arrive_in_order()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
 
         pair.Deliver(pair.Server, [.. DtlsPair.Seal(pair.Client, [1]), .. DtlsPair.Seal(pair.Client, [2, 2]), .. DtlsPair.Seal(pair.Client, [3])]);
 
@@ -56,7 +79,7 @@ public sealed class DtlsRecordTests
     [Theory, InlineData(1), InlineData(1_188), InlineData(9_000), InlineData(16_384)]
     public void Packets_of_any_size_keep_within_the_overhead(int size)
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] packet = new byte[size];
         new Random(size).NextBytes(packet);
 
@@ -70,7 +93,7 @@ public sealed class DtlsRecordTests
     [Fact]
     public void Sealing_before_the_handshake_is_over_is_refused_in_words()
     {
-        using DtlsPair pair = new DtlsPair().Start();
+        using DtlsPair pair = new DtlsPair(client, server).Start();
         Assert.Contains(
             "Handshaking", Assert.Throws<InvalidOperationException>(() => DtlsPair.Seal(pair.Client, [1])).Message, StringComparison.Ordinal);
     }
@@ -78,7 +101,7 @@ public sealed class DtlsRecordTests
     [Theory, InlineData(0), InlineData(16_385), InlineData(100_000)]
     public void Packets_that_fit_no_record_are_refused(int size)
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         Assert.Contains(
             "16384", Assert.Throws<ArgumentException>(() => DtlsPair.Seal(pair.Client, new byte[size])).Message, StringComparison.Ordinal);
         Assert.Equal(RecordState.Established, pair.Client.State);
@@ -87,7 +110,7 @@ public sealed class DtlsRecordTests
     [Fact]
     public void A_buffer_without_room_for_the_overhead_is_refused()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         Assert.Throws<ArgumentException>(() => pair.Client.Seal(new byte[100], new byte[136]));
         Assert.Equal(RecordState.Established, pair.Client.State);
     }
@@ -95,7 +118,7 @@ public sealed class DtlsRecordTests
     [Theory, InlineData(true), InlineData(false)]
     public void Close_is_noticed_by_the_other_side_at_once(bool byClient)
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         (DtlsRecordLayer closes, DtlsRecordLayer hears) = byClient ? (pair.Client, pair.Server) : (pair.Server, pair.Client);
 
         closes.Close();
@@ -106,26 +129,9 @@ public sealed class DtlsRecordTests
     }
 
     [Fact]
-    public void Errors_that_others_left_in_openssl_do_not_end_a_connection()
-    {
-        using DtlsPair pair = new DtlsPair().Connect();
-        byte[] good = DtlsPair.Seal(pair.Client, [1]);
-        LeaveAnError();
-        pair.Deliver(pair.Server, [.. good.AsSpan(0, good.Length - 1), 0]);
-        LeaveAnError();
-        pair.Deliver(pair.Server, good);
-        LeaveAnError();
-        pair.Client.Close();
-        pair.Settle();
-
-        Assert.Equal([1], Assert.Single(pair.AtServer));
-        Assert.Equal((RecordState.Closed, (string?)null), (pair.Server.State, pair.Server.Failure));
-    }
-
-    [Fact]
     public void What_comes_before_the_start_is_ignored()
     {
-        using DtlsPair early = new(), pair = new DtlsPair().Start();
+        using DtlsPair early = new(client, server), pair = new DtlsPair(client, server).Start();
         byte[] hello = new byte[2_048];
         int length = pair.Client.Poll(hello);
 
@@ -138,7 +144,7 @@ public sealed class DtlsRecordTests
     [Fact]
     public void A_close_that_goes_unheard_can_be_followed_by_anything()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] late = DtlsPair.Seal(pair.Server, [1]);
         pair.Client.Close();
 
@@ -153,7 +159,7 @@ public sealed class DtlsRecordTests
     [Fact]
     public void Sealing_and_opening_allocate_nothing()
     {
-        using DtlsPair pair = new DtlsPair().Connect();
+        using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] packet = new byte[1_188], datagram = new byte[1_300];
         var sink = new Nobody();
         Exchange(pair, packet, datagram, sink, 100);
@@ -165,20 +171,19 @@ public sealed class DtlsRecordTests
         Assert.Equal(1_100 * 1_188L, sink.Bytes);
     }
 
-    private static unsafe void LeaveAnError()
-    {
-        fixed (byte* nonsense = "nonsense"u8)
-        {
-            byte* at = nonsense;
-            Assert.Equal(0, LibCrypto.d2i_X509(null, &at, 8));
-        }
-    }
-
     private static void Exchange(DtlsPair pair, byte[] packet, byte[] datagram, Nobody sink, int count)
     {
         for (int i = 0; i < count; i++)
             pair.Server.Receive(1, datagram.AsSpan(0, pair.Client.Seal(packet, datagram)), sink);
     }
+
+    public sealed class Default() : DtlsRecordTests(DtlsProvider.Auto, DtlsProvider.Auto);
+
+    public sealed class Managed() : DtlsRecordTests(DtlsProvider.Managed, DtlsProvider.Managed);
+
+    public sealed class ManagedClient() : DtlsRecordTests(DtlsProvider.Managed, DtlsProvider.Auto);
+
+    public sealed class ManagedServer() : DtlsRecordTests(DtlsProvider.Auto, DtlsProvider.Managed);
 
     private sealed class Nobody : IRecordSink
     {

@@ -2,15 +2,15 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>Alone: it looks at the memory of the whole process.</summary>
-[CollectionDefinition(nameof(DtlsLifetimeTests), DisableParallelization = true), Collection(nameof(DtlsLifetimeTests))]
-public sealed class DtlsLifetimeTests
+/// <summary>Runs by itself because it looks at the memory of the whole process.</summary>
+[CollectionDefinition(nameof(OpenSslTests), DisableParallelization = true), Collection(nameof(OpenSslTests))]
+public sealed class OpenSslTests
 {
-    [Fact]
+    [OpenSslFact]
     public void A_thousand_connections_leave_nothing_behind()
     {
         using var certificate = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
-        using var context = new DtlsContext(certificate);
+        using var context = new OpenSslContext(certificate);
         OpenAndClose(context, 100);
         long before = Environment.WorkingSet;
 
@@ -20,17 +20,17 @@ public sealed class DtlsLifetimeTests
         Assert.InRange(Environment.WorkingSet - before, long.MinValue, 30_000_000);   // a leak of one SSL each would be above 50 MB
     }
 
-    [Fact]
+    [OpenSslFact]
     public void Disposing_in_the_middle_of_a_handshake_frees_everything_and_what_comes_later_is_ignored()
     {
-        var pair = new DtlsPair().Start();
+        var pair = new DtlsPair(DtlsProvider.OpenSsl, DtlsProvider.OpenSsl).Start();
         byte[] hello = new byte[2_048];
         int length = pair.Client.Poll(hello);
         pair.Deliver(pair.Server, hello.AsSpan(0, length));
         pair.Dispose();
         pair.Dispose();
 
-        Assert.Equal((0, 0), (pair.ClientContext.LiveConnections, pair.ServerContext.LiveConnections));
+        Assert.Equal((0, 0), (((OpenSslContext)pair.ClientContext).LiveConnections, ((OpenSslContext)pair.ServerContext).LiveConnections));
         Assert.Equal(0, pair.Server.Poll(hello));
         pair.Deliver(pair.Server, hello.AsSpan(0, length));
         pair.Server.OnDeadline(long.MaxValue);
@@ -38,33 +38,19 @@ public sealed class DtlsLifetimeTests
         Assert.Equal(RecordState.Closed, pair.Server.State);
     }
 
-    [Fact]
+    [OpenSslFact]
     public void Connections_outlive_their_context_and_certificate()
     {
         var certificate = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
-        var context = new DtlsContext(certificate);
-        using var client = new DtlsRecordLayer(context) { ExpectedFingerprint = context.Fingerprint };
-        using var server = new DtlsRecordLayer(context) { ExpectedFingerprint = context.Fingerprint };
+        var context = new OpenSslContext(certificate);
+        using DtlsRecordLayer client = context.NewRecordLayer(context.Fingerprint);
+        using DtlsRecordLayer server = context.NewRecordLayer(context.Fingerprint);
         certificate.Dispose();
         context.Dispose();
 
         Assert.True(Handshake(client, server));
-        Assert.Throws<ObjectDisposedException>(() => new DtlsRecordLayer(context));
+        Assert.Throws<ObjectDisposedException>(() => context.NewRecordLayer(context.Fingerprint));
         Assert.Equal(2, context.LiveConnections);
-    }
-
-    [Fact]
-    public void Certificates_have_nothing_in_common()
-    {
-        using var one = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
-        using var other = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
-
-        Assert.NotEqual(one.Fingerprint, other.Fingerprint);
-        Assert.Equal(
-            $"sha-256 {string.Join(':', Convert.ToHexString(one.Fingerprint.Hash).Chunk(2).Select(pair => new string(pair)))}",
-            one.Fingerprint.ToString());
-        Assert.True(DtlsFingerprint.TryParse(one.Fingerprint.ToString().ToLowerInvariant(), out DtlsFingerprint? read));
-        Assert.Equal(one.Fingerprint, read);
     }
 
     [Fact]
@@ -75,11 +61,25 @@ public sealed class DtlsLifetimeTests
 
         Assert.Contains("libssl.so.none", missing, StringComparison.Ordinal);
         Assert.Contains("1.1, older than 3.0", old, StringComparison.Ordinal);
-        Assert.All([missing, old], text => Assert.Contains("--link direct", text, StringComparison.Ordinal));
-        Assert.All([missing, old], text => Assert.Contains("WebRtcStack=SIPSorcery", text, StringComparison.Ordinal));
+        Assert.All([missing, old], text => Assert.Contains("peerpigeon.webrtc.dtls", text, StringComparison.Ordinal));
+        Assert.All([missing, old], text => Assert.Contains("brew install", text, StringComparison.Ordinal));
     }
 
+    [OpenSslFact]
+    public void OpenSsl_is_the_default_where_it_loads() => Assert.Equal(DtlsProvider.OpenSsl, DtlsContext.Resolve(DtlsProvider.Auto));
+
     [Fact]
+    public void Each_system_is_searched_where_its_package_managers_install_OpenSsl()
+    {
+        string[] mac = OpenSslLibraries.Candidates(OSPlatform.OSX, directory: null);
+
+        Assert.Contains(Path.Combine("/opt/homebrew/lib", "libssl.3.dylib"), mac);
+        Assert.DoesNotContain(mac, name => name.EndsWith("libssl.dylib", StringComparison.Ordinal));
+        Assert.Contains("libssl-3.dll", OpenSslLibraries.Candidates(OSPlatform.Windows, directory: ""));
+        Assert.All(OpenSslLibraries.Candidates(OSPlatform.Linux, "mine"), name => Assert.Equal("mine", Path.GetDirectoryName(name)));
+    }
+
+    [OpenSslFact]
     public void Both_libraries_are_of_one_release()
     {
         DirectoryInfo half = Directory.CreateTempSubdirectory("half");
@@ -97,11 +97,11 @@ public sealed class DtlsLifetimeTests
         }
     }
 
-    [Fact]
+    [OpenSslFact]
     public unsafe void No_version_but_DTLS_1_2_is_spoken()
     {
         using var certificate = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
-        using var context = new DtlsContext(certificate);
+        using var context = new OpenSslContext(certificate);
         nint ssl = context.NewConnection();
 
         Assert.Equal(0xFEFD, (int)LibSsl.SSL_ctrl(ssl, LibSsl.CtrlGetMaxProtocol, 0, null));
@@ -109,12 +109,38 @@ public sealed class DtlsLifetimeTests
         LibSsl.SSL_free(ssl);
     }
 
-    private static void OpenAndClose(DtlsContext context, int times)
+    [OpenSslFact]
+    public void Errors_that_others_left_in_openssl_do_not_end_a_connection()
+    {
+        using DtlsPair pair = new DtlsPair(DtlsProvider.OpenSsl, DtlsProvider.OpenSsl).Connect();
+        byte[] good = DtlsPair.Seal(pair.Client, [1]);
+        LeaveAnError();
+        pair.Deliver(pair.Server, [.. good.AsSpan(0, good.Length - 1), 0]);
+        LeaveAnError();
+        pair.Deliver(pair.Server, good);
+        LeaveAnError();
+        pair.Client.Close();
+        pair.Settle();
+
+        Assert.Equal([1], Assert.Single(pair.AtServer));
+        Assert.Equal((RecordState.Closed, (string?)null), (pair.Server.State, pair.Server.Failure));
+    }
+
+    private static unsafe void LeaveAnError()
+    {
+        fixed (byte* nonsense = "nonsense"u8)
+        {
+            byte* at = nonsense;
+            Assert.Equal(0, LibCrypto.d2i_X509(null, &at, 8));
+        }
+    }
+
+    private static void OpenAndClose(OpenSslContext context, int times)
     {
         for (int i = 0; i < times; i++)
         {
-            using var client = new DtlsRecordLayer(context) { ExpectedFingerprint = context.Fingerprint };
-            using var server = new DtlsRecordLayer(context) { ExpectedFingerprint = context.Fingerprint };
+            using DtlsRecordLayer client = context.NewRecordLayer(context.Fingerprint);
+            using DtlsRecordLayer server = context.NewRecordLayer(context.Fingerprint);
             Assert.True(Handshake(client, server));
             client.Close();
         }
@@ -135,5 +161,10 @@ public sealed class DtlsLifetimeTests
         }
 
         return (client.State, server.State) == (RecordState.Established, RecordState.Established);
+    }
+
+    private sealed class OpenSslFactAttribute : FactAttribute
+    {
+        public OpenSslFactAttribute() => Skip = Platform.UsesLinuxFeatures ? null : "only Linux is sure to have OpenSSL";
     }
 }

@@ -8,9 +8,14 @@ internal static class WebRtcBenchmark
 {
     public static async Task RunAsync(BenchArguments arguments, BenchView view, CancellationToken stop)
     {
-        EnsureSupported();
+        if (!Platform.UsesLinuxFeatures && arguments.Sockets is not (null or DatagramSocketKind.Plain))
+            throw new CliException(ExitCodes.Failed, "pigeon bench: batched and segmented sockets need Linux; use --sockets plain");
+        if (DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.Managed)
+            view.Note("the managed DTLS is measured, not OpenSSL");
         BenchPlan plan = BenchPlan.Of(arguments);
-        DatagramSocketKind[] kinds = arguments.Sockets is { } one ? [one] : [DatagramSocketKind.Segmented, DatagramSocketKind.Plain];
+        DatagramSocketKind[] kinds = arguments.Sockets is { } one ? [one]
+            : Platform.UsesLinuxFeatures ? [DatagramSocketKind.Segmented, DatagramSocketKind.Plain]
+            : [DatagramSocketKind.Plain];
         await using (FarProcess far = FarProcess.Start())
         {
             foreach (DatagramSocketKind kind in kinds)
@@ -34,17 +39,5 @@ internal static class WebRtcBenchmark
         await using FarPage one = await server.PageAsync(chromium, 0, stop);
         await using FarPage two = await server.PageAsync(chromium, 1, stop);
         await new ChromiumCases(chromium, one, two, kind, plan, view, stop).RunAsync();
-    }
-
-    private static void EnsureSupported()
-    {
-        try
-        {
-            RtcEndpoint.EnsureSupported();
-        }
-        catch (OpenSslMissingException missing)
-        {
-            throw new CliException(ExitCodes.Failed, $"pigeon bench: {missing.Message}", missing);
-        }
     }
 }

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>libssl's errors in words.</summary>
-internal static unsafe class DtlsErrors
+internal static unsafe class OpenSslErrors
 {
     /// <summary>OpenSSL reports an alert of the other side as this number and the alert's.</summary>
     private const int AlertOffset = 1000;

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc;
@@ -9,12 +10,50 @@ internal static class OpenSslLibraries
     public const string Ssl = "libssl";
     public const string Crypto = "libcrypto";
 
+    /// <summary>The environment variable that names the directory of both libraries.</summary>
+    public const string DirectoryVariable = "PEERPIGEON_OPENSSL_DIR";
+
     private const ulong Version3 = 0x3000_0000;
 
-    private static readonly Lazy<bool> Loaded = new(Load);
+    private static readonly string[] MajorVersions = ["3", "4"];
+    private static readonly Lazy<OpenSslMissingException?> Loaded = new(TryLoad);
+
+    /// <summary>Why OpenSSL cannot be used here; null if it has loaded.</summary>
+    public static OpenSslMissingException? LoadError => Loaded.Value;
+
+    /// <summary>The version that has loaded, such as <c>3.0.19</c>.</summary>
+    public static string Version
+    {
+        get
+        {
+            Ensure();
+            ulong version = LibCrypto.OpenSSL_version_num();
+            return $"{version >> 28}.{(version >> 20) & 0xFF}.{(version >> 4) & 0xFFFF}";
+        }
+    }
 
     /// <exception cref="OpenSslMissingException">There is none, or it is too old.</exception>
-    public static void Ensure() => _ = Loaded.Value;
+    public static void Ensure()
+    {
+        if (LoadError is { } error)
+            ExceptionDispatchInfo.Throw(error);
+    }
+
+    /// <summary>Where libssl is looked for, in order.</summary>
+    /// <param name="platform">The operating system.</param>
+    /// <param name="directory">The value of <see cref="DirectoryVariable"/>. If it is set, no other place is searched.</param>
+    public static string[] Candidates(OSPlatform platform, string? directory)
+    {
+        // Only names with a version on macOS: its own libssl.dylib aborts the process that loads it.
+        string[] names =
+            platform == OSPlatform.Windows ? [.. MajorVersions.SelectMany(v => (string[])[$"libssl-{v}-x64.dll", $"libssl-{v}-arm64.dll", $"libssl-{v}.dll"])]
+            : platform == OSPlatform.OSX ? [.. MajorVersions.Select(v => $"libssl.{v}.dylib")]
+            : [.. MajorVersions.Select(v => $"libssl.so.{v}"), "libssl.so"];
+        string[] directories = !string.IsNullOrEmpty(directory) ? [directory]
+            : platform == OSPlatform.OSX ? ["/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib", ""]
+            : [""];
+        return [.. directories.SelectMany(one => names.Select(name => Path.Combine(one, name)))];
+    }
 
     /// <summary>
     /// The first of <paramref name="fileNames"/> that the system's loader finds together with the libcrypto of the same name: where two releases
@@ -26,7 +65,8 @@ internal static class OpenSslLibraries
     {
         foreach (string name in fileNames)
         {
-            if (!NativeLibrary.TryLoad(name.Replace(Ssl, Crypto, StringComparison.Ordinal), out nint crypto))
+            int at = name.LastIndexOf(Ssl, StringComparison.Ordinal);
+            if (!NativeLibrary.TryLoad($"{name[..at]}{Crypto}{name[(at + Ssl.Length)..]}", out nint crypto))
                 continue;
             if (NativeLibrary.TryLoad(name, out nint ssl))
                 return (crypto, ssl);
@@ -43,12 +83,23 @@ internal static class OpenSslLibraries
             throw new OpenSslMissingException($"{Ssl} is version {version >> 28}.{(version >> 20) & 0xFF}, older than 3.0");
     }
 
-    private static bool Load()
+    private static OpenSslMissingException? TryLoad()
     {
-        (nint crypto, nint ssl) = LoadFirst(
-            "libssl.so.3", "libssl.3.dylib", "libssl-3-x64.dll", "libssl-3-arm64.dll",
-            "libssl.so.4", "libssl.4.dylib", "libssl-4-x64.dll", "libssl-4-arm64.dll",
-            "libssl.so");
+        try
+        {
+            Load();
+            return null;
+        }
+        catch (OpenSslMissingException missing)
+        {
+            return missing;
+        }
+    }
+
+    private static void Load()
+    {
+        OSPlatform platform = OperatingSystem.IsWindows() ? OSPlatform.Windows : OperatingSystem.IsMacOS() ? OSPlatform.OSX : OSPlatform.Linux;
+        (nint crypto, nint ssl) = LoadFirst(Candidates(platform, Environment.GetEnvironmentVariable(DirectoryVariable)));
         NativeLibrary.SetDllImportResolver(Assembly.GetExecutingAssembly(), (name, _, _) => name switch
         {
             Ssl => ssl,
@@ -63,7 +114,5 @@ internal static class OpenSslLibraries
         {
             throw new OpenSslMissingException($"{Crypto} is not OpenSSL", e);
         }
-
-        return true;
     }
 }

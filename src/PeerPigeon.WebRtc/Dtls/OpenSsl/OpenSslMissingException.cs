@@ -1,10 +1,11 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The machine has no OpenSSL 3 that could encrypt data channels.</summary>
+/// <summary><see cref="DtlsProvider.OpenSsl"/> was requested, and the machine has no OpenSSL 3 or later.</summary>
 public sealed class OpenSslMissingException : Exception
 {
     private const string Remedy =
-        "WebRTC links need OpenSSL 3 or later (Debian: apt install libssl3). Without it use direct links (--link direct), or a build with -p:WebRtcStack=SIPSorcery.";
+        "Set peerpigeon.webrtc.dtls (RtcOptions.Dtls) to auto or managed, which need no OpenSSL. Or install OpenSSL 3 (apt install libssl3, "
+        + $"brew install openssl@3); {OpenSslLibraries.DirectoryVariable} names its directory.";
 
     /// <summary>Nothing is said about what is missing.</summary>
     public OpenSslMissingException()

@@ -3,23 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>DTLS 1.2 by the machine's OpenSSL (RFC 6347, RFC 8261 for what it carries): one connection, one thread at a time.</summary>
-/// <remarks>
-/// libssl measures its retransmission timer on the machine's own clock. <see cref="Deadline"/> is translated to the
-/// caller's; a deadline that comes early by libssl's clock is set again.
-/// </remarks>
-internal sealed unsafe class DtlsRecordLayer : IRecordLayer
+/// <summary>DTLS through the machine's OpenSSL.</summary>
+internal sealed unsafe class OpenSslRecordLayer : DtlsRecordLayer
 {
-    /// <summary>The largest datagram of a handshake, in bytes: fits every path of the internet.</summary>
-    public const int Mtu = 1_200;
-
-    /// <summary>When a lost flight is sent again for the first time, in microseconds; then it doubles.</summary>
-    /// <remarks>
-    /// RFC 6347 §4.2.4.1 says 1 s, which a link would wait for each lost flight. Over a way of more than 100 ms a flight
-    /// goes out twice, without harm.
-    /// </remarks>
-    public const int FirstTimeoutMicros = 100_000;
-
     /// <summary>
     /// The longest wait between two attempts, in microseconds. libssl gives up after twelve attempts. RFC 6347 says 60 s; ours end after
     /// <see cref="RtcOptions.ConnectTimeout"/>.
@@ -34,11 +20,10 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
     private bool _started;
     private int _seal = DtlsRecords.SealBytes;
 
-    /// <param name="context">Shared with the other connections of the mesh.</param>
-    /// <param name="firstTimeoutMicros">At least 15,000: libssl takes less for nothing.</param>
-    public DtlsRecordLayer(DtlsContext context, int firstTimeoutMicros = FirstTimeoutMicros)
+    public OpenSslRecordLayer(OpenSslContext context, DtlsFingerprint expected, int firstTimeoutMicros)
+        : base(expected)
     {
-        _callbacks = new() { Mtu = Mtu, FirstTimeout = (uint)firstTimeoutMicros, LongestTimeout = LongestTimeoutMicros };
+        _callbacks = new(Verifier, Outgoing) { Mtu = Mtu, FirstTimeout = (uint)firstTimeoutMicros, LongestTimeout = LongestTimeoutMicros };
         _handle = new(context, _callbacks);
         _ssl = _handle.DangerousGetHandle();
         LibSsl.DTLS_set_timer_cb(_ssl, &SslCallbacks.NextTimeout);
@@ -46,41 +31,13 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
     }
 
     /// <inheritdoc />
-    public int Overhead => DtlsRecords.HeaderBytes + DtlsRecords.SealBytes;
-
-    /// <inheritdoc />
-    public RecordState State { get; private set; }
-
-    /// <inheritdoc />
-    public string? Failure { get; private set; }
-
-    /// <inheritdoc />
-    public long Deadline { get; private set; } = WebRtc.Deadline.None;
-
-    /// <summary>Who the other side must be, from its description. Set before <see cref="Start"/>.</summary>
-    public DtlsFingerprint? ExpectedFingerprint
-    {
-        get => _callbacks.Expected;
-        set => _callbacks.Expected = value;
-    }
-
-    /// <summary>Who the other side said it is; null before its certificate came. Proven once <see cref="State"/> is established.</summary>
-    public DtlsFingerprint? RemoteFingerprint => _callbacks.Remote;
-
-    /// <summary>OpenSSL's name of the cipher; null while there is none.</summary>
-    public string? Cipher => State == RecordState.Established
+    public override string? Cipher => State == RecordState.Established
         ? Marshal.PtrToStringUTF8((nint)LibSsl.SSL_CIPHER_get_name(LibSsl.SSL_get_current_cipher(_ssl)))
         : null;
 
-    /// <summary>Handshake datagrams that were dropped because too many waited for <see cref="Poll"/>.</summary>
-    public long DroppedOutgoing => _callbacks.DroppedOutgoing;
-
     /// <inheritdoc />
-    public void Start(long now, bool isClient)
+    public override void Start(long now, bool isClient)
     {
-        if (ExpectedFingerprint is null)
-            throw new InvalidOperationException(
-                $"Set {nameof(ExpectedFingerprint)} before {nameof(Start)}: it is what tells the other side from anybody else.");
         ObjectDisposedException.ThrowIf(_handle.IsClosed, this);
         _started = true;
         if (isClient)
@@ -91,7 +48,7 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
     }
 
     /// <inheritdoc />
-    public void Receive(long now, ReadOnlySpan<byte> datagram, IRecordSink sink)
+    public override void Receive(long now, ReadOnlySpan<byte> datagram, IRecordSink sink)
     {
         if (!_started || State == RecordState.Closed)
             return;
@@ -117,33 +74,19 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
     }
 
     /// <inheritdoc />
-    public void OnDeadline(long now)
+    public override void OnDeadline(long now)
     {
-        if (Deadline > now || State == RecordState.Closed || _handle.IsClosed)
+        if (Deadline > now || State == RecordState.Closed)
             return;
         LibCrypto.ERR_clear_error();
         if ((int)LibSsl.SSL_ctrl(_ssl, LibSsl.CtrlDtlsHandleTimeout, 0, null) < 0)
-            Fail($"DTLS handshake failed: no answer ({DtlsErrors.Take()})");
+            Fail($"DTLS handshake failed: no answer ({OpenSslErrors.Take()})");
         else
             SetDeadline(now);
     }
 
-    /// <inheritdoc />
-    public int Poll(Span<byte> datagram) => _callbacks.Poll(datagram);
-
-    /// <inheritdoc />
-    public int Seal(ReadOnlySpan<byte> packet, Span<byte> datagram)
+    protected override int Encrypt(ReadOnlySpan<byte> packet, Span<byte> datagram)
     {
-        if (State != RecordState.Established)
-            throw new InvalidOperationException(
-                $"A packet of {packet.Length} bytes cannot be sealed while DTLS is {State}; wait until it is {RecordState.Established}.");
-        if (packet.Length is 0 or > DtlsRecords.MaxPlaintext)
-            throw new ArgumentException(
-                $"A packet of {packet.Length} bytes does not fit a DTLS record, which holds 1 to {DtlsRecords.MaxPlaintext}.", nameof(packet));
-        if (datagram.Length < packet.Length + Overhead)
-            throw new ArgumentException(
-                $"Sealing {packet.Length} bytes takes {packet.Length + Overhead}, the buffer has {datagram.Length}.", nameof(datagram));
-        ObjectDisposedException.ThrowIf(_handle.IsClosed, this);
         fixed (byte* plain = packet)
         fixed (byte* into = datagram)
         {
@@ -155,27 +98,17 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
                 return length;
         }
 
-        Fail($"DTLS cannot seal a packet: {DtlsErrors.Take()}");
+        Fail($"DTLS cannot seal a packet: {OpenSslErrors.Take()}");
         throw new InvalidOperationException(Failure);
     }
 
-    /// <inheritdoc />
-    public void Close()
+    protected override void SendCloseNotify()
     {
-        if (State == RecordState.Established && !_handle.IsClosed)
-            SayGoodbye();
-        if (State != RecordState.Closed)
-            End();
+        LibCrypto.ERR_clear_error();
+        _ = LibSsl.SSL_shutdown(_ssl);   // the connection ends whether or not the alert is sent
     }
 
-    /// <summary>Frees what libssl holds. Safe at any time, also twice.</summary>
-    public void Dispose()
-    {
-        State = RecordState.Closed;
-        Deadline = WebRtc.Deadline.None;
-        _handle.Dispose();
-        _callbacks.Clear();
-    }
+    protected override void Release() => _handle.Dispose();
 
     private void Handshake(long now)
     {
@@ -193,9 +126,7 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
         }
         else
         {
-            Fail(RemoteFingerprint is { } remote && !remote.Equals(ExpectedFingerprint)
-                ? $"DTLS handshake refused: the other side's certificate is {remote}, its description promised {ExpectedFingerprint}"
-                : $"DTLS handshake failed: {DtlsErrors.Take()}");
+            FailHandshake(OpenSslErrors.Take());
         }
     }
 
@@ -211,7 +142,7 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
             if (length <= 0)
             {
                 if (LibSsl.SSL_want(_ssl) != LibSsl.WantReading)
-                    Judge(LibSsl.SSL_get_error(_ssl, length));
+                    OnReadError(LibSsl.SSL_get_error(_ssl, length));
                 return;
             }
 
@@ -220,35 +151,12 @@ internal sealed unsafe class DtlsRecordLayer : IRecordLayer
         while (State == RecordState.Established && LibSsl.SSL_has_pending(_ssl) != 0);
     }
 
-    private void Judge(int error)
+    private void OnReadError(int error)
     {
         if (error == LibSsl.ErrorZeroReturn)
-        {
-            SayGoodbye();
-            End();
-        }
+            Close();
         else
-        {
-            Fail($"DTLS failed: {DtlsErrors.Take()}");
-        }
-    }
-
-    private void SayGoodbye()
-    {
-        LibCrypto.ERR_clear_error();
-        _ = LibSsl.SSL_shutdown(_ssl);   // a goodbye that fails is not worth more
-    }
-
-    private void Fail(string failure)
-    {
-        Failure = failure;
-        End();
-    }
-
-    private void End()
-    {
-        State = RecordState.Closed;
-        Deadline = WebRtc.Deadline.None;
+            Fail($"DTLS failed: {OpenSslErrors.Take()}");
     }
 
     private void SetDeadline(long now)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -9,14 +8,10 @@ namespace PeerPigeon.WebRtc;
 /// What libssl calls back for one connection: a BIO that keeps datagrams whole (one read or write of libssl is one
 /// datagram), the retransmission timer, and the check of the other side's certificate.
 /// </summary>
-internal sealed unsafe class SslCallbacks
+internal sealed unsafe class SslCallbacks(FingerprintVerifier verifier, DatagramQueue outgoing)
 {
-    /// <summary>Datagrams of its own (handshake, alerts) that may wait to be sent; what is more is dropped, as if lost.</summary>
-    public const int MaxOutgoing = 32;
-
     private static readonly Lazy<nint> Method = new(NewMethod);
 
-    private readonly Queue<(byte[] Buffer, int Length)> _outgoing = [];
     private byte* _incoming;
     private int _incomingLength;
     private byte* _sealInto;
@@ -32,21 +27,12 @@ internal sealed unsafe class SslCallbacks
     /// <summary>The cap of the doubling, in microseconds.</summary>
     public required uint LongestTimeout { get; init; }
 
-    /// <summary>Who the other side must be; a connection without is refused.</summary>
-    public DtlsFingerprint? Expected { get; set; }
-
-    /// <summary>Who the other side said it is; null before its certificate came.</summary>
-    public DtlsFingerprint? Remote { get; private set; }
-
-    /// <summary>Datagrams dropped because <see cref="MaxOutgoing"/> waited.</summary>
-    public long DroppedOutgoing { get; private set; }
-
     /// <summary>A BIO that belongs to the callbacks behind <paramref name="callbacks"/>.</summary>
     public static nint NewBio(nint callbacks)
     {
         nint bio = LibCrypto.BIO_new(Method.Value);
         if (bio == 0)
-            throw new CryptographicException($"OpenSSL makes no BIO: {DtlsErrors.Take()}.");
+            throw new CryptographicException($"OpenSSL makes no BIO: {OpenSslErrors.Take()}.");
         LibCrypto.BIO_set_data(bio, callbacks);
         LibCrypto.BIO_set_init(bio, 1);
         return bio;
@@ -72,26 +58,6 @@ internal sealed unsafe class SslCallbacks
     {
         _sealInto = null;
         return _sealed;
-    }
-
-    /// <returns>The length of the datagram copied out, 0 if none waits.</returns>
-    public int Poll(Span<byte> datagram)
-    {
-        if (!_outgoing.TryPeek(out (byte[] Buffer, int Length) next))
-            return 0;
-        if (next.Length > datagram.Length)
-            throw new ArgumentException($"A datagram of {next.Length} bytes waits, the buffer holds {datagram.Length}.", nameof(datagram));
-        _outgoing.Dequeue();
-        next.Buffer.AsSpan(0, next.Length).CopyTo(datagram);
-        ArrayPool<byte>.Shared.Return(next.Buffer);
-        return next.Length;
-    }
-
-    /// <summary>Gives back what was never sent.</summary>
-    public void Clear()
-    {
-        while (_outgoing.TryDequeue(out (byte[] Buffer, int Length) next))
-            ArrayPool<byte>.Shared.Return(next.Buffer);
     }
 
     /// <summary>libssl's verify callback: accepts the one certificate whose hash the other side's description told.</summary>
@@ -132,7 +98,7 @@ internal sealed unsafe class SslCallbacks
                 && LibCrypto.BIO_meth_set_write(method, &Write) == 1
                 && LibCrypto.BIO_meth_set_read(method, &Read) == 1
                 && LibCrypto.BIO_meth_set_ctrl(method, &Control) == 1;
-            return complete ? method : throw new CryptographicException($"OpenSSL makes no BIO method: {DtlsErrors.Take()}.");
+            return complete ? method : throw new CryptographicException($"OpenSSL makes no BIO method: {OpenSslErrors.Take()}.");
         }
     }
 
@@ -179,18 +145,7 @@ internal sealed unsafe class SslCallbacks
         _ => 0,
     };
 
-    private void Enqueue(ReadOnlySpan<byte> datagram)
-    {
-        if (_outgoing.Count == MaxOutgoing)
-        {
-            DroppedOutgoing++;
-            return;
-        }
-
-        byte[] buffer = ArrayPool<byte>.Shared.Rent(datagram.Length);
-        datagram.CopyTo(buffer);
-        _outgoing.Enqueue((buffer, datagram.Length));
-    }
+    private void Enqueue(ReadOnlySpan<byte> datagram) => outgoing.Enqueue(datagram);
 
     private bool Accepts(nint x509)
     {
@@ -204,7 +159,6 @@ internal sealed unsafe class SslCallbacks
                 return false;
         }
 
-        Remote = Expected?.OfSameKind(bytes) ?? DtlsFingerprint.Sha256Of(bytes);
-        return Remote.Equals(Expected);
+        return verifier.Accepts(bytes);
     }
 }

@@ -9,10 +9,10 @@ internal sealed class SslHandle : SafeHandle
     /// <summary>libssl keeps index 0 of a connection's extra data for the application.</summary>
     public const int CallbacksIndex = 0;
 
-    private readonly DtlsContext _context;
+    private readonly OpenSslContext _context;
     private GCHandle _callbacks;
 
-    public SslHandle(DtlsContext context, SslCallbacks callbacks)
+    public SslHandle(OpenSslContext context, SslCallbacks callbacks)
         : base(0, ownsHandle: true)
     {
         _context = context;
@@ -45,7 +45,7 @@ internal sealed class SslHandle : SafeHandle
     private void Attach(nint callbacks)
     {
         if (LibSsl.SSL_set_ex_data(handle, CallbacksIndex, callbacks) != 1)
-            throw new CryptographicException($"OpenSSL keeps no data of a connection: {DtlsErrors.Take()}.");
+            throw new CryptographicException($"OpenSSL keeps no data of a connection: {OpenSslErrors.Take()}.");
         nint bio = SslCallbacks.NewBio(callbacks);
         LibSsl.SSL_set_bio(handle, bio, bio);
     }

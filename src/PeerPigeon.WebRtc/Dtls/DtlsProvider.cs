@@ -1,0 +1,14 @@
+namespace PeerPigeon.WebRtc;
+
+/// <summary>The implementation of DTLS that encrypts data channels. Peers with different ones connect to each other.</summary>
+public enum DtlsProvider
+{
+    /// <summary>OpenSSL where it loads, otherwise the managed implementation.</summary>
+    Auto,
+
+    /// <summary>The machine's OpenSSL, version 3 or later.</summary>
+    OpenSsl,
+
+    /// <summary>BouncyCastle for the handshake and .NET's AES-GCM for records. It needs nothing but .NET.</summary>
+    Managed,
+}
