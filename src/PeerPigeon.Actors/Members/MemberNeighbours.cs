@@ -77,6 +77,13 @@ internal sealed class MemberNeighbours
             neighbour.Say(new LinkControl.Announcements(part));
     }
 
+    /// <summary>Returns to a neighbour what it announced with a greater incarnation than it has now, so that it can exceed that.</summary>
+    public void SendSuperseding(PeerId peer, RawJson announcement)
+    {
+        if (_links.GetValueOrDefault(peer) is { } neighbour && neighbour.Budget.TryTake(_clock.Now))
+            neighbour.Say(new LinkControl.Announcements([new(announcement, 1)]));
+    }
+
     private static IEnumerable<ImmutableArray<HandedAnnouncement>> InParts(ImmutableArray<HandedAnnouncement> all)
     {
         ImmutableArray<HandedAnnouncement>.Builder part = ImmutableArray.CreateBuilder<HandedAnnouncement>();

@@ -62,22 +62,36 @@ internal sealed class MemberNotices(
     private void HearAlive(Notice heard, MemberNotice.Alive alive)
     {
         GossipFrame frame = heard.Frame;
-        bool isOwn = frame.From.SameBytes(mesh.Self);
-        if (isOwn ? own.IsFormerRun(alive) : !members.View.IsNews(RingPosition.OfPeer(frame.From), alive))
-            return;
-        TimeSpan lease = TimeSpan.FromMilliseconds(alive.Lease);
-        if (mesh.Stamp(clock.Now) - frame.Timestamp > (lease + _settings.ClockTolerance).TotalMilliseconds)
+        if (frame.From.SameBytes(mesh.Self))
         {
-            mesh.Counters.Drop(DropReason.MemberStale);
+            if (!own.IsFormerRun(alive) && Check(heard) == true && own.Outbid(alive))
+                alarm.Arm();
             return;
         }
 
-        if (Check(heard) is not { } isProven || (!isProven && heard.Left is not null))
+        RingPosition position = RingPosition.OfPeer(frame.From);
+        if (!members.View.IsNews(position, alive))
+        {
+            if (frame.From.SameBytes(heard.Via) && members.View.LastAnnouncementOf(position) is { } last
+                && last.Notice.Incarnation > alive.Incarnation)
+                neighbours.SendSuperseding(heard.Via, last.Frame);
             return;
-        if (!isOwn)
+        }
+
+        TimeSpan lease = TimeSpan.FromMilliseconds(alive.Lease);
+        if (mesh.Stamp(clock.Now) - frame.Timestamp > (lease + _settings.ClockTolerance).TotalMilliseconds)
+            HearStale(heard, alive);
+        else if (Check(heard) is { } isProven && (isProven || heard.Left is null))
             Believe(new(frame.From, alive, frame.ToJson(), isProven), heard, heard.Left is { } shorter && shorter < lease ? shorter : lease);
-        else if (isProven && own.Outbid(alive))
-            alarm.Arm();
+    }
+
+    // A replay and a slow clock look the same, so the origin does not become a member. Its key still counts: messages to it must be encrypted.
+    private void HearStale(Notice heard, MemberNotice.Alive alive)
+    {
+        mesh.Counters.Drop(DropReason.MemberStale);
+        GossipFrame frame = heard.Frame;
+        if (alive.EncryptionKey is { } key && mesh.Recipients.IsNewer(frame.From, key, frame.Timestamp) && Check(heard) == true)
+            mesh.Recipients.Learn(frame.From, key, frame.Timestamp);
     }
 
     private void Believe(MemberAnnouncement told, Notice heard, TimeSpan left)
@@ -89,7 +103,7 @@ internal sealed class MemberNotices(
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
             members.RemoveGone(told.Id);
         if (told.IsProven && told.Notice.EncryptionKey is { } key)
-            mesh.Recipients.Learn(told.Id, key);
+            mesh.Recipients.Learn(told.Id, key, heard.Frame.Timestamp);
         if (told.IsProven && heard.Frame.Signature is { } signature)
             mesh.PublicKeys.Learn(told.Id, signature.Key);
         if (told.IsProven)
@@ -125,13 +139,27 @@ internal sealed class MemberNotices(
         if (!isProven)
             mesh.Counters.Drop(DropReason.MemberUnproven);
         else if (isOwn)
-            own.Refute(suspect);
+            Refute(suspect);
         else if (!_suspicions.TryTake(heard.Frame.From, now))
             mesh.Counters.Drop(DropReason.SuspicionOverBudget);
         else if (members.View.Suspect(suspect, heard.Frame.From, now) == SuspicionVerdict.Linked)
             network.Tell(new ProbeWanted(suspect.Peer));
         alarm.Arm();
         members.TellSoon();
+    }
+
+    // Only our own signature raises our incarnation. A suspecter's word could raise it until it cannot be exceeded.
+    private void Refute(MemberNotice.Suspect suspect)
+    {
+        own.Refute(suspect);
+        if (!suspect.Superseding.IsAbsent
+            && DataFrameCodec.TryDecode(suspect.Superseding.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
+            && frame.Gossip is { Subtype: Subtypes.Member, Signature: not null } gossip && gossip.From.SameBytes(mesh.Self)
+            && MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive alive
+            && !own.IsFormerRun(alive) && mesh.Ports.Verifier.IsVerified(gossip))
+        {
+            own.Outbid(alive);
+        }
     }
 
     /// <summary>Whether the key behind its origin's id signed the frame; null: it is forged, or may not be checked now.</summary>

@@ -115,7 +115,7 @@ internal sealed class FileReceiver : IDisposable
         if (isKept)
             stream.Confirm();
         else
-            stream.Abort($"it cannot keep the file: it has no room, or the file exceeds {MaxFileBytes >> 30} GiB");
+            stream.Abort($"it cannot keep the file: it could not write it to its disk, or the file exceeds {MaxFileBytes >> 30} GiB");
     }
 
     // A stream that still waits for a sender which has restarted makes way. One that moves is another file of that name and size.

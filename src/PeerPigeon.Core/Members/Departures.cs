@@ -16,11 +16,14 @@ internal sealed class Departures(int capacity)
     /// <summary>The last that was known of a member; null: it is not known to have gone.</summary>
     public KnownMember? Find(RingPosition position) => _byPosition.GetValueOrDefault(position)?.Last;
 
-    public void Add(RingPosition position, KnownMember last)
+    /// <summary>The last announcement that a departed member signed, if it is remembered.</summary>
+    public MemberAnnouncement? AnnouncementOf(RingPosition position) => _byPosition.GetValueOrDefault(position)?.Announcement;
+
+    public void Add(RingPosition position, KnownMember last, MemberAnnouncement? announcement = null)
     {
         if (!_byPosition.ContainsKey(position))
             _inOrder.Add(position);
-        _byPosition[position] = new(last);
+        _byPosition[position] = new(last, announcement);
         if (_inOrder.Count > capacity)
             Remove(_inOrder[0]);
     }
@@ -47,15 +50,20 @@ internal sealed class Departures(int capacity)
             }
 
             departure.ToldAgain = now + ContradictPause;
-            suspects.Add(new(departure.Last.Id, theirs.Incarnation, Math.Max(1, theirs.Sequence)));
+            suspects.Add(new(departure.Last.Id, theirs.Incarnation, Math.Max(1, theirs.Sequence))
+            {
+                Superseding = departure.Announcement is { } signed && signed.Notice.Incarnation > theirs.Incarnation ? signed.Frame : default,
+            });
         }
 
         return suspects.DrainToImmutable();
     }
 
-    private sealed class Departure(KnownMember last)
+    private sealed class Departure(KnownMember last, MemberAnnouncement? announcement)
     {
         public KnownMember Last => last;
+
+        public MemberAnnouncement? Announcement => announcement;
 
         public DateTimeOffset ToldAgain { get; set; } = DateTimeOffset.MinValue;
     }

@@ -89,9 +89,8 @@ public sealed class MemberView
             return Changed(_unproven.RemoveAll(other => other.Position == position && notice.IsNewerThan(other.Known)) > 0);
         if (!IsNews(position, notice))
             return false;
-        bool wasHeld = _ring.Find(position) is { } held && _ring.Remove(held);
-        _departures.Add(position, new(peer, notice.Incarnation, notice.Sequence));
-        return Changed(wasHeld);
+        _departures.Add(position, new(peer, notice.Incarnation, notice.Sequence), LastAnnouncementOf(position));
+        return Changed(_ring.Find(position) is { } held && _ring.Remove(held));
     }
 
     /// <summary>A link with a member opened: it is remembered for as long as the link stands.</summary>
@@ -178,7 +177,7 @@ public sealed class MemberView
 
             gone.Add(member.Told.Id);
             if (!_unproven.Remove(member) && _ring.Remove(member))
-                _departures.Add(member.Position, member.Known);
+                _departures.Add(member.Position, member.Known, member.Told);
         }
 
         return gone.DrainToImmutable();
@@ -205,6 +204,9 @@ public sealed class MemberView
     /// <param name="now">The time.</param>
     public ImmutableArray<HandedAnnouncement> LackedBy(PeerId neighbour, ImmutableArray<KnownMember> known, DateTimeOffset now) =>
         MemberExchange.LackedBy(neighbour, known, _ring, _rules, now);
+
+    /// <summary>The last verified announcement of a member that is here or has departed.</summary>
+    internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) => _ring.Find(position)?.Told ?? _departures.AnnouncementOf(position);
 
     private MemberVerdict AliveWithoutProof(MemberAnnouncement told, RingPosition position, TimeSpan left, DateTimeOffset now)
     {

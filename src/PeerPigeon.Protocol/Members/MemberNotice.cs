@@ -19,7 +19,8 @@ public abstract record MemberNotice
     /// <value>Milliseconds: a day.</value>
     public const long MaxLease = 24L * 3600 * 1000;
 
-    private static readonly MemberNames Names = new("kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey");
+    private static readonly MemberNames Names =
+        new("kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding");
 
     private MemberNotice(long incarnation, long sequence)
     {
@@ -63,11 +64,19 @@ public abstract record MemberNotice
     /// <param name="Sequence">The other's, as the origin knows it.</param>
     public sealed record Suspect(PeerId Peer, long Incarnation, long Sequence) : MemberNotice(Incarnation, Sequence)
     {
+        /// <summary>
+        /// An announcement that the suspected member signed with a greater incarnation, in an earlier run whose clock was ahead. The member
+        /// must exceed it to be believed. Absent if the origin knows of none.
+        /// </summary>
+        internal RawJson Superseding { get; init; }
+
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "suspect");
             output.Peer("peer"u8, Peer);
             WriteAge(ref output);
+            if (!Superseding.IsAbsent)
+                output.Value("superseding"u8, Superseding);
         }
     }
 
@@ -108,7 +117,10 @@ public abstract record MemberNotice
             {
                 EncryptionKey = members.OptionalText("encryptionKey", ProtocolLimits.MaxKeyLength),
             },
-            "suspect" => new Suspect(members.Peer("peer"), members.Integer("incarnation", 0), members.Integer("sequence", 1)),
+            "suspect" => new Suspect(members.Peer("peer"), members.Integer("incarnation", 0), members.Integer("sequence", 1))
+            {
+                Superseding = members.Raw("superseding"),
+            },
             "gone" => new Gone(members.Integer("incarnation", 0), members.Integer("sequence", 1)),
             _ => null,
         };

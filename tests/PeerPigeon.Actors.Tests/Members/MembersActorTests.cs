@@ -142,6 +142,24 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
+    public void A_peer_with_a_slow_clock_has_its_newest_signed_key_learned_without_becoming_a_member()
+    {
+        EcdsaPeerKey key = _bench.Key();
+        string? KeyAfter(string announced, double age, bool isSigned = true)
+        {
+            _bench.Hear(_bench.Frame(key, Alive() with { EncryptionKey = announced }, isSigned, age: age), _near);
+            return _bench.Actors.Mesh.Recipients.Find(key.Id);
+        }
+
+        Assert.Null(KeyAfter("forged", age: 9000, isSigned: false));
+        Assert.Equal("first", KeyAfter("first", age: 9000));
+        Assert.Equal("second", KeyAfter("second", age: 8000));
+        Assert.Equal("second", KeyAfter("first", age: 9000));
+        _bench.Advance(0.2);
+        Assert.All(_bench.Application.All<MembersProtocol.MembersChanged>(), known => Assert.Empty(known.Members));
+    }
+
+    [Fact]
     public void What_was_recorded_long_ago_is_not_believed()
     {
         EcdsaPeerKey key = _bench.Key();

@@ -99,6 +99,56 @@ public sealed class MembersExchangeTests : IDisposable
         Assert.Equal((incarnation + 5001, 1L), (_bench.Said[^1].Incarnation, _bench.Said[^1].Sequence));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_neighbour_that_restarts_with_an_earlier_clock_gets_its_former_announcement_back(bool hadLeft)
+    {
+        EcdsaPeerKey key = _bench.Key();
+        GossipFrame former = _bench.Frame(key, Alive(9000, 3));
+        _bench.Hear(former, _near);
+        if (hadLeft)
+            _bench.Hear(key, new MemberNotice.Gone(9000, 4), via: _near);
+        Probe link = _bench.Link(key.Id);
+
+        _bench.Hear(key, Alive(1000, 1));
+
+        Assert.Equal(former.ToJson(), Assert.Single(Assert.Single(Said(link).OfType<LinkControl.Announcements>()).Handed).Frame);
+    }
+
+    [Fact]
+    public void A_suspicion_of_a_member_that_restarted_with_an_earlier_clock_carries_its_former_announcement()
+    {
+        EcdsaPeerKey key = _bench.Key();
+        GossipFrame former = _bench.Frame(key, Alive(9000, 3));
+        _bench.Hear(former, _near);
+        _bench.Hear(key, new MemberNotice.Gone(9000, 4), via: _near);
+        _bench.Link(_near);
+
+        _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.KnownMembers([new(key.Id, 1000, 1)], [])));
+
+        Assert.Equal(former.ToJson(), Assert.Single(_bench.Said.OfType<MemberNotice.Suspect>()).Superseding);
+    }
+
+    [Fact]
+    public void A_suspicion_raises_the_incarnation_only_with_an_announcement_that_this_peer_signed()
+    {
+        _bench.Link(_near);
+        _bench.Advance(20);
+        long incarnation = _bench.Said[0].Incarnation;
+        MemberNotice.Alive ahead = Alive(incarnation + 5000, 9);
+        long IncarnationAfter(RawJson superseding)
+        {
+            _bench.Hear(_bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, ahead.Incarnation, 9) { Superseding = superseding }, via: _near);
+            _bench.Advance(10);
+            return _bench.Said[^1].Incarnation;
+        }
+
+        Assert.Equal(incarnation, IncarnationAfter(default));
+        Assert.Equal(incarnation, IncarnationAfter(RawJson.FromString("no frame")));
+        Assert.Equal(incarnation, IncarnationAfter(_bench.Frame(_bench.Key(), ahead).ToJson()));
+        Assert.Equal(incarnation, IncarnationAfter(_bench.Frame(_bench.Key(), ahead, from: _bench.Actors.Self).ToJson()));
+        Assert.Equal(ahead.Incarnation + 1, IncarnationAfter(Own(ahead).ToJson()));
+    }
+
     [Fact]
     public void A_neighbour_that_missed_who_went_makes_us_suspect_them()
     {
