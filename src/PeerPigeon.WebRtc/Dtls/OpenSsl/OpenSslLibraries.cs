@@ -1,0 +1,118 @@
+using System.Reflection;
+using System.Runtime.ExceptionServices;
+using System.Runtime.InteropServices;
+
+namespace PeerPigeon.WebRtc;
+
+/// <summary>Finds libssl and libcrypto, version 3 or later, once per process.</summary>
+internal static class OpenSslLibraries
+{
+    public const string Ssl = "libssl";
+    public const string Crypto = "libcrypto";
+
+    /// <summary>The environment variable that names the directory of both libraries.</summary>
+    public const string DirectoryVariable = "PEERPIGEON_OPENSSL_DIR";
+
+    private const ulong Version3 = 0x3000_0000;
+
+    private static readonly string[] MajorVersions = ["3", "4"];
+    private static readonly Lazy<OpenSslMissingException?> Loaded = new(TryLoad);
+
+    /// <summary>Why OpenSSL cannot be used here; null if it has loaded.</summary>
+    public static OpenSslMissingException? LoadError => Loaded.Value;
+
+    /// <summary>The version that has loaded, such as <c>3.0.19</c>.</summary>
+    public static string Version
+    {
+        get
+        {
+            Ensure();
+            ulong version = LibCrypto.OpenSSL_version_num();
+            return $"{version >> 28}.{(version >> 20) & 0xFF}.{(version >> 4) & 0xFFFF}";
+        }
+    }
+
+    /// <exception cref="OpenSslMissingException">There is none, or it is too old.</exception>
+    public static void Ensure()
+    {
+        if (LoadError is { } error)
+            ExceptionDispatchInfo.Throw(error);
+    }
+
+    /// <summary>Where libssl is looked for, in order.</summary>
+    /// <param name="platform">The operating system.</param>
+    /// <param name="directory">The value of <see cref="DirectoryVariable"/>. If it is set, no other place is searched.</param>
+    public static string[] Candidates(OSPlatform platform, string? directory)
+    {
+        // Only names with a version on macOS: its own libssl.dylib aborts the process that loads it.
+        string[] names =
+            platform == OSPlatform.Windows ? [.. MajorVersions.SelectMany(v => (string[])[$"libssl-{v}-x64.dll", $"libssl-{v}-arm64.dll", $"libssl-{v}.dll"])]
+            : platform == OSPlatform.OSX ? [.. MajorVersions.Select(v => $"libssl.{v}.dylib")]
+            : [.. MajorVersions.Select(v => $"libssl.so.{v}"), "libssl.so"];
+        string[] directories = !string.IsNullOrEmpty(directory) ? [directory]
+            : platform == OSPlatform.OSX ? ["/opt/homebrew/lib", "/usr/local/lib", "/opt/local/lib", ""]
+            : [""];
+        return [.. directories.SelectMany(one => names.Select(name => Path.Combine(one, name)))];
+    }
+
+    /// <summary>
+    /// The first of <paramref name="fileNames"/> that the system's loader finds together with the libcrypto of the same name: where two releases
+    /// are installed, or one and a half, both libraries must be of one.
+    /// </summary>
+    /// <param name="fileNames">Of libssl.</param>
+    /// <exception cref="OpenSslMissingException">It finds none.</exception>
+    public static (nint Crypto, nint Ssl) LoadFirst(params ReadOnlySpan<string> fileNames)
+    {
+        foreach (string name in fileNames)
+        {
+            int at = name.LastIndexOf(Ssl, StringComparison.Ordinal);
+            if (!NativeLibrary.TryLoad($"{name[..at]}{Crypto}{name[(at + Ssl.Length)..]}", out nint crypto))
+                continue;
+            if (NativeLibrary.TryLoad(name, out nint ssl))
+                return (crypto, ssl);
+            NativeLibrary.Free(crypto);
+        }
+
+        throw new OpenSslMissingException($"{Ssl} was not found with its {Crypto} (tried {string.Join(", ", fileNames.ToArray())})");
+    }
+
+    /// <exception cref="OpenSslMissingException"><paramref name="version"/> is older than 3.0.</exception>
+    public static void RequireVersion(ulong version)
+    {
+        if (version < Version3)
+            throw new OpenSslMissingException($"{Ssl} is version {version >> 28}.{(version >> 20) & 0xFF}, older than 3.0");
+    }
+
+    private static OpenSslMissingException? TryLoad()
+    {
+        try
+        {
+            Load();
+            return null;
+        }
+        catch (OpenSslMissingException missing)
+        {
+            return missing;
+        }
+    }
+
+    private static void Load()
+    {
+        OSPlatform platform = OperatingSystem.IsWindows() ? OSPlatform.Windows : OperatingSystem.IsMacOS() ? OSPlatform.OSX : OSPlatform.Linux;
+        (nint crypto, nint ssl) = LoadFirst(Candidates(platform, Environment.GetEnvironmentVariable(DirectoryVariable)));
+        NativeLibrary.SetDllImportResolver(Assembly.GetExecutingAssembly(), (name, _, _) => name switch
+        {
+            Ssl => ssl,
+            Crypto => crypto,
+            _ => 0,
+        });
+        try
+        {
+            RequireVersion(LibCrypto.OpenSSL_version_num());
+        }
+        catch (EntryPointNotFoundException e)
+        {
+            throw new OpenSslMissingException($"{Crypto} is not OpenSSL", e);
+        }
+    }
+}
