@@ -69,6 +69,7 @@ internal sealed class DocumentHistory
             14 => ("newcomers", () => Restart(member, (member.Peer.Disk.Clear, []))),
             15 when member.Peer.IsUp && Online.Count() > 1 => ("leftAtOnce", () => WriteAndLeave(member)),
             16 when Chance.Next(2) == 0 => ("rotations", Rotate),
+            >= 37 => ("races", () => Race(member, _story.Pick([.. _members.Where(other => other != member)]))),
             _ => ("operations", (Action)(() => Act(member))),
         };
         _totals[name] = _totals.GetValueOrDefault(name) + 1;
@@ -98,6 +99,18 @@ internal sealed class DocumentHistory
             case 15 when element == 0: Do(member, () => storage.Set(SetName).ClearAsync(), (OperationKind.Remove, SetName, null)); break;
             default: Do(member, () => storage.Map(MapName).ClearAsync(), [.. Fields.Select(one => (OperationKind.Delete, one, (int?)null))]); break;
         }
+    }
+
+    // Two members act apart on what one of them has just written. Independent steps rarely line up that way.
+    private void Race(Member writer, Member other)
+    {
+        Meet([writer, other]);
+        Act(writer);
+        Spread();
+        Meet([]);
+        Act(writer);
+        Act(other);
+        Meet([writer, other]);
     }
 
     private void Write(Member member, string name, bool isConditional, Func<Task> call)
