@@ -177,13 +177,13 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         try
         {
             return file.Fill >= NearlyFull ? $"'{_path}' has nearly reached its limit; delete documents, or raise dht.store.file-bytes"
-                : new DriveInfo(Path.GetDirectoryName(_path)!).AvailableFreeSpace < LittleSpace
+                : DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LittleSpace
                     ? $"the disk of '{_path}' has less than 64 MiB free; free some space"
                 : null;
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException or SqliteException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or SqliteException)
         {
-            return null;      // a network share, for example, does not say
+            return null;      // the next write reports what is wrong with the disk
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using PeerPigeon.Storage;
 using PeerPigeon.Transport;
 using PeerPigeon.WebRtc;
 
@@ -96,11 +97,13 @@ internal static class MachineChecks
                     "let this user write there, free space, or name another with --state")];
         }
 
-        long free = new DriveInfo(path).AvailableFreeSpace;
+        Finding writable = Finding.Ok("state", $"state directory '{path}' can be written");
+        if (DiskSpace.AvailableIn(path) is not { } free)
+            return [writable, Finding.Warning("disk", $"the free space in '{path}' is unknown", "keep the state directory on a local disk")];
         string room = $"{free / (double)(1 << 20):0} MiB free in '{path}'";
         return
         [
-            Finding.Ok("state", $"state directory '{path}' can be written"),
+            writable,
             free < LeastFree ? Finding.Error(
                 "disk", $"{room}; at least {LeastFree >> 20} MiB are needed", "free space there, or lower peerpigeon.dht.store.file-bytes")
                 : free < EnoughFree ? Finding.Warning(

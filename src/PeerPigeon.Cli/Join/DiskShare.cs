@@ -1,4 +1,5 @@
 using PeerPigeon.Cli.Terminal;
+using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Join;
 
@@ -82,7 +83,7 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
                 $"neighbours have {ProgressText.Bytes(_bytes)} of the {ProgressText.Bytes(quotaBytes)} in {directory} that are theirs; move files elsewhere, or raise --save-quota");
         }
 
-        long left = free is null ? Free() : free();
+        long left = free?.Invoke() ?? DiskSpace.AvailableIn(directory) ?? long.MaxValue;
         if (more > left - MinFreeBytes)
             throw new IOException($"{ProgressText.Bytes(left)} are free in {directory}, and {ProgressText.Bytes(MinFreeBytes)} are to stay so; free space there, or name another directory with --save");
     }
@@ -93,18 +94,6 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
         {
             _bytes -= _kept[gone];
             _kept.Remove(gone);
-        }
-    }
-
-    private long Free()
-    {
-        try
-        {
-            return new DriveInfo(directory).AvailableFreeSpace;
-        }
-        catch (ArgumentException)
-        {
-            return long.MaxValue;       // a share of another machine on Windows, which does not say
         }
     }
 

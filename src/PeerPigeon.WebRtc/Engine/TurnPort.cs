@@ -20,6 +20,7 @@ internal sealed class TurnPort(IPAddress local) : ITurnLink
         try
         {
             _socket = new(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
+            DatagramSockets.IgnoreUnreachable(_socket);
             if (local.AddressFamily == server.AddressFamily)
                 _socket.Bind(new IPEndPoint(local, 0));
             _socket.Connect(server);

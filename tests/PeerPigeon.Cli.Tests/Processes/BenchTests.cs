@@ -18,7 +18,7 @@ public sealed class BenchTests
         JObject[] cases = [.. bench.Events.Where(line => (string?)line["event"] == "case")];
         JObject result = bench.Events[^1];
         Assert.Equal(("result", cases.Length), ((string?)result["event"], result["cases"]!.Count()));
-        foreach (string sockets in (string[])["segmented", "plain"])
+        foreach (string sockets in (string[])(WebRtc.Platform.UsesLinuxFeatures ? ["segmented", "plain"] : ["plain"]))
         {
             JObject[] own = [.. cases.Where(one => (string?)one["sockets"] == sockets)];
             Assert.Equal(
