@@ -25,6 +25,7 @@ internal sealed record StatusBody(
     [property: Description("Whether near means near by XOR of ids.")] bool XorRouting,
     [property: Description("Whether the home network has a key, without which nobody can join it.")] bool IsPrivate,
     [property: Description("Who can join the home network and read, in words.")] string Privacy,
+    [property: Description("The DTLS that encrypts WebRTC links: openssl or managed; null without such links.")] string? Dtls,
     [property: Description("Between home and the global network.")] FallbackBody Fallback,
     [property: Description("What is known of the hub.")] HubBody Hub,
     [property: Description("Known peers to which the last attempt to link failed.")] UnreachablePeerBody[] UnreachablePeers);
