@@ -60,33 +60,46 @@ public sealed class Feed : IAsyncLifetime
     public async Task<string> BuildAsync(
         string name, string sdk, IEnumerable<(string Name, string Text)> files, params IEnumerable<(string Id, string? Version)> packages)
     {
+        await DotnetAsync(WriteProject(name, sdk, "", files, packages), "build", "-c", "Release", "-v", "quiet");
+        return Path.Combine(_root, name, "bin", "Release", "net10.0", $"{name}.dll");
+    }
+
+    /// <summary>Writes a project as <see cref="BuildAsync"/> does, with more MSBuild properties, and returns its directory.</summary>
+    public string WriteProject(
+        string name, string sdk, string properties, IEnumerable<(string Name, string Text)> files,
+        params IEnumerable<(string Id, string? Version)> packages)
+    {
         foreach ((string file, string text) in files)
             Write(Path.Combine(name, file), text);
         string references = string.Concat(
             packages.Select(package => $"""<PackageReference Include="{package.Id}" Version="{package.Version ?? VersionOf(package.Id)}" />"""));
-        Write(
-            Path.Combine(name, $"{name}.csproj"),
-            $"""<Project Sdk="{sdk}"><PropertyGroup><OutputType>Exe</OutputType></PropertyGroup><ItemGroup>{references}</ItemGroup></Project>""");
-        await DotnetAsync(Path.Combine(_root, name), "build", "-c", "Release", "-v", "quiet");
-        return Path.Combine(_root, name, "bin", "Release", "net10.0", $"{name}.dll");
+        Write(Path.Combine(name, $"{name}.csproj"), $"""
+            <Project Sdk="{sdk}">
+              <PropertyGroup><OutputType>Exe</OutputType></PropertyGroup>
+              {properties}
+              <ItemGroup>{references}</ItemGroup>
+            </Project>
+            """);
+        return Path.Combine(_root, name);
     }
 
     /// <summary>Installs a tool of the feed.</summary>
     public Task InstallToolAsync(string package, string path) =>
         DotnetAsync(_root, "tool", "install", package, "--version", VersionOf(package), "--tool-path", path);
 
-    /// <inheritdoc cref="RunAsync" />
+    /// <inheritdoc cref="RunAsync(string, string, IEnumerable{string})" />
     public static Task<string> DotnetAsync(string directory, params IEnumerable<string> arguments) => RunAsync(directory, "dotnet", arguments);
 
     /// <summary>Runs a program to its end.</summary>
     /// <returns>What it wrote to standard output.</returns>
     /// <exception cref="InvalidOperationException">It ended with another code than 0.</exception>
-    public static async Task<string> RunAsync(string directory, string program, params IEnumerable<string> arguments)
+    public static Task<string> RunAsync(string directory, string program, params IEnumerable<string> arguments) =>
+        RunAsync(new ProcessStartInfo(program, arguments) { WorkingDirectory = directory });
+
+    /// <inheritdoc cref="RunAsync(string, string, IEnumerable{string})" />
+    public static async Task<string> RunAsync(ProcessStartInfo start)
     {
-        ProcessStartInfo start = new(program, arguments)
-        {
-            WorkingDirectory = directory, UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true
-        };
+        (start.UseShellExecute, start.RedirectStandardOutput, start.RedirectStandardError) = (false, true, true);
         // What a build server of the tests' own build says to its clients is not meant for this one.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         foreach (string inherited in start.Environment.Keys.Where(
@@ -94,9 +107,18 @@ public sealed class Feed : IAsyncLifetime
             start.Environment.Remove(inherited);
         using Process process = Process.Start(start)!;
         Task<string> output = process.StandardOutput.ReadToEndAsync(), error = process.StandardError.ReadToEndAsync();
-        await process.WaitForExitAsync().WaitAsync(HangGuard);
+        try
+        {
+            await process.WaitForExitAsync().WaitAsync(HangGuard);
+        }
+        catch (TimeoutException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw;
+        }
+
         return process.ExitCode == 0 ? await output : throw new InvalidOperationException(
-            $"{program} {string.Join(' ', arguments)} ended with {process.ExitCode}:\n{await output}\n{await error}");
+            $"{start.FileName} {start.Arguments}{string.Join(' ', start.ArgumentList)} ended with {process.ExitCode}:\n{await output}\n{await error}");
     }
 
     private void Write(string file, string text)

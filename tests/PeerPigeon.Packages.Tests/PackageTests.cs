@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace PeerPigeon.Packages.Tests;
 
 /// <summary>What a user gets who writes <c>dotnet add package</c>.</summary>
@@ -103,6 +105,35 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
 
         Assert.Equal((200, "[]"), await service.GetAsync("/chat"));
         Assert.Equal(0, await service.StopAsync());
+    }
+
+    [Fact]
+    public async Task A_service_published_as_one_trimmed_file_sends_messages_and_keeps_documents()
+    {
+        const string Order = """{"Id":7,"Price":1.10,"Items":["tea"],"Notes":{"door":2}}""";
+        string properties = DocPage.Blocks("docs/embedding.md")
+            .Select(block => string.Join('\n', block.Lines))
+            .Single(text => text.Contains("<PublishTrimmed>", StringComparison.Ordinal));
+        string project = feed.WriteProject("published", Web, properties, [("Program.cs", Source("Published.cs"))], ("PeerPigeon.AspNetCore", null));
+
+        ProcessStartInfo publish = new("dotnet", "publish -c Release --use-current-runtime -o out -v quiet -p:RunAnalyzers=false")
+        {
+            WorkingDirectory = project,
+        };
+        // The trimmer is a short-lived process: these two settings save about a quarter of its CPU time.
+        (publish.Environment["DOTNET_TieredPGO"], publish.Environment["DOTNET_gcConcurrent"]) = ("0", "0");
+        await Feed.RunAsync(publish);
+        string file = OperatingSystem.IsWindows() ? "published.exe" : "published";
+        string elsewhere = Directory.CreateDirectory(Path.Combine(project, "elsewhere")).FullName;
+        File.Copy(Path.Combine(project, "out", file), Path.Combine(elsewhere, file));
+        ProcessStartInfo start = new(Path.Combine(elsewhere, file)) { WorkingDirectory = elsewhere };
+        start.Environment["DOTNET_BUNDLE_EXTRACT_BASE_DIR"] = Path.Combine(project, "extracted");
+
+        string firstRun = await Feed.RunAsync(start), secondRun = await Feed.RunAsync(start);
+
+        Assert.Contains($"message: {Order}", firstRun, StringComparison.Ordinal);
+        Assert.Contains($"document: {Order}", firstRun, StringComparison.Ordinal);
+        Assert.Contains($"on disk: {Order}", secondRun, StringComparison.Ordinal);
     }
 
     [Fact]
