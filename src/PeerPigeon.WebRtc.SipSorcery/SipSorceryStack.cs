@@ -21,15 +21,18 @@ public sealed class SipSorceryStack : IRtcStack
         _options = options;
     }
 
+    private bool IsWildcard => _options.Bind.Equals(IPAddress.Any) || _options.Bind.Equals(IPAddress.IPv6Any);
+
     /// <inheritdoc />
-    public IRtcConnection Create(IRtcObserver observer, PeerId local, PeerId remote) => new SipSorceryConnection(Configuration(), observer);
+    public IRtcConnection Create(IRtcObserver observer, PeerId local, PeerId remote) =>
+        new SipSorceryConnection(Configuration(), _options.Loopback && IsWildcard, observer);
 
     /// <inheritdoc />
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private RTCConfiguration Configuration() => new()
     {
-        X_BindAddress = _options.Bind.Equals(IPAddress.Any) || _options.Bind.Equals(IPAddress.IPv6Any) ? null : _options.Bind,
+        X_BindAddress = IsWildcard ? null : _options.Bind,
         iceServers =
         [
             .. _options.IceServers.Select(server => new RTCIceServer
