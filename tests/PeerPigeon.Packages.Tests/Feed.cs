@@ -117,8 +117,9 @@ public sealed class Feed : IAsyncLifetime
             throw;
         }
 
+        string command = $"{start.FileName} {start.Arguments}{string.Join(' ', start.ArgumentList)}";
         return process.ExitCode == 0 ? await output : throw new InvalidOperationException(
-            $"{start.FileName} {start.Arguments}{string.Join(' ', start.ArgumentList)} ended with {process.ExitCode}:\n{await output}\n{await error}");
+            $"{command} ended with {process.ExitCode}:\n{await output}\n{await error}");
     }
 
     private void Write(string file, string text)
