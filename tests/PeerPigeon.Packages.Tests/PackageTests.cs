@@ -8,7 +8,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
     private const string Console = "Microsoft.NET.Sdk";
     private const string Web = "Microsoft.NET.Sdk.Web";
 
-    [Theory]
+    [UnixTheory("a signal stops the service")]
     [InlineData("PeerPigeon.Actors", "/", 404)]
     [InlineData("PeerPigeon.Hub", "/networks", 200)]
     [InlineData("PeerPigeon.AspNetCore", "/api/status", 200)]
@@ -23,7 +23,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
         Assert.Equal(0, await service.StopAsync());
     }
 
-    [Fact]
+    [UnixFact("a signal stops the service")]
     public async Task The_member_of_a_cluster_on_the_page_of_a_package_runs()
     {
         const string Package = "PeerPigeon.Hub.Cluster";
@@ -65,7 +65,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
         Assert.Contains("Passed!", await Feed.DotnetAsync(Path.GetDirectoryName(assembly)!, "test", assembly), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [UnixFact("a signal stops the service")]
     public async Task A_service_in_statement_lambdas_has_its_mesh_right_after_build()
     {
         string assembly = await feed.BuildAsync("statements", Web, [("Program.cs", Source("StatementLambdas.cs"))], ("PeerPigeon.Actors", null));
@@ -76,7 +76,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
         Assert.Equal(0, await service.StopAsync());
     }
 
-    [Fact]
+    [UnixFact("a signal stops the service")]
     public async Task A_service_with_an_actor_system_of_its_own_adds_the_mesh_in_one_line()
     {
         string assembly = await feed.BuildAsync(
@@ -93,7 +93,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
         Assert.Equal(0, await service.StopAsync());
     }
 
-    [Fact]
+    [UnixFact("a signal stops the service")]
     public async Task The_sample_service_runs_on_packages()
     {
         string sample = Repository.PathOf("docs/samples/ChatService");

@@ -13,7 +13,7 @@ public sealed class SingleFileTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
-    [Fact]
+    [LinuxFact("a start without a home directory, and SQLite loaded from memory")]
     public async Task The_program_as_one_file_starts_and_keeps_records_without_a_home_and_an_environment()
     {
         string program = Path.Combine(_root, "published", "pigeon"), state = Path.Combine(_root, "state");

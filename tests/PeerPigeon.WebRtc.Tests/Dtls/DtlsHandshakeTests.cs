@@ -101,6 +101,23 @@ public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider serve
     }
 
     [Fact]
+    public void Both_hellos_carry_the_srtp_extension_that_other_stacks_require()
+    {
+        using var pair = new DtlsPair(client, server);
+        List<byte[]> datagrams = [];
+        pair.Drops = (_, datagram) =>
+        {
+            datagrams.Add(datagram);
+            return false;
+        };
+        pair.Connect();
+
+        // Extension 14 with its length, the profiles with theirs, and an empty key identifier (RFC 5764 §4.1.1).
+        Assert.Contains("000E000700040007000100", Convert.ToHexString(datagrams[0]), StringComparison.Ordinal);
+        Assert.Contains("000E00050002000700", Convert.ToHexString(datagrams[1]), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_lost_last_flight_is_retransmitted_although_the_server_is_established()
     {
         using var pair = new DtlsPair(client, server);

@@ -10,6 +10,9 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
 
     private static readonly int[] Groups = [NamedGroup.x25519, NamedGroup.secp256r1, NamedGroup.secp384r1];
 
+    // No SRTP is sent, but SIPSorcery aborts a handshake without the use_srtp extension.
+    private static readonly int[] SrtpProfiles = [SrtpProtectionProfile.SRTP_AEAD_AES_128_GCM, SrtpProtectionProfile.SRTP_AES128_CM_HMAC_SHA1_80];
+
     private byte[]? _keyBlock;
 
     private ManagedDtlsContext Context => context;
@@ -46,6 +49,13 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
 
         public override void NotifyHandshakeComplete() => owner.ExportKeys(m_context);
 
+        public override IDictionary<int, byte[]> GetClientExtensions()
+        {
+            IDictionary<int, byte[]> extensions = base.GetClientExtensions();
+            TlsSrtpUtilities.AddUseSrtpExtension(extensions, new(SrtpProfiles, []));
+            return extensions;
+        }
+
         public void NotifyServerCertificate(TlsServerCertificate serverCertificate) => owner.Verify(serverCertificate.Certificate);
 
         public TlsCredentials GetClientCredentials(CertificateRequest certificateRequest) => owner.Context.Credentials(m_context);
@@ -59,9 +69,26 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
 
     private sealed class Server(BouncyCastleHandshake owner) : DefaultTlsServer(owner.Context.Crypto)
     {
+        private int[] _srtpProfile = [];
+
         public override int GetHandshakeResendTimeMillis() => owner.FirstTimeoutMillis;
 
         public override void NotifyHandshakeComplete() => owner.ExportKeys(m_context);
+
+        public override void ProcessClientExtensions(IDictionary<int, byte[]> clientExtensions)
+        {
+            base.ProcessClientExtensions(clientExtensions);
+            int[] offered = TlsSrtpUtilities.GetUseSrtpExtension(clientExtensions)?.ProtectionProfiles ?? [];
+            _srtpProfile = [.. SrtpProfiles.Intersect(offered).Take(1)];
+        }
+
+        public override IDictionary<int, byte[]> GetServerExtensions()
+        {
+            IDictionary<int, byte[]> extensions = base.GetServerExtensions();
+            if (_srtpProfile.Length > 0)
+                TlsSrtpUtilities.AddUseSrtpExtension(extensions, new(_srtpProfile, []));
+            return extensions;
+        }
 
         public override TlsCredentials GetCredentials() => owner.Context.Credentials(m_context);
 

@@ -47,6 +47,9 @@ internal static unsafe partial class LibSsl
     public static partial int SSL_CTX_set_cipher_list(nint context, byte* list);
 
     [LibraryImport(OpenSslLibraries.Ssl)]
+    public static partial int SSL_CTX_set_tlsext_use_srtp(nint context, byte* profiles);
+
+    [LibraryImport(OpenSslLibraries.Ssl)]
     public static partial void SSL_CTX_set_verify(nint context, int mode, delegate* unmanaged[Cdecl]<int, nint, int> callback);
 
     [LibraryImport(OpenSslLibraries.Ssl)]

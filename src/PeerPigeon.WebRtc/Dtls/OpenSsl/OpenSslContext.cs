@@ -64,6 +64,9 @@ internal sealed class OpenSslContext : DtlsContext
             Require(LibSsl.SSL_CTX_ctrl(context, LibSsl.CtrlSetGroupsList, 0, groups), "the key exchange groups");
         fixed (byte* ciphers = "ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305:ECDHE-ECDSA-AES256-GCM-SHA384"u8)
             Require(LibSsl.SSL_CTX_set_cipher_list(context, ciphers), "the ciphers");
+        // No SRTP is sent, but SIPSorcery aborts a handshake without the use_srtp extension. This function returns 0 on success.
+        fixed (byte* profiles = "SRTP_AEAD_AES_128_GCM:SRTP_AES128_CM_SHA1_80"u8)
+            Require(LibSsl.SSL_CTX_set_tlsext_use_srtp(context, profiles) == 0 ? 1 : 0, "the SRTP profiles");
         LibSsl.SSL_CTX_set_verify(context, LibSsl.VerifyPeerOrFail, &SslCallbacks.Verify);
         using X509Handle x509 = Import(certificate.Der);
         using PrivateKeyHandle key = Import(certificate.Key);
