@@ -29,7 +29,9 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     private DateTimeOffset _looksAt = DateTimeOffset.MaxValue;
 
     /// <summary>How long after it was named a frame may still be asked for; whoever brought much meanwhile may have had to let it go.</summary>
-    private TimeSpan PromiseLife => Patience(rules.GraftAfter) + (rules.PullTries * rules.PullRetry) + TimeSpan.FromSeconds(1);
+    /// <remarks>With the longest wait before the first request: the current one may have shrunk since the frame was named.</remarks>
+    private TimeSpan PromiseLife =>
+        rules.GraftAfter + rules.LateAfter + (rules.PullTries * (rules.PullRetry + Together)) + TimeSpan.FromSeconds(1);
 
     /// <summary>A neighbour named a frame that is not here.</summary>
     /// <param name="id">The frame.</param>

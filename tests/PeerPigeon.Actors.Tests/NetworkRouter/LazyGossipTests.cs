@@ -122,6 +122,20 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
+    public void A_neighbour_is_not_charged_for_an_old_frame_that_is_requested_late_because_others_were_late()
+    {
+        _bench.Advance(120);
+        _bench.Notice(_one, new LinkControl.Have([Frame(1)], [2], [2_000]));
+        Arrive(1, _two);
+
+        _bench.Notice(_one, new LinkControl.Have([Frame(2)], [2], [110_000]));
+        _bench.Advance(15);
+
+        Assert.Equal(1, _bench.Actors.Mesh.Counters.Gossip.BrokenPromises);
+        Assert.Empty(_bench.Network.All<ScoringProtocol.Misbehaved>());
+    }
+
+    [Fact]
     public void Who_says_nothing_of_a_frame_is_told_again_a_few_times_and_who_has_it_is_not()
     {
         _bench.Broadcast("hello");
