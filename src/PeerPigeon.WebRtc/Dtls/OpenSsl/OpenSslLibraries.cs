@@ -45,8 +45,8 @@ internal static class OpenSslLibraries
     public static string[] Candidates(OSPlatform platform, string? directory)
     {
         // Only names with a version on macOS: its own libssl.dylib aborts the process that loads it.
-        string[] names =
-            platform == OSPlatform.Windows ? [.. MajorVersions.SelectMany(v => (string[])[$"libssl-{v}-x64.dll", $"libssl-{v}-arm64.dll", $"libssl-{v}.dll"])]
+        string[] names = platform == OSPlatform.Windows
+            ? [.. MajorVersions.SelectMany(v => (string[])[$"libssl-{v}-x64.dll", $"libssl-{v}-arm64.dll", $"libssl-{v}.dll"])]
             : platform == OSPlatform.OSX ? [.. MajorVersions.Select(v => $"libssl.{v}.dylib")]
             : [.. MajorVersions.Select(v => $"libssl.so.{v}"), "libssl.so"];
         string[] directories = !string.IsNullOrEmpty(directory) ? [directory]
