@@ -17,7 +17,7 @@ internal static class HttpFault
     private static string TrustRemedy =>
         OperatingSystem.IsWindows() ? "add the certificate of its authority to the Trusted Root Certification Authorities of Windows"
         : OperatingSystem.IsMacOS() ? "trust the certificate of its authority in Keychain Access"
-        : "name the certificate of whoever signed it in SSL_CERT_FILE";
+        : "name the certificate of its authority in SSL_CERT_FILE";
 
     /// <summary>The cause under an exception of <see cref="HttpClient"/>, and what to do about it where that is known.</summary>
     public static string Cause(Exception fault, Uri asked) => Innermost(fault) switch
