@@ -41,6 +41,7 @@ public sealed class RtcStack : IRtcStack
             PathSilent = () => _firstPathSilent?.Invoke(),
         };
         _time = time ?? TimeProvider.System;
+        RtcEndpoint.EnsureSupported();
         try
         {
             _first = new(_options, _time);

@@ -88,6 +88,9 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
     public LinkDiagnosis Diagnose() =>
         _refusal is { } refusal ? new($"the handshake was refused: {refusal}", "check the log of the other peer")
         : !_candidates.IsOpen ? LinkDiagnosis.NoAnswer
+        : _connection is RtcStackConnection { Path: not null } ? new(
+            "a path was found, but the encrypted channel did not open over it in time",
+            "check for a firewall that blocks DTLS, for heavy packet loss, and whether either machine is overloaded")
         : _handshake.Traversal?.Diagnose(_handshake.Network, _remoteStack)
             ?? PathDiagnosis.Explain(UdpStatus.Unknown, _remoteStack, RelayStatus.TurnedOff, relayFault: null);
 

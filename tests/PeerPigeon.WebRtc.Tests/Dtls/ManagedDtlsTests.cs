@@ -75,6 +75,21 @@ public sealed class ManagedDtlsTests
     }
 
     [Fact]
+    public void The_client_offers_no_signature_with_sha1()
+    {
+        using DtlsPair pair = NewPair().Start();
+        ReadOnlySpan<byte> hello = _buffer.AsSpan(0, pair.Client.Poll(_buffer));
+
+        // After the headers and the random number: extension 13, two lengths, and pairs of hash and signature (RFC 5246 §7.4.1.4.1).
+        hello = hello[59..];
+        ReadOnlySpan<byte> extension = hello[hello.IndexOf((ReadOnlySpan<byte>)[0, 13, 0])..];
+        byte[][] offered = [.. extension.Slice(6, extension[5]).ToArray().Chunk(2)];
+
+        Assert.Contains([4, 3], offered);
+        Assert.All(offered, algorithm => Assert.True(algorithm[0] >= 4 && algorithm[1] != 2, Convert.ToHexString(algorithm)));
+    }
+
+    [Fact]
     public void No_nonce_of_the_handshake_is_used_again_for_data()
     {
         using DtlsPair pair = new(DtlsProvider.Managed, DtlsProvider.Managed) { SplitsDatagrams = true };

@@ -29,6 +29,13 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
         return _keyBlock!;
     }
 
+    // BouncyCastle's defaults include SHA-1, SHA-224 and DSA.
+    private static IList<SignatureAndHashAlgorithm> SignatureAlgorithms(TlsContext tls) =>
+    [
+        .. TlsUtilities.GetDefaultSupportedSignatureAlgorithms(tls)
+            .Where(algorithm => algorithm.Hash >= HashAlgorithm.sha256 && algorithm.Signature != SignatureAlgorithm.dsa),
+    ];
+
     private void Verify(Certificate? chain)
     {
         if (chain is null || chain.IsEmpty || !verifier.Accepts(chain.GetCertificateAt(0).GetEncoded()))
@@ -65,6 +72,8 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
         protected override int[] GetSupportedCipherSuites() => Suites;
 
         protected override IList<int> GetSupportedGroups(IList<int> namedGroupRoles) => Groups;
+
+        protected override IList<SignatureAndHashAlgorithm> GetSupportedSignatureAlgorithms() => SignatureAlgorithms(m_context);
     }
 
     private sealed class Server(BouncyCastleHandshake owner) : DefaultTlsServer(owner.Context.Crypto)
@@ -96,10 +105,8 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
 
         public override bool PreferLocalSupportedGroups() => true;
 
-        public override CertificateRequest GetCertificateRequest() => new(
-            [ClientCertificateType.ecdsa_sign, ClientCertificateType.rsa_sign],
-            [.. TlsUtilities.GetDefaultSupportedSignatureAlgorithms(m_context).Where(IsStrong)],
-            certificateAuthorities: null);
+        public override CertificateRequest GetCertificateRequest() =>
+            new([ClientCertificateType.ecdsa_sign, ClientCertificateType.rsa_sign], SignatureAlgorithms(m_context), certificateAuthorities: null);
 
         public override void NotifyClientCertificate(Certificate clientCertificate) => owner.Verify(clientCertificate);
 
@@ -108,8 +115,5 @@ internal sealed class BouncyCastleHandshake(ManagedDtlsContext context, Fingerpr
         protected override int[] GetSupportedCipherSuites() => Suites;
 
         protected override bool PreferLocalCipherSuites() => true;
-
-        private static bool IsStrong(SignatureAndHashAlgorithm algorithm) =>
-            algorithm.Hash >= HashAlgorithm.sha256 && algorithm.Signature != SignatureAlgorithm.dsa;
     }
 }

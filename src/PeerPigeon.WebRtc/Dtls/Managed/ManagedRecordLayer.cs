@@ -106,7 +106,16 @@ internal sealed class ManagedRecordLayer(ManagedDtlsContext context, DtlsFingerp
         if (!context.CanStartHandshake(_isClient))
             return false;
         var handshake = new BouncyCastleHandshake(context, Verifier, firstTimeoutMicros / 1_000);
-        _handshake = new(transport => handshake.Run(_isClient, transport));
+        try
+        {
+            _handshake = new(transport => handshake.Run(_isClient, transport));
+        }
+        catch (OutOfMemoryException)
+        {
+            // That is how .NET reports the limit of threads, which may pass like the lack of a slot.
+            return false;
+        }
+
         context.CountHandshake(_isClient, 1);
         Step(now, null);
         return true;
