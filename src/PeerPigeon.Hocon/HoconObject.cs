@@ -1,6 +1,7 @@
 namespace PeerPigeon.Hocon;
 
 /// <summary>The keys and values of one pair of braces, in the order in which they were first written. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconObject
 {
     private readonly OrderedDictionary<string, HoconValue> _items;

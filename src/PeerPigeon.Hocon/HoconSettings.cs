@@ -7,6 +7,7 @@ namespace PeerPigeon.Hocon;
 /// argument. A value that cannot be used throws <see cref="ConfigurationException"/>, which names path, value and what was expected.
 /// </summary>
 /// <param name="root">An object; its keys are the first segments.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconSettings(HoconValue root)
 {
     /// <summary>What an actor system was configured with.</summary>

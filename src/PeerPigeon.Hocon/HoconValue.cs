@@ -3,6 +3,7 @@ using Akka.Configuration;
 namespace PeerPigeon.Hocon;
 
 /// <summary>One value of a configuration: an object, an array, a text (numbers and booleans are texts), or null. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconValue
 {
     private readonly object? _content;   // HoconObject, HoconValue[], string or null

@@ -2,6 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>What a decoder takes at most. Each breach is a <see cref="RejectReason"/> of its own to count.</summary>
 /// <remarks>Properties are the operator's choice; constants are part of the protocol between native peers.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProtocolLimits
 {
     /// <summary>Deepest nesting that any limit may allow.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>Why bytes were refused. One counter per reason, so the list is closed and short.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RejectReason
 {
     /// <summary>Nothing is wrong.</summary>
@@ -55,6 +56,7 @@ public enum RejectReason
 /// <summary>A refusal, for counters and logs.</summary>
 /// <param name="Reason">What to count.</param>
 /// <param name="Detail">The member, the value's size and the bound; never text of the payload.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Rejection(RejectReason Reason, string Detail)
 {
     private readonly string? _detail = Detail;

@@ -6,6 +6,7 @@ namespace PeerPigeon.Storage;
 
 /// <summary>The documents of a mesh in one SQLite file with a write-ahead log: <c>documents.db</c> of its state directory.</summary>
 /// <remarks>One process at a time; the state directory's lock sees to that. The file is opened when documents are first used.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage
 {
     /// <summary>The file's name in a state directory.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Storage;
 
 /// <summary>What a commit waits for. Either way a killed process loses nothing that was acknowledged.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskSync
 {
     /// <summary>Until the system has the bytes. A power failure or a crash of the system may lose the last commits; the file stays sound.</summary>
@@ -11,6 +12,7 @@ public enum DiskSync
 }
 
 /// <summary>How records are kept on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SqliteRecordOptions
 {
     /// <summary>What a commit waits for.</summary>

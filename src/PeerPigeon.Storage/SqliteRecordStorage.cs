@@ -8,6 +8,7 @@ namespace PeerPigeon.Storage;
 /// One process at a time; the state directory's lock sees to that. All records are in memory too, so that reading is as fast as without a
 /// file and the bounds of the stores bound both. A thread of its own writes; commits that are asked for meanwhile share one transaction.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteRecordStorage : IRecordStorage
 {
     /// <summary>The file's name in a state directory.</summary>
@@ -91,4 +92,5 @@ public sealed class SqliteRecordStorage : IRecordStorage
 /// <param name="Written">Rows written or deleted.</param>
 /// <param name="Unreadable">Rows that hold no record that this build understands; they go when they expire.</param>
 [StructLayout(LayoutKind.Auto)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StorageCounters(long Commits, long Failures, long Written, long Unreadable);

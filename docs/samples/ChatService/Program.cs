@@ -10,7 +10,7 @@ string hub = builder.Configuration["Hub"] ?? "ws://127.0.0.1:3000";
 string network = builder.Configuration["Network"] ?? "team-alpha";
 
 builder.Services.AddSingleton<ChatLog>();
-builder.Services.AddAkka("chat", akka => akka
+builder.Services.AddPeerPigeon().AddAkka("chat", akka => akka
     .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
     .WithPeerPigeon(mesh =>
     {

@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors;
 /// <param name="End">Its network and its id there.</param>
 /// <param name="Mesh">Its actor.</param>
 /// <param name="View">Where it shows what it hears.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 {
     /// <summary>The end that a mesh is, once it runs: its home network, and its id.</summary>
@@ -25,6 +26,7 @@ public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 /// <remarks>
 /// It decides nothing: <see cref="BridgePolicy"/> does. What it tells on, the other mesh re-originates under its own id. It ends with either mesh.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeActor : UntypedActor
 {
     private readonly BridgeSide _a, _b;

@@ -3,6 +3,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>What one bridge has counted since it started. Written by its actor, read from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeCounters
 {
     private readonly long[] _judged = new long[Enum.GetValues<BridgeVerdict>().Length];

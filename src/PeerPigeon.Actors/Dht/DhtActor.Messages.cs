@@ -6,6 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the DHT of one network is told, and what it answers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DhtProtocol
 {
     /// <summary>From the application; answered as each says, or with <see cref="MeshProtocol.Refused"/>.</summary>

@@ -13,6 +13,7 @@ namespace PeerPigeon.Actors;
 /// It lives below its network's actor and knows one network: a key of another one is never looked up, kept, answered or named. Walks and
 /// writes go on by callbacks, each run here, one at a time, when an answer comes or the time is over.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DhtActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;

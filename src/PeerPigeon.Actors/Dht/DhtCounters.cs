@@ -4,6 +4,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the DHT of one mesh has counted since it started, in all of its networks. Read from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DhtCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<RecordVerdict>().Length];

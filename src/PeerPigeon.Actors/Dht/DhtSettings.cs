@@ -4,6 +4,7 @@ using PeerPigeon.Storage;
 namespace PeerPigeon.Actors;
 
 /// <summary><c>peerpigeon.dht</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DhtSettings
 {
     /// <summary>Members that hold a record beside its publisher; the same in every member, so it is no setting.</summary>

@@ -3,6 +3,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the documents of a mesh come to.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<RecordVerdict>().Length];

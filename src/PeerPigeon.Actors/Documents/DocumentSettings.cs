@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary><c>peerpigeon.storage</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentSettings
 {
     /// <summary>What <c>reference.conf</c> says.</summary>

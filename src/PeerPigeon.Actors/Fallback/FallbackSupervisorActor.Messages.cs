@@ -6,6 +6,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// What the fallback supervisor of a mesh is told, and what it tells the mesh. It also hears what the hub and the networks tell the mesh.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FallbackProtocol
 {
     /// <summary>Asks for a change.</summary>

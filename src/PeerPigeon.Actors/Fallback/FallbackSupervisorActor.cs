@@ -11,6 +11,7 @@ namespace PeerPigeon.Actors;
 /// what that says (docs/architecture.md, "A fallback, from decision to switch").
 /// </summary>
 /// <remarks>Only it has routers escalate and return. It has no actors below it.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(1);

@@ -5,6 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// An actor of a mesh. When one of its handlers throws, its supervisor begins it anew, and whoever called gets an answer all the same.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class GuardedActor : UntypedActor
 {
     private protected GuardedActor()

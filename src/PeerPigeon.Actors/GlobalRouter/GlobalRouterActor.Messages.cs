@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the global router of a mesh is told.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GlobalRouterProtocol
 {
     /// <summary>Asks for a change.</summary>

@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// The global network is left from here, by the way on which the last escalated publication came, so that none of them finds it closed.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GlobalRouterActor : GuardedActor
 {
     private readonly MeshContext _mesh;

@@ -5,9 +5,11 @@ namespace PeerPigeon.Actors;
 /// <summary>Whether the actors of a mesh still turn.</summary>
 /// <param name="IsAlive">Whether all of them answered.</param>
 /// <param name="Detail">Which one did not, or in which state the mesh is.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshVitality(bool IsAlive, string Detail);
 
 /// <summary>Asks the actors of a mesh for a sign of life. For health checks; it changes nothing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshProbe
 {
     // One that is wedged does not answer, and neither does what it would have to pass the question on to.

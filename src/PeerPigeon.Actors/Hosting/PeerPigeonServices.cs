@@ -1,3 +1,5 @@
+using Akka.Hosting;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Actors;
@@ -5,11 +7,32 @@ namespace PeerPigeon.Actors;
 /// <summary>Makes meshes available by dependency injection.</summary>
 public static class PeerPigeonServices
 {
-    /// <summary>Registers <see cref="IPeerPigeonMesh"/>, also by key, and <see cref="MeshRegistry"/>.</summary>
+    /// <summary>Adds a mesh that starts and stops with the host, on an actor system of its own. Inject it as <see cref="IPeerPigeonMesh"/>.</summary>
     /// <remarks>
-    /// <c>AddAkka</c> does so by itself, unless <c>using Akka.Hosting</c> stands inside of a <c>namespace { }</c> block: C# then takes the method of
-    /// Akka.Hosting and not ours, and this has to be called beside it.
+    /// A host has one actor system. If yours calls <c>AddAkka</c>, or needs several meshes, call <see cref="AddPeerPigeon(IServiceCollection)"/>
+    /// instead, and <c>WithPeerPigeon</c> inside <c>AddAkka</c>.
     /// </remarks>
+    /// <param name="services">The services of the host.</param>
+    /// <param name="configure">Sets the options of the mesh.</param>
+    public static IServiceCollection AddPeerPigeon(this IServiceCollection services, Action<MeshOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        return AddActorSystem(services, akka => akka.WithPeerPigeon(configure));
+    }
+
+    /// <inheritdoc cref="AddPeerPigeon(IServiceCollection, Action{MeshOptions})" />
+    /// <param name="services">The services of the host.</param>
+    /// <param name="configuration">The options and settings: a section, or the host's configuration for its section <c>PeerPigeon</c>.</param>
+    public static IServiceCollection AddPeerPigeon(this IServiceCollection services, IConfiguration configuration)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        return AddActorSystem(services, akka => akka.WithPeerPigeon(configuration));
+    }
+
+    /// <summary>
+    /// Registers <see cref="IPeerPigeonMesh"/>, also by key, and <see cref="MeshRegistry"/>, for the meshes that <c>WithPeerPigeon</c> adds inside
+    /// your <c>AddAkka</c>.
+    /// </summary>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -24,4 +47,19 @@ public static class PeerPigeonServices
             KeyedService.AnyKey, (provider, key) => provider.GetRequiredService<MeshRegistry>().Get(key as string ?? key!.ToString()!));
         return services;
     }
+
+    private static IServiceCollection AddActorSystem(IServiceCollection services, Action<AkkaConfigurationBuilder> configure)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        // Akka.Hosting silently uses only the last of several registrations.
+        services.AddOptions<SingleActorSystem>()
+            .Validate(
+                _ => services.Count(service => service.ServiceType == typeof(AkkaConfigurationBuilder)) == 1,
+                "AddPeerPigeon(options) starts an actor system, and this host has a second one; "
+                + "call AddPeerPigeon() without arguments, and WithPeerPigeon(options) for each mesh inside one AddAkka")
+            .ValidateOnStart();
+        return PeerPigeonAkkaExtensions.AddAkka(services, "peerpigeon", configure);
+    }
+
+    private sealed class SingleActorSystem;
 }

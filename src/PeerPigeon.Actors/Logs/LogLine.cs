@@ -8,6 +8,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Id">Its number and name, unique among <see cref="MeshLog.All"/>.</param>
 /// <param name="Level">How much it matters.</param>
 /// <param name="Template">The sentence, with a named hole for each argument.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogLine(EventId Id, LogLevel Level, string Template)
 {
     /// <summary>Logs it where its level is on. The id goes with the arguments, and needs no hole.</summary>

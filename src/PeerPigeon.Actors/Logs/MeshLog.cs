@@ -4,6 +4,7 @@ using LogLevel = Akka.Event.LogLevel;
 namespace PeerPigeon.Actors;
 
 /// <summary>Every line that meshes and bridges log at level information or above. A number is never used again for another.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshLog
 {
     /// <summary>A handler of the application threw; the mesh goes on.</summary>

@@ -6,6 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the membership of one network is told, and what it tells.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembersProtocol
 {
     /// <summary>Tell <paramref name="Listener"/> of the members: at once, and whenever they change.</summary>

@@ -14,6 +14,7 @@ namespace PeerPigeon.Actors;
 /// also hand announcements on to each other, each as its origin signed it. Nothing is believed that is not verified, and one neighbour can
 /// make us verify no more than its budget.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MembersActor : UntypedActor, IWithTimers
 {
     private readonly NetworkName _network;

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>What is known of a frame's signature.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum FrameStanding
 {
     /// <summary>It has one that was not looked at.</summary>

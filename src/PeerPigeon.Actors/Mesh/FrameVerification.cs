@@ -6,6 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>Whether a frame comes from whom it names.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FrameVerification
 {
     private const int SignatureBytes = 64;

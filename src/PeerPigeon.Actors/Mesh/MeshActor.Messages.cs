@@ -6,6 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the actor of a mesh is told: the only address that the public API talks to.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshProtocol
 {
     /// <summary>Asks for a change; answered with <see cref="Done"/>, what the router answers, or <see cref="Refused"/>.</summary>

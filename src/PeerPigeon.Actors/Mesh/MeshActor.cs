@@ -9,6 +9,7 @@ using static PeerPigeon.Actors.MeshProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>One local peer: identity, options, status; the parent of everything that it is made of (docs/architecture.md).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 {
     private static readonly FallbackStatus NotWatched = new(FallbackPhase.Home, HomePeers: null, Since: null, NextCheck: null);

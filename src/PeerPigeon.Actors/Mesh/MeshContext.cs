@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Ports">What lies outside.</param>
 /// <param name="Settings">How its actors behave.</param>
 /// <param name="Counters">What it counts.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Settings, MeshCounters Counters)
 {
     /// <summary>Ids that this peer had before; nobody who has one of them is counted as somebody else.</summary>

@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>Everything outside the actors that one mesh touches. In production sockets and a CSPRNG; in simulation all from one seed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshPorts
 {
     /// <summary>The way to a hub.</summary>

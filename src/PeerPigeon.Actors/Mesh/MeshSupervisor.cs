@@ -3,6 +3,7 @@ using Akka.Actor;
 namespace PeerPigeon.Actors;
 
 /// <summary>Every mesh of an actor system, under <c>/user/pigeon/{peerId}</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshSupervisor : UntypedActor
 {
     /// <inheritdoc />

@@ -6,6 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>What a mesh shows to the outside: the actor writes, anybody reads; and the place where its events come out.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshView
 {
     private MeshStatus _status;

@@ -9,6 +9,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The public face of a <see cref="MeshActor"/>: turns calls into messages, answers into results, and facts into events.</summary>
 /// <remarks>Calls made before the actor system has started wait for it.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 {
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);

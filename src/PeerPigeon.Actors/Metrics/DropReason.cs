@@ -1,6 +1,7 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>Why something that arrived, or was to be sent, went no further.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DropReason
 {
     /// <summary>The frame names another network than its link.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>What one mesh has counted of its gossip since it started. Written by its actors, read from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipCounters
 {
 

@@ -3,6 +3,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>What one mesh has counted since it started. Written by its actors, read from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshCounters
 {
     private readonly long[] _drops = new long[Enum.GetValues<DropReason>().Length];

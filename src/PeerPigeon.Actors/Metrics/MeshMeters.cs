@@ -11,6 +11,7 @@ namespace PeerPigeon.Actors;
 /// and cost nothing while nobody listens. Meshes with the same home network are one series; beyond <see cref="MaxNetworks"/> networks the rest share
 /// <see cref="OtherNetworks"/>. Simulated meshes do not show.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshMeters
 {
     /// <summary>Home networks with a series of their own, 32.</summary>

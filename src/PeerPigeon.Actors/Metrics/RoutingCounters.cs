@@ -1,6 +1,7 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>What routers count about direct messages and the ways they take.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RoutingEvent
 {
     /// <summary>A direct message was accepted and went out.</summary>
@@ -62,6 +63,7 @@ public enum RoutingEvent
 }
 
 /// <summary>Counts of <see cref="RoutingEvent"/>. Written by routers, read from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RoutingCounters
 {
     private readonly long[] _counts = new long[Enum.GetValues<RoutingEvent>().Length];

@@ -7,6 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Counts the messages of actor systems that no actor took, all systems of the process together. Mailboxes have no bound, so none is full.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UndeliveredMessages : IExtension
 {
     /// <summary>The name of the meter.</summary>

@@ -5,6 +5,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>What a mesh took in one network. It outlives the routers there: what a repair brings after a return is not delivered again.</summary>
 /// <remarks>One router at a time uses it.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkMemory(RouterSettings settings, DateTimeOffset now)
 {
     /// <summary>Frames.</summary>

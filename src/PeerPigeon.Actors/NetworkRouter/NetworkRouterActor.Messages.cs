@@ -7,6 +7,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the router of one network is told, and what it tells. Every gossip frame of the network passes through it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NetworkRouterProtocol
 {
     /// <summary>Asks for a change.</summary>

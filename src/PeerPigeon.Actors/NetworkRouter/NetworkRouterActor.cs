@@ -12,6 +12,7 @@ namespace PeerPigeon.Actors;
 /// In: the network named in the frame is checked before anything else, then seen-set, TTL, path; then the frame is delivered
 /// once and forwarded. Out: the publication is stamped with this network, signed, and sent, or waits in the outbox.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;

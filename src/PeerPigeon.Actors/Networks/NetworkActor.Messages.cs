@@ -6,6 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the actor of one network is told, and what it tells the mesh.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NetworkProtocol
 {
     /// <summary>Asks for a change.</summary>

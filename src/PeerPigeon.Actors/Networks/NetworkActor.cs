@@ -12,6 +12,7 @@ namespace PeerPigeon.Actors;
 /// A suspended member answers offers and seeks nobody; one that leaves does the same on the way to the end. Either way each link is closed after it
 /// has sent what it took, and what was told to the router before has reached the links by then.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;

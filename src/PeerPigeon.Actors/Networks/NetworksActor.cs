@@ -6,6 +6,7 @@ using static PeerPigeon.Actors.NetworkProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The networks that a mesh is in, one child each.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworksActor : GuardedActor, IWithTimers
 {
     /// <summary>A network whose actor fails twice within this time is not joined again at once.</summary>

@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the actors of one network tell their network actor about neighbours, and what it decides. It alone keeps the scores.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ScoringProtocol
 {
     /// <summary>A neighbour misbehaved; told to the network actor by its router, its remote peers, or whoever else sees it.</summary>

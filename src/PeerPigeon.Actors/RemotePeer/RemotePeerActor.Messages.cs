@@ -9,6 +9,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the actor of one remote peer in one network is told, and what it tells its network actor.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemotePeerProtocol
 {
     /// <summary>Asks for a change.</summary>

@@ -12,6 +12,7 @@ namespace PeerPigeon.Actors;
 /// A handshake may run while a link stands: a peer that lost its end offers again, and the new link replaces the old one.
 /// Frames are decoded here, so that links are decoded side by side; what they mean is for the router.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemotePeerActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;

@@ -7,6 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>What a mesh takes from bridges: <c>peerpigeon.bridge.accept</c> and <c>.secrets</c>.</summary>
 /// <remarks>Not a record: its text would show the secrets.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeAcceptance
 {
     private readonly int _remembered;

@@ -7,6 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>What the bridges of a host carry: <c>peerpigeon.bridge</c>.</summary>
 /// <remarks>Not a record: its text would show the secrets.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeSettings
 {
     private static readonly ImmutableSortedSet<string> Carried = [Subtypes.Chat, Subtypes.Encrypted];

@@ -7,6 +7,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Rules">The law.</param>
 /// <param name="CarryOver">Whether waiting messages follow the peer although they did not ask for it.</param>
 /// <param name="Sightings">Whether members of home may recognise the peer in the global network where no hub counts.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackSettings(FallbackRules Rules, bool CarryOver, bool Sightings)
 {
     internal static FallbackSettings Read(SettingsReader read)

@@ -5,6 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary><c>peerpigeon.link</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkSettings(TimeSpan ProbeTimeout, int PendingHeaders, long QueueBytes, TimeSpan DrainInterval, TimeSpan LeaveTimeout)
 {
     /// <summary>Bytes of broadcasts that may wait for slow neighbours.</summary>

@@ -3,6 +3,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Actors;
 
 /// <summary>Who is here, and how that is found out: <c>peerpigeon.members</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembersSettings
 {
     /// <summary>What is remembered, when it is announced, and when it ends.</summary>

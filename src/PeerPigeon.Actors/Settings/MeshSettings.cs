@@ -6,6 +6,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>How the actors of a mesh behave: <c>peerpigeon.*</c>, parsed once.</summary>
 /// <remarks>What each means, with unit, default and effect: <c>reference.conf</c>.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshSettings(
     TopologyRules Topology, TopologyTimes TopologyTimes, RouterSettings Router,
     LinkSettings Link, SignalingSettings Signaling, FallbackSettings Fallback)
@@ -143,9 +144,11 @@ public sealed record MeshSettings(
 }
 
 /// <summary>When the choice of links is looked at again: <c>peerpigeon.topology.tick</c> and <c>.gather</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopologyTimes(TimeSpan Tick, TimeSpan Gather);
 
 /// <summary><c>peerpigeon.signaling</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SignalingSettings(ReconnectPolicy Reconnect, TimeSpan AnnounceAfter, TimeSpan SettleAfterClose)
 {
     /// <summary>How often a mesh at another hub looks whether the first of its hubs is there again.</summary>
@@ -153,6 +156,7 @@ public sealed record SignalingSettings(ReconnectPolicy Reconnect, TimeSpan Annou
 }
 
 /// <summary><c>peerpigeon.router</c>, <c>.outbox</c>, <c>.direct-message</c> and <c>.publications</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RouterSettings
 {
     /// <summary>Frame ids per generation.</summary>

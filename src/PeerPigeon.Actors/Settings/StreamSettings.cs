@@ -5,6 +5,7 @@ namespace PeerPigeon.Actors;
 /// <param name="Outgoing">Streams that may be sent to one neighbour at once.</param>
 /// <param name="MaxBytes">The largest stream that is taken, in bytes.</param>
 /// <param name="Patience">How long a reader may take nothing.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StreamSettings(int Incoming, int Outgoing, long MaxBytes, TimeSpan Patience)
 {
     /// <summary>How long a stream waits for a new link, or for an acknowledgement.</summary>

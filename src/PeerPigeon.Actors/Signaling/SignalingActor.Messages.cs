@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>What the actor of the hub connection is told, and what it tells the mesh.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignalingProtocol
 {
     /// <summary>Asks for a change.</summary>

@@ -16,6 +16,7 @@ namespace PeerPigeon.Actors;
 /// "Defects of 1.1.3's hub").
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SignalingActor : GuardedActor, IWithTimers
 {
     private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(5);

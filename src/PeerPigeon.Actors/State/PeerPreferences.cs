@@ -7,9 +7,11 @@ namespace PeerPigeon.Actors;
 /// <summary>A network that this directory's peer was in.</summary>
 /// <param name="Name">The home network.</param>
 /// <param name="LastUsed">When a hub last accepted the peer there.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PreferredNetwork(NetworkName Name, DateTimeOffset LastUsed);
 
 /// <summary>What a state directory remembers besides the key. Each list holds the newest first and is bounded; the oldest go.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerPreferences
 {
     /// <summary>Ids remembered besides the one in use.</summary>

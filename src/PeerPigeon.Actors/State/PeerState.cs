@@ -15,6 +15,7 @@ namespace PeerPigeon.Actors;
 /// (<see cref="PeerPreferences"/>), which may be lost without losing the key. <c>lock</c> is held while the directory is in use; the
 /// system lets go of it when the process ends, however it ends.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerState : IDisposable
 {
     private const int KeyVersion = 1;

@@ -14,6 +14,7 @@ namespace PeerPigeon.Actors;
 /// Whatever is due runs one after the other, in the order of its times. As with Akka.NET's own, a long action holds up the rest, and what has
 /// not been done when the system ends is done then.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(1);

@@ -5,6 +5,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The traces of the library: one source, <see cref="SourceName"/>. Nothing is made while nobody listens.</summary>
 /// <remarks>Spans: <c>peerpigeon.join</c>, <c>.hub.connect</c>, <c>.fallback</c>, <c>.return</c>, <c>.publish</c>, <c>.direct</c>, <c>.dht.put</c>,
 /// <c>.dht.get</c>, <c>.dht.delete</c>.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshActivities
 {
     /// <summary>The name of the source.</summary>

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Which messages of bridges a mesh delivers: <c>peerpigeon.bridge.accept</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BridgeAccept
 {
     /// <summary>None.</summary>
@@ -17,6 +18,7 @@ public enum BridgeAccept
 }
 
 /// <summary>Whether a message that a bridge brought is delivered.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum BridgeAdmittance
 {
     /// <summary>It is.</summary>
@@ -40,6 +42,7 @@ public enum BridgeAdmittance
 /// <param name="secrets">Bridge secrets by network.</param>
 /// <param name="self">The mesh's own id.</param>
 /// <param name="delivered">Origin messages that were delivered.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeAdmission(
     BridgeAccept accept, ImmutableSortedDictionary<NetworkName, string> secrets, PeerId self, SeenFrames delivered)
 {

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>The leave that networks gave: ready-made grants, and secrets with which a bridge makes its own.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeGrants
 {
     private readonly ImmutableSortedDictionary<NetworkName, string> _secrets;

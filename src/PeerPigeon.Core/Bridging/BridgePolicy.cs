@@ -10,6 +10,7 @@ namespace PeerPigeon.Core;
 /// <param name="IsAddressed">Whether it is for one peer alone.</param>
 /// <param name="IsVerified">Whether its signature is valid.</param>
 /// <param name="Trail">What an earlier bridge said of it; null if none told it on.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeHeard(NetworkName Network, FrameId Id, string Subtype, PeerId From, bool IsAddressed, bool IsVerified, BridgeTrail? Trail);
 
 /// <summary>What becomes of a message at a bridge.</summary>
@@ -53,6 +54,7 @@ public enum BridgeVerdict
 }
 
 /// <summary>Decides what a bridge tells on. Loop-proof by four rules: never twice, never back, never through oneself again, never too far.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgePolicy
 {
     private readonly BridgeRules _rules;

@@ -6,12 +6,15 @@ namespace PeerPigeon.Core;
 /// <summary>One end of a bridge.</summary>
 /// <param name="Network">The network in which it is a member.</param>
 /// <param name="Self">Its id there.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeEnd(NetworkName Network, PeerId Self);
 
 /// <summary>One direction of a bridge.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeRoute(BridgeEnd From, BridgeEnd To);
 
 /// <summary>What a bridge carries, and how much.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeRules
 {
     /// <summary>The one end.</summary>

@@ -3,6 +3,7 @@ namespace PeerPigeon.Core;
 /// <summary>A token bucket that refuses: so many at once, and so many a second in the long run.</summary>
 /// <param name="perSecond">Tokens that come back in a second.</param>
 /// <param name="burst">Tokens at most, and at first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RateLimit(double perSecond, int burst)
 {
     private double _tokens = burst;

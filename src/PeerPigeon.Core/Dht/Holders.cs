@@ -9,6 +9,7 @@ namespace PeerPigeon.Core;
 /// Responsible are the members nearest to the key by XOR, the publisher left out: its own copy comes on top. Members know
 /// their own part of the ring well, and the rest by a sample; so the answer is right near ourselves, and a direction elsewhere.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Holders
 {
     private readonly ImmutableArray<Member> _members;

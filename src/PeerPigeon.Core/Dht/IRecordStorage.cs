@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Where the records of a mesh are kept: all networks, all shards. A port; safe for use from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordStorage : IAsyncDisposable
 {
     /// <summary>
@@ -19,6 +20,7 @@ public interface IRecordStorage : IAsyncDisposable
 }
 
 /// <summary>Keeps nothing beyond the process. Whoever opens a store again, after a fault, finds there what it held.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryRecordStorage : IRecordStorage
 {
     private readonly ConcurrentDictionary<(NetworkName Network, int Slice, int Slices), MemoryRecordStore> _stores = new();

@@ -4,6 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>The records that one peer holds of one network, or of one shard of it. Used by one actor.</summary>
 /// <remarks>What was put is there at once, and durable when <see cref="CommitAsync"/> that was called afterwards says so.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordStore
 {
     /// <summary>Records held, tombstones and what has expired since the last sweep included.</summary>
@@ -36,6 +37,7 @@ public interface IRecordStore
 /// <summary>How much one store holds.</summary>
 /// <param name="MaxRecords">Records, tombstones included.</param>
 /// <param name="MaxBytes">UTF-8 bytes of their JSON values and keys, and <see cref="PerRecord"/> for each.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreBounds(int MaxRecords = 65_536, long MaxBytes = 64 << 20)
 {
     /// <summary>What a record counts for beside key and value.</summary>

@@ -10,6 +10,7 @@ namespace PeerPigeon.Core;
 /// nearest <see cref="LookupRules.Width"/> that answer at all have answered and named nobody nearer. Nobody is asked twice, and no
 /// more than <see cref="LookupRules.MostAsked"/> are, so it ends whatever the answers say.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lookup
 {
     private readonly LookupRules _rules;
@@ -178,4 +179,5 @@ public sealed class Lookup
 /// <param name="Alpha">Members asked at once.</param>
 /// <param name="Width">How many of the nearest must have answered.</param>
 /// <param name="MostAsked">Members asked at most.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LookupRules(int Alpha, int Width, int MostAsked);

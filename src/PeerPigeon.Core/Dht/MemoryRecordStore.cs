@@ -9,6 +9,7 @@ namespace PeerPigeon.Core;
 /// <param name="rules">Who may write what.</param>
 /// <param name="bounds">How much there may be.</param>
 /// <param name="changed">Told of each key whose record is another now, with the new one or null; for whoever writes them down.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Action<DhtKey, ProvenRecord?>? changed = null) : IRecordStore
 {
     private static readonly Comparer<ProvenRecord> ByExpiry = Comparer<ProvenRecord>.Create(static (left, right) =>

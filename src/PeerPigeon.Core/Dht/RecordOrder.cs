@@ -11,6 +11,7 @@ namespace PeerPigeon.Core;
 /// The proof stands before what a stranger could choose, so nobody replaces a signed record under its own time and publisher.
 /// Frozen keys: a tombstone; else earlier creation, then smaller hash of the value; among records of the same value as above.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordOrder
 {
     /// <summary>Positive if <paramref name="left"/> wins, 0 if both have the same content and proof.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>What becomes of a record that arrives. Each refusal has a counter of its own.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecordVerdict
 {
     /// <summary>It is kept; what was there before is gone.</summary>
@@ -41,6 +42,7 @@ public enum RecordVerdict
 }
 
 /// <summary>What a verdict means to whoever sent the record.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordVerdicts
 {
     /// <summary>Whether the record is held here now, so that it may be acknowledged once it is durable.</summary>

@@ -9,11 +9,13 @@ namespace PeerPigeon.Core;
 /// <param name="Timestamp">The record's.</param>
 /// <param name="Publisher">The record's.</param>
 /// <param name="Mark">Names content and proof.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordVersion(string Key, RingPosition Position, long Timestamp, PeerId Publisher, UInt128 Mark);
 
 /// <summary>What is to be done for the records of one shard.</summary>
 /// <param name="Tell">Members, and the versions that they should hold and have not said that they do.</param>
 /// <param name="Drop">Keys whose records are held by everybody who is responsible, which we are not.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, ImmutableArray<RecordVersion>> Tell, ImmutableArray<string> Drop);
 
 /// <summary>Who has said that it holds which record, and so whom to tell of what.</summary>
@@ -22,6 +24,7 @@ public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, Immutable
 /// gone, is forgotten: when it comes back, it is told again. A record that is ours neither by distance nor as its publisher goes once every
 /// responsible member holds it, and not before.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Replication
 {
     private readonly int _replicas;

@@ -5,6 +5,7 @@ namespace PeerPigeon.Core;
 /// many when one is late. Members that are busy get less to do then, instead of everything once more.
 /// </summary>
 /// <remarks>Slow start and congestion avoidance of TCP: RFC 5681, §3.1.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestWindow
 {
     /// <summary>Requests that are always allowed.</summary>

@@ -12,6 +12,7 @@ namespace PeerPigeon.Core;
 /// back what others deleted. It is no last word, because whoever has forgotten it writes the name anew in the same life. Of a frozen document the
 /// earliest value wins, and its deletion wins over all.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DocumentOrder
 {
     /// <summary>How long after a deletion nothing that was written without knowing it wins over it. Members remember it for longer.</summary>

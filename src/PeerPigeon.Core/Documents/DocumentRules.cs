@@ -4,6 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Who may write what in one network. Pure: the same entry, clock and rules have the same verdict everywhere.</summary>
 /// <param name="Network">The network whose documents these are.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentRules(NetworkName Network)
 {
     /// <summary>Largest value.</summary>

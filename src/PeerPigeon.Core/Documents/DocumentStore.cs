@@ -14,6 +14,7 @@ namespace PeerPigeon.Core;
 /// </remarks>
 /// <param name="rules">Who may write what.</param>
 /// <param name="bounds">How much there may be.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
 {
     /// <summary>Branches of the tree, and leaves of each branch.</summary>

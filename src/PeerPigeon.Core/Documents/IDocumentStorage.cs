@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Where the documents of a mesh outlive its actors. A port; safe for use from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDocumentStorage : IAsyncDisposable
 {
     /// <summary>What an earlier run left of a network.</summary>
@@ -17,6 +18,7 @@ public interface IDocumentStorage : IAsyncDisposable
 /// <param name="Slot">Which.</param>
 /// <param name="Entry">What is there; null: nothing any more.</param>
 /// <param name="IsPending">Whether it was written here, and no other member is known to have it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsPending)
 {
     /// <summary>Whether it is the sum of a counter that was added up here. A mesh no longer sets it: each run begins a new sum.</summary>
@@ -30,6 +32,7 @@ public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsP
 }
 
 /// <summary>Keeps nothing beyond the process. Whoever loads again, after a fault, finds what was there.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryDocumentStorage : IDocumentStorage
 {
     private readonly Lock _gate = new();

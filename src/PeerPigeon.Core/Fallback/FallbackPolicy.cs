@@ -21,6 +21,7 @@ namespace PeerPigeon.Core;
 /// first link. Call it whenever something changed, and at the deadline that <see cref="Evaluate"/> gives. <see cref="PendingMove"/>
 /// says which arrow is taken, and when.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FallbackPolicy
 {
     // One move can make the next one due. It is a decision of its own, so much later.

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The settings of fallback: <c>peerpigeon.fallback.*</c>. Each means what <c>reference.conf</c> says.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackRules
 {
     /// <summary>Shortest stay in a phase, so that no input whatever makes phases chase each other.</summary>

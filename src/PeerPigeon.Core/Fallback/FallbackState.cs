@@ -7,10 +7,12 @@ namespace PeerPigeon.Core;
 /// <param name="MayFallBack">Whether fallback is allowed and there is another network to fall back to.</param>
 /// <param name="HasHomeLink">Whether a link is open in the home network.</param>
 /// <param name="HasGlobalLink">Whether a link is open in the global network.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FallbackHealth(
     bool IsKnown, int HomePeers, int ReturnPeers, bool MayFallBack, bool HasHomeLink, bool HasGlobalLink);
 
 /// <summary>Where a peer stands between its home and the global network.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackState
 {
     /// <summary>The phase, as people see it.</summary>
@@ -51,6 +53,7 @@ public sealed record FallbackState
 }
 
 /// <summary>What is to be done; a closed family.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record FallbackEffect
 {
     private FallbackEffect()

@@ -11,6 +11,7 @@ namespace PeerPigeon.Core;
 /// What a native hub counts is exact up to eight ids; beyond that its numbers stand for those that are not known by id.
 /// docs/decisions/0007-whom-the-census-counts.md says why it counts as it does.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HomeCensus
 {
     /// <summary>Peers that are remembered one by one; beyond, those heard of last are not.</summary>

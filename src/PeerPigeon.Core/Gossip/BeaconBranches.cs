@@ -6,6 +6,7 @@ namespace PeerPigeon.Core;
 /// One router's part in the tree by which the leader's last beacon reached everybody. Beacons flood, so that each link that is no branch carries them
 /// both ways: both of its ends know that everybody is reached without it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BeaconBranches
 {
     // By then the copies have come as well.

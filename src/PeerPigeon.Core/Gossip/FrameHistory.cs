@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Frames of one network that are kept for neighbours that missed them, bounded in number, bytes and age.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameHistory
 {
     private readonly int _frames;
@@ -91,6 +92,7 @@ public sealed class FrameHistory
 /// <param name="utf8">As it is passed on.</param>
 /// <param name="acceptedAt">When it was said, as far as is known: when the first of us on its way here accepted it.</param>
 /// <param name="keptAt">When it came here.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeptFrame(FrameId id, PeerId origin, string subtype, ReadOnlyMemory<byte> utf8, DateTimeOffset acceptedAt, DateTimeOffset keptAt)
 {
     /// <summary>Its id.</summary>

@@ -4,6 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Counts by frame id, bounded as <see cref="SeenFrames"/> is: two generations.</summary>
 /// <param name="capacity">Ids in one generation.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameTally(int capacity)
 {
     private Dictionary<FrameId, int> _young = [];

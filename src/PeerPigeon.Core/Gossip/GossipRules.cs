@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>The bounds and times of gossip by ids: <c>peerpigeon.gossip</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GossipRules
 {
     /// <summary>Origins of whose trees a router remembers its part, per generation of two. Default 4,096.</summary>

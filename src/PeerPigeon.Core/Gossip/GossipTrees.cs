@@ -11,6 +11,7 @@ namespace PeerPigeon.Core;
 /// </para>
 /// <para>An origin of which nothing is known is flooded. Two generations bound the table, as in <see cref="SeenFrames"/>.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipTrees
 {
     private readonly int _capacity;
@@ -194,6 +195,7 @@ public sealed class GossipTrees
 /// <summary>What to tell neighbours of an origin's tree; slots, or <see cref="LinkSet.None"/>.</summary>
 /// <param name="Prune">Is to send ids alone.</param>
 /// <param name="Graft">Is to send full frames again.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TreeMove(int Prune, int Graft)
 {
     /// <summary>All stays as it is.</summary>

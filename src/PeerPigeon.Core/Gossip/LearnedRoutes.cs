@@ -9,6 +9,7 @@ namespace PeerPigeon.Core;
 /// one wins, and neither a hint nor a flood of hints for made-up origins takes its place. A verified route may lead nowhere all the same,
 /// since a neighbour need not bring on what it is given; hints are what is tried after it.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LearnedRoutes
 {
     private readonly RouteTable _hints;

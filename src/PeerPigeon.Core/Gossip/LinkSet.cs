@@ -2,6 +2,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Some of the links of one router, each by its slot; one word per frame and origin, however many there are of those.</summary>
 /// <param name="Bits">Bit n stands for slot n.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LinkSet(UInt128 Bits)
 {
     /// <summary>Slots: 0 to one less than this.</summary>

@@ -4,6 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Frames whose ids came before they did: who has them, whom to ask, and when.</summary>
 /// <remarks>The full frame is mostly under way, so it is asked for after a while only; and then of one neighbour after another.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MissingFrames(GossipRules rules)
 {
     private readonly SortedDictionary<FrameId, Missing> _byId = [];
@@ -132,10 +133,12 @@ public sealed class MissingFrames(GossipRules rules)
 /// <param name="WasPulled">Whether it had to be asked for.</param>
 /// <param name="Nearest">Of those who have it, the nearest to its origin.</param>
 /// <param name="NearestHops">Links that it passed to that one; the greatest number if nobody said.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MissedFrame(LinkSet From, DateTimeOffset AcceptedAt, bool WasPulled, int Nearest, int NearestHops);
 
 /// <summary>One frame to be asked for.</summary>
 /// <param name="Id">Which.</param>
 /// <param name="Slot">Of whom.</param>
 /// <param name="Grafts">Whether the tree broke, so that the neighbour is to send what that origin says in full from now on.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Pull(FrameId Id, int Slot, bool Grafts);

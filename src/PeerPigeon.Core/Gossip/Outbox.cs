@@ -2,6 +2,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Publications that wait for a link of their network, oldest first, bounded in number and age.</summary>
 /// <typeparam name="T">What waits.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Outbox<T>
 {
     private readonly LinkedList<(T Item, DateTimeOffset Until)> _waiting = [];

@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Peers of which something was found out lately; bounded, in two generations as <see cref="SeenFrames"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecentPeers
 {
     private readonly int _capacity;

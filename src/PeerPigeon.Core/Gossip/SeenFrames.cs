@@ -10,6 +10,7 @@ namespace PeerPigeon.Core;
 /// ids come within that time; <see cref="ForgottenEarly"/> counts that. Of origins that prove who they are it is remembered
 /// until when they spoke when their ids were forgotten: what they signed before that is a replay, or too late to tell.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeenFrames
 {
     private readonly int _capacity;

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>What is to be done about a routed frame.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TransitStep
 {
     private TransitStep(Transit transit) => Transit = transit;
@@ -19,6 +20,7 @@ public abstract record TransitStep
 }
 
 /// <summary>A routed frame that was given to a neighbour which tells what becomes of it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Transit
 {
     internal Transit(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> ways)
@@ -61,6 +63,7 @@ public sealed class Transit
 /// Neighbours that are busy take their time. They are given four times what they took lately, or the load that made them slow would grow
 /// with every frame that is sent again.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Transits
 {
     // So many frames that are late at once are no accident of one neighbour.

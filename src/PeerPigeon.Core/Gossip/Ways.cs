@@ -6,9 +6,11 @@ namespace PeerPigeon.Core;
 /// <summary>A neighbour that takes frames of the kind in question.</summary>
 /// <param name="Peer">Which.</param>
 /// <param name="IsOurs">Whether it tells what becomes of a frame; a legacy peer does not.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WayNeighbour(PeerId Peer, bool IsOurs);
 
 /// <summary>Which neighbour gets a routed frame, and which one if that was in vain.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Ways
 {
     /// <summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>Frames that wait until a link takes more, bounded in bytes: the oldest gossip is shed first, control frames last.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SendQueue
 {
     private readonly LinkedList<(ReadOnlyMemory<byte> Utf8, bool IsControl)> _waiting = [];

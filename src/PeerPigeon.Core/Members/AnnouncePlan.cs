@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>When a member announces itself next: on joining, once more when it has settled, then the less often the more members there are.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AnnouncePlan
 {
     /// <summary>Pauses last this times what the size of the network asks for, at most.</summary>

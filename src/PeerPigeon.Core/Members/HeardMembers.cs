@@ -4,6 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>Who has announced itself within the last lease or two, remembered by eight bytes each.</summary>
 /// <remarks>Two generations, of which the older is forgotten when the younger is full or a lease old.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HeardMembers
 {
     private readonly int _capacity;

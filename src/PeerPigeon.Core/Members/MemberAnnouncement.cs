@@ -8,6 +8,7 @@ namespace PeerPigeon.Core;
 /// <param name="Notice">What it says.</param>
 /// <param name="Frame">The frame that carried it, to be handed on as it is.</param>
 /// <param name="IsProven">Whether the key behind the id signed it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, RawJson Frame, bool IsProven);
 
 /// <summary>Somebody who is here, as one member sees it.</summary>
@@ -19,10 +20,12 @@ public sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, Ra
 /// <param name="IsSuspected">Whether it may be gone.</param>
 /// <param name="IsProven">Whether the key behind its id signed its announcement; not where the id was given.</param>
 /// <param name="Incarnation">Greater each time that it begins anew.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberFact(
     PeerId Id, RingPosition Position, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool IsProven, long Incarnation);
 
 /// <summary>What came of an announcement.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberVerdict
 {
     /// <summary>Nothing newer than what is known.</summary>
@@ -45,6 +48,7 @@ public enum MemberVerdict
 }
 
 /// <summary>What came of a suspicion.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SuspicionVerdict
 {
     /// <summary>Nobody who is remembered.</summary>

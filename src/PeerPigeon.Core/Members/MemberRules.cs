@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>How a membership behaves. What each means, with unit, default and effect: <c>peerpigeon.members</c> in <c>reference.conf</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberRules
 {
     /// <summary>Nearest members that are remembered on each side of the ring.</summary>

@@ -9,6 +9,7 @@ namespace PeerPigeon.Core;
 /// follows from a number that nobody else knows, so that announcing oneself often does not help. Members without proof have slots of their own.
 /// What is told here has been verified; time comes with every call.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberView
 {
     private readonly MemberRules _rules;

@@ -2,6 +2,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>How far a member may trust its own eyes: who loses links, or is suspected itself, is slower to declare others gone.</summary>
 /// <remarks>The local health multiplier of Lifeguard (Dadgar, Phillips, Currey, 2017), fed by links in place of probes.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OwnHealth
 {
     private const int Worst = 4;

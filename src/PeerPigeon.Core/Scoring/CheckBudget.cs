@@ -9,6 +9,7 @@ namespace PeerPigeon.Core;
 /// </remarks>
 /// <param name="perNeighbour">Checks per second for one neighbour; as many again at once.</param>
 /// <param name="total">Checks per second for all; as many again at once.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CheckBudget(int perNeighbour, int total)
 {
     private readonly RateLimit _total = new(total, 2 * total);

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>What costs a neighbour its good name. Duplicates are none: whoever floods sends them honestly.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Misbehaviour
 {
     /// <summary>A frame that is not of the form it claims.</summary>
@@ -19,6 +20,7 @@ public enum Misbehaviour
 }
 
 /// <summary>How a neighbour is treated.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Standing
 {
     /// <summary>As any other.</summary>

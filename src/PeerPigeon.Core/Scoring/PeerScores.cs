@@ -4,6 +4,7 @@ namespace PeerPigeon.Core;
 
 /// <summary>What the neighbours of one network have earned; it outlives their links, so that nobody begins anew by coming back.</summary>
 /// <remarks>A score starts at 0, falls with every act of misbehaviour, rises a little with every frame brought first, and fades with time.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerScores(ScoringRules rules)
 {
     private readonly SortedDictionary<PeerIdentity, Record> _records = [];

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Core;
 
 /// <summary>The settings by which neighbours are judged.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScoringRules
 {
     /// <summary>Whether anybody is judged at all.</summary>

@@ -3,6 +3,7 @@ namespace PeerPigeon.Core;
 /// <summary>When to try a hub again: full jitter over an exponential bound.</summary>
 /// <param name="Base">Bound of the first pause. Default 1 s.</param>
 /// <param name="Cap">The largest bound. Default 15 s, so that a hub that is back is found soon.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
 {
     // How much longer a pause may get where two processes share an id: a minute by default.

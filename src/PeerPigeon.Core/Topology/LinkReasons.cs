@@ -1,6 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>Why a link is refused or closed, as it stands on the wire and in events.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkReasons
 {
     /// <summary>An actor failed; what it held begins anew.</summary>

@@ -16,6 +16,7 @@ namespace PeerPigeon.Core;
 /// offers. <see cref="Decide"/> asks the others in turn.
 /// </para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Topology
 {
     /// <summary>

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>Why a link is wanted; tells a full peer whether it should make room.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LinkNeed
 {
     /// <summary>One link more.</summary>
@@ -20,6 +21,7 @@ public enum LinkNeed
 }
 
 /// <summary>What a network actor is to carry out.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TopologyEffect
 {
     private TopologyEffect()

@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>What one network of a mesh knows of its peers and links; changed only by <see cref="Topology"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopologyState
 {
     /// <summary>The local peer.</summary>
@@ -80,6 +81,7 @@ public sealed record TopologyState
 /// <param name="IsOurs">Whether it understands the frames between native peers.</param>
 /// <param name="CanLink">Whether we have a kind of link that it has too.</param>
 [StructLayout(LayoutKind.Auto)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 {
     /// <summary>Whether it said that it passes on less than we say (<see cref="OpenLink.IsPartial"/>).</summary>
@@ -98,6 +100,7 @@ public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 /// <param name="LastHeard">When it was last heard of.</param>
 /// <param name="RetryAt">Not to be offered to before.</param>
 /// <param name="Failures">Handshakes that failed since the last success.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, DateTimeOffset LastHeard, DateTimeOffset RetryAt, int Failures)
 {
     /// <summary>Whether the hub or a neighbour spoke of it; else only it itself, and it chose us, not chance.</summary>
@@ -113,6 +116,7 @@ public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, Dat
 /// <param name="IsRandom">Whether chance chose it: never given up for distance.</param>
 /// <param name="RemoteLinks">Links that the remote said it has; null if it did not say.</param>
 /// <param name="Redundant">The beacon that came over this link although another way had brought it already.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRandom, int? RemoteLinks, FrameId? Redundant)
 {
     /// <summary>Whether the remote chose us, not we it.</summary>
@@ -149,6 +153,7 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
 /// <param name="IsOffer">Whether we made the offer.</param>
 /// <param name="IsRandom">Whether chance chose the peer.</param>
 /// <param name="IsMerge">Whether it is to join two components.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool IsRandom, bool IsMerge)
 {
     /// <summary>Whether nobody but the remote itself had spoken of it.</summary>
@@ -163,6 +168,7 @@ public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool Is
 /// <param name="NextBeacon">When to send one, while we lead; null before the first.</param>
 /// <param name="NextProbe">When to look for another component, while we lead; null before the first time.</param>
 /// <param name="Misses">Probes since the last link came or went that found our own component.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Component(
     PeerId Leader, DateTimeOffset HeardAt, FrameId? Beacon, PeerId? Parent, DateTimeOffset? NextBeacon, DateTimeOffset? NextProbe, int Misses)
 {

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Components;
 namespace PeerPigeon.Dashboard.Parts;
 
 /// <summary>A page that is drawn anew while it is open, a few times a second at most.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LivePage : ComponentBase, IDisposable
 {
     // Drawing takes a fiftieth of the time at most, or happens once a second.

@@ -11,6 +11,7 @@ namespace PeerPigeon.Hub.Cluster;
 /// kinds are never used anew, so that processes of two versions understand each other while a hub is upgraded.
 /// </summary>
 /// <param name="system">The actor system that makes the serializer.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HubClusterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     // What the hub at the other end has read within its own limits.

@@ -6,6 +6,7 @@ using Akka.Serialization;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>Stands where Akka.NET has one that writes and reads any object, and does neither.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NoSerializer : Serializer
 {
     /// <param name="system">The actor system that makes the serializer.</param>

@@ -6,6 +6,7 @@ namespace PeerPigeon.Hub;
 /// A page that shows a hub to people. Where the host has one among its services, <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> opens it;
 /// <c>AddPeerPigeonDashboard()</c> of the package PeerPigeon.Dashboard adds one.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubPage
 {
     /// <summary>Maps the page, behind whatever the host has mapped there itself.</summary>

@@ -3,6 +3,7 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Hub;
 
 /// <summary>Who is refused for a while, and how long: <c>peerpigeon.hub.bans</c>; <c>reference.conf</c> says what each value does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BanRules
 {
     /// <summary>Whether floods are banned.</summary>

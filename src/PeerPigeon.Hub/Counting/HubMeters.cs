@@ -6,6 +6,7 @@ namespace PeerPigeon.Hub;
 /// <summary>
 /// The metrics of the hubs that hosts of this process run, read from their counters when somebody asks. No network is named: some are unlisted.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HubMeters
 {
     /// <summary>The name of the meter.</summary>

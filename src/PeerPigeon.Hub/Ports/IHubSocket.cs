@@ -4,6 +4,7 @@ namespace PeerPigeon.Hub;
 
 /// <summary>One client's socket, as the hub sees it. Members never block and may be called from any thread.</summary>
 /// <remarks>Kestrel's WebSocket in production, a simulated one in virtual time. It never calls its session from within a member.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubSocket
 {
     /// <summary>Where the client is, for logs; null when unknown.</summary>
@@ -26,6 +27,7 @@ public interface IHubSocket
 }
 
 /// <summary>What a socket's reader reports to. Calls come one at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubSession
 {
     /// <summary>A message arrived, text or binary (1.1.3 takes both as JSON). The bytes are copied before the call returns.</summary>

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>The bounds in <c>peerpigeon.hub.limits</c>; <c>reference.conf</c> says what each one does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubLimits
 {
     /// <summary>Open sessions.</summary>

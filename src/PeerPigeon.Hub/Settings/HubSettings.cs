@@ -5,6 +5,7 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Hub;
 
 /// <summary>The section <c>peerpigeon.hub</c>, read once and checked; <c>reference.conf</c> says what each value does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubSettings
 {
     /// <summary>The hub's name in <c>connected</c>.</summary>

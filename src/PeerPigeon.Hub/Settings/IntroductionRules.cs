@@ -11,6 +11,7 @@ namespace PeerPigeon.Hub;
 /// <param name="Enough">Others with whom a session must have signalled, both ways, for the rounds to end.</param>
 /// <param name="TopUpLimit">Peers told of in rounds, per announce.</param>
 /// <param name="Contacts">Peers that one session is remembered to know.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IntroductionRules(int Sample, int Closest, int TopUp, TimeSpan TopUpInterval, int Enough, int TopUpLimit, int Contacts)
 {
     internal static IntroductionRules From(HoconSettings rules)

@@ -13,6 +13,7 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// The text says everything, so nothing can be lost on the way through 1.1.3, whose unsigned records simply do not fit an owned key.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DhtKey : IEquatable<DhtKey>
 {
     /// <summary>Longest name, in UTF-16 units; 1.1.3 has no bound.</summary>

@@ -2,6 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>What 1.1.3 says about its DHT to a neighbour (docs/wire-protocol.md, "Records of the DHT").</summary>
 /// <remarks><c>{"type":"dht","messageType":…,"data":…,"from":…,"timestamp":…}</c></remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record DhtMessage
 {
     /// <summary>Longest request id that is taken, in UTF-16 units; 1.1.3's are short, and may be empty.</summary>

@@ -10,6 +10,7 @@ namespace PeerPigeon.Protocol;
 /// A tombstone's value is <c>{"deleted":true,"deletedAt":MS,"deletedBy":PEER}</c> with the record's own timestamp and publisher,
 /// which 1.1.3's storage reads as nothing, and which therefore survives 1.1.3 replicas too.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class DhtRecord
 {
     /// <summary>How long a record lives at most, and a tombstone exactly: a tombstone so outlives all that is older than it.</summary>

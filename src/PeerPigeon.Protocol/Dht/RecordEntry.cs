@@ -8,6 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Timestamp">The record's, milliseconds since the Unix epoch.</param>
 /// <param name="Publisher">The record's.</param>
 /// <param name="Mark">Names content and proof: the same for the same.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordEntry(string Key, long Timestamp, PeerId Publisher, UInt128 Mark)
 {
     private const int MarkLength = 32;

@@ -17,6 +17,7 @@ namespace PeerPigeon.Protocol;
 /// An answer names records and entries by their positions in the request. A digest without entries says that its sender begins anew.
 /// Records are <see cref="RawJson"/> here; what they hold is judged by whoever takes them.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial record RecordMessage
 {
     /// <summary>Members that one answer names at most.</summary>

@@ -4,6 +4,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>What a record's signature proves, from least to most.</summary>
 #pragma warning disable CA1720 // "unsigned" says that nobody signed
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProofLevel
 {
     /// <summary>There is a signature, and it was not made with the key beside it over this record.</summary>
@@ -23,6 +24,7 @@ public enum ProofLevel
 /// <param name="Level">What is proven.</param>
 /// <param name="Signer">The id that the signing key proves; null unless the signature holds.</param>
 [StructLayout(LayoutKind.Auto)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RecordProof(ProofLevel Level, PeerId? Signer)
 {
     /// <summary>No signature.</summary>

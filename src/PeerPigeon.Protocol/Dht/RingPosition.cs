@@ -6,6 +6,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>Where a key or a peer stands on a network's ring: the SHA-256 of its UTF-8 text, 256 bits, big-endian.</summary>
 /// <remarks>Positions order as numbers, the ring closes behind the greatest. Who owns what is decided by XOR: <see cref="Nearer"/>.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RingPosition : IComparable<RingPosition>
 {
     // A member is heard of again and again, and hashing its id costs more than all else about it. An entry never changes, so threads may share them.

@@ -15,6 +15,7 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// Without <c>value</c> it was deleted. <c>space</c>, <c>kind</c> and <c>item</c> are left out where they say nothing.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentEntry
 {
     /// <summary>Longest item, in UTF-16 units.</summary>
@@ -315,4 +316,5 @@ public sealed class DocumentEntry
 /// <param name="Key">The stored key; where there may be concurrent versions, followed by a tab and the version.</param>
 /// <param name="Kind">What it is a part of.</param>
 /// <param name="Item">Which item.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DocumentSlot(string Key, DocumentKind Kind, string Item);

@@ -19,6 +19,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Places">The branch to begin with; branches that differ; or leaves that are compared.</param>
 /// <param name="Numbers">Hashes; or the number and the version of each entry; or the numbers of entries that are wanted.</param>
 /// <param name="Entries">Entries.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentMessage(
     DocumentStep Step, ImmutableArray<int> Places, ImmutableArray<ulong> Numbers, ImmutableArray<RawJson> Entries)
 {
@@ -133,6 +134,7 @@ public sealed record DocumentMessage(
 }
 
 /// <summary>How far two members are in comparing their documents.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DocumentStep
 {
     /// <summary>The hashes of all branches.</summary>

@@ -10,6 +10,7 @@ namespace PeerPigeon.Protocol;
 /// 32 lower-case hex characters, which 1.1.3 and we send, are read as they stand; any other text counts by the first 16 bytes of
 /// its SHA-256, so that a seen-set holds 16 bytes a frame whatever a stranger sends.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
 {
     /// <summary>Length in bytes.</summary>

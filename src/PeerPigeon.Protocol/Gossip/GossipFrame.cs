@@ -10,6 +10,7 @@ namespace PeerPigeon.Protocol;
 /// It refers to the bytes it was read from and re-writes only what a relay must: <c>ttl</c> and <c>path</c>. Whether it is new, of
 /// the right network, still alive and not in a circle is the router's question, not the decoder's.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipFrame
 {
     /// <summary>The <c>ttl</c> of a new frame.</summary>

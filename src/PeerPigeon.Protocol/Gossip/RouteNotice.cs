@@ -4,6 +4,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>What a frame of <see cref="Subtypes.Ack"/> says to the origin of a direct message or of a search.</summary>
 /// <remarks>It is worth what the frame's signature is worth; the router decides.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RouteNotice
 {
     private static readonly MemberNames Names = new("message", "handed", "search", "found");

@@ -8,6 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Share">The sender's part of the secret (<c>enc</c>).</param>
 /// <param name="Number">Of the messages with this share, which one this is.</param>
 /// <param name="Data">The encrypted content with its tag.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long Number, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Characters of a key's name: the first 12 bytes of the SHA-256 of its point, base64url.</summary>

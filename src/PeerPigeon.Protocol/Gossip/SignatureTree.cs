@@ -14,6 +14,7 @@ namespace PeerPigeon.Protocol;
 /// Missing leaves up to a power of two are 16 zero bytes. Nobody but the origin can find a frame for a leaf, and to find one is as hard as to break
 /// AES-128; two frames with one leaf would be two frames that the origin signed.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SignatureTree
 {
     /// <summary>Frames that one signature can cover.</summary>

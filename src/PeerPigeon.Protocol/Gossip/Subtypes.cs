@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>Kinds of gossip: those of 1.1.3 (docs/wire-protocol.md, "Gossip"), and ours, which go only to who said that it knows them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Subtypes
 {
     /// <summary>A broadcast: a non-blank text.</summary>

@@ -7,6 +7,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>Where a frame stands in a <see cref="SignatureTree"/>.</summary>
 /// <param name="Leaf">Its number, from 0.</param>
 /// <param name="Path">The nodes beside its way to the root, from the leaf up, base64url.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TreePlace(int Leaf, string Path)
 {
     // More than a tree has: whoever makes greater ones some day is understood.

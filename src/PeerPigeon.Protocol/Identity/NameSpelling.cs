@@ -7,6 +7,7 @@ namespace PeerPigeon.Protocol;
 /// How a network's name can be mistaken for another. Names are compared as they are:
 /// whoever types one that only looks the same is in another network.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NameSpelling
 {
     /// <summary>What in a name cannot be seen or is written in an unusual way, in words; null: nothing.</summary>

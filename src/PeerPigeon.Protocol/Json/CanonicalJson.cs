@@ -8,6 +8,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>RFC 8785: the one text of a JSON value that its re-serialisations share, so that it can be signed.</summary>
 /// <remarks>Members in UTF-16 order, numbers as ECMAScript writes them, no white space, the fewest escapes.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CanonicalJson
 {
     /// <summary>Writes the canonical text.</summary>

@@ -5,6 +5,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>One JSON value as UTF-8, known to be well-formed and not nested too deeply. The default is no value at all.</summary>
 /// <remarks>Nobody writes to the memory again. Two values are equal when their bytes are.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct RawJson : IEquatable<RawJson>
 {
     internal RawJson(ReadOnlyMemory<byte> validated) => Utf8 = validated;

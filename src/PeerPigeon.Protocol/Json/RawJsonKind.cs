@@ -2,6 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>What a <see cref="RawJson"/> is, told by its first byte.</summary>
 #pragma warning disable CA1720 // these are JSON's own names for its types
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RawJsonKind : byte
 {
     /// <summary>No value at all: JavaScript's undefined.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>One text frame of a link, read as far as its type says.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DataFrame
 {
     internal DataFrame(DataFrameKind kind, string type, RawJson raw)
@@ -40,6 +41,7 @@ public sealed class DataFrame
 
 /// <summary>Announces one binary frame.</summary>
 /// <param name="Size">Bytes that the sender says will follow, null if it does not; 1.1.3 only logs a mismatch.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BinaryHeader(long? Size)
 {
     /// <summary>The header of a binary message of this many bytes.</summary>

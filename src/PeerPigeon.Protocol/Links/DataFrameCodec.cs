@@ -4,6 +4,7 @@ using System.Text.Unicode;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Reads what arrives on a link as text. Gossip takes one pass; the other types look again for their own members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DataFrameCodec
 {
     private static readonly MemberNames SignalingNames = new("type", "data", "originalMessage", "fromPeerId", "targetPeerId", "timestamp");

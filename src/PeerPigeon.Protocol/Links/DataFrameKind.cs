@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>What arrives on a link as text (docs/wire-protocol.md, "Frames on a link").</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DataFrameKind
 {
     /// <summary>A type that we do not know; 1.1.3 drops it.</summary>

@@ -5,6 +5,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>The last frame on a link that is closed to make room.</summary>
 /// <param name="From">Who evicts.</param>
 /// <param name="Reason">Why; <see cref="CloserPeer"/> in 1.1.3.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EvictionNotice(PeerId From, string Reason)
 {
     /// <summary>The reason that 1.1.3 gives.</summary>

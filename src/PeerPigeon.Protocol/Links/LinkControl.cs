@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Protocol;
 
 /// <summary>What two native peers say to each other on a link, beside gossip: <c>{"type":"pigeon","kind":…}</c>. 1.1.3 drops it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial record LinkControl
 {
     private static readonly MemberNames Names =

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>A signalling message for a neighbour, sent on the link itself.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WrappedSignal
 {
     /// <summary>

@@ -8,6 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="Incarnation">The announcement's.</param>
 /// <param name="Sequence">The announcement's.</param>
 [StructLayout(LayoutKind.Auto)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequence)
 {
     /// <summary>Members in one <see cref="LinkControl.KnownMembers"/>.</summary>
@@ -37,6 +38,7 @@ public readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequ
 /// <param name="Frame">The gossip frame, byte for byte as it was received.</param>
 /// <param name="Left">What is left of its lease, in milliseconds, as the one who hands it on reckons; it can only shorten the lease.</param>
 [StructLayout(LayoutKind.Auto)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HandedAnnouncement(RawJson Frame, long Left)
 {
     /// <summary>Announcements in one <see cref="LinkControl.Announcements"/>.</summary>

@@ -13,6 +13,7 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// Of two notices about one member the one with the greater (incarnation, sequence) counts.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MemberNotice
 {
     /// <summary>Longest lease that is believed.</summary>

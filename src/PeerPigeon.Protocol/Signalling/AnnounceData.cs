@@ -5,6 +5,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>Data of <c>announce</c>. 1.1.3's peers send the id alone, its hubs their address and no id; the rest is ours.</summary>
 /// <param name="PeerId">The announced id; null from a legacy hub, whose socket says it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnnounceData(PeerId? PeerId) : SignalData
 {
     private static readonly MemberNames Names =

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>What a peer or a native hub may declare that it understands. Nothing of it is ever assumed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Capabilities
 {
     /// <summary>Takes direct links: <see cref="DirectOffer"/>.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>What a hub says when it ends a connection because of its peer id.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CloseReasons
 {
     /// <summary>Another connection has the id and is alive. As 1.1.3's hub says it.</summary>

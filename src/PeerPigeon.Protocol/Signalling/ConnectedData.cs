@@ -6,6 +6,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>Data of <c>connected</c>.</summary>
 /// <param name="PeerId">The id under which the hub knows the socket.</param>
 /// <param name="Hub">The hub's own description; null on 1.1.3's.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : SignalData
 {
     private static readonly MemberNames Names = new("peerId", "hub");
@@ -34,6 +35,7 @@ public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : 
 /// <param name="Version">Product version.</param>
 /// <param name="Epoch">Differs after each restart, so that a client sees that counts and sessions started anew.</param>
 /// <param name="Capabilities">What it understands: <see cref="Protocol.Capabilities"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData
 {
     private static readonly MemberNames Names = new("name", "version", "epoch", "capabilities");

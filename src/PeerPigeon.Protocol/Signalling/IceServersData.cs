@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Data of the hub's reply to <c>ice-servers</c>: what helps a peer through NATs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IceServersData : SignalData
 {
     /// <summary>The most entries of <see cref="Servers"/>.</summary>

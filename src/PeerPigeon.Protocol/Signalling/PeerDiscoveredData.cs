@@ -4,6 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Data of <c>peer-discovered</c>: what a hub tells of a peer, the announce's public members included.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
 {
     private static readonly MemberNames Names = new("peerId", "isHub", "agent", "capabilities", "sighting");

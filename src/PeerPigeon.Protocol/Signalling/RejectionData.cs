@@ -8,6 +8,7 @@ namespace PeerPigeon.Protocol;
 /// <param name="CurrentCount">Links that the refuser has.</param>
 /// <param name="MaxPeers">Links that it wants at most.</param>
 /// <param name="ShouldInitiate">On a role conflict: false, the refuser will offer itself.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RejectionData(
     string Reason, string? Details = null, int? CurrentCount = null, int? MaxPeers = null, bool? ShouldInitiate = null) : SignalData
 {

@@ -12,6 +12,7 @@ namespace PeerPigeon.Protocol;
 /// <remarks>A name can be guessed, so whoever holds a list of names can link the peer to one of them; a secret cannot.</remarks>
 /// <param name="Salt">Random, base64url.</param>
 /// <param name="Tag">The HMAC, base64url.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Sighting(string Salt, string Tag) : SignalData
 {
     /// <summary>Bytes of salt.</summary>

@@ -10,6 +10,7 @@ namespace PeerPigeon.Protocol;
 /// order when we write. Member names are compared after unescaping, and a known one that stands twice is refused, so that a
 /// native hub and a legacy peer cannot read the same bytes differently.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignalCodec
 {
     private const string System = "system";

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>What the <c>data</c> member of a known type holds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record SignalData
 {
     private protected SignalData()

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Protocol;
 
 /// <summary>The types of signalling messages: those of 1.1.3 (docs/wire-protocol.md, "Messages between peer and hub"), and four of ours.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SignalKind
 {
     /// <summary>A type that we do not know; its name is kept.</summary>

@@ -5,6 +5,7 @@ namespace PeerPigeon.Protocol;
 /// Its members: docs/wire-protocol.md, "Members of every message". What a sender claims of itself here is a claim: a native hub
 /// overwrites <see cref="From"/> and <see cref="Network"/>.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SignalMessage
 {
     internal SignalMessage(string type, SignalKind kind)

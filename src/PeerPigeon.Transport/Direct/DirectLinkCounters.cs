@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What direct links did in this process. Read at any time; values only grow, but for the two that say "now".</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectLinkCounters : LinkCounters
 {
     private static readonly int Reasons = Enum.GetValues<DirectRefusal>().Length;

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Where direct links listen, how they name themselves to others, and their bounds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectLinkOptions
 {
     /// <summary>

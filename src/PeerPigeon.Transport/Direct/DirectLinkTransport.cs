@@ -13,6 +13,7 @@ namespace PeerPigeon.Transport;
 /// <see cref="StartAsync"/>. Both ends say hello before anything else (token, ids, network, and a signature by the key
 /// behind the id where there is one), so whoever gets hold of a URL alone gets nothing.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectLinkTransport : ILinkTransport
 {
     /// <summary>The <see cref="Kind"/> of these links.</summary>

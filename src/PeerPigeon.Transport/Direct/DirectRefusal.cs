@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Why a direct handshake was refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DirectRefusal
 {
     /// <summary>The request was no WebSocket upgrade.</summary>

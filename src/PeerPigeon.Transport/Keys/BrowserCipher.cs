@@ -10,6 +10,7 @@ namespace PeerPigeon.Transport;
 /// </remarks>
 /// <param name="keys">This peer's keys.</param>
 /// <param name="random">A source that nobody can guess.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BrowserCipher(MessageCipher keys, Random random)
 {
     /// <summary>The key that others are to encrypt with.</summary>

@@ -6,6 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>A P-256 key pair; the peer id is the first 20 bytes of SHA-256 of its SubjectPublicKeyInfo.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EcdsaPeerKey : IPeerKey, IDisposable
 {
     // OpenSSL's key object is not to be shared between threads while it signs; signing is rare enough for a lock.

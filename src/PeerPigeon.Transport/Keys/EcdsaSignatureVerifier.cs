@@ -11,6 +11,7 @@ namespace PeerPigeon.Transport;
 /// Two generations of at most half of <c>maxKeys</c> each: when the young one is full it becomes the old one, and what was
 /// not used meanwhile is forgotten. So strangers' keys cannot grow it, and a key in use stays.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EcdsaSignatureVerifier : ISignatureVerifier
 {
     // A P-256 SubjectPublicKeyInfo has 91 bytes, compressed 59; nothing longer is worth decoding.

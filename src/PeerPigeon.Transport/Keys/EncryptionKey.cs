@@ -5,6 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>A P-256 key pair with which others encrypt messages for a peer. Apart from the key that signs, and replaced now and then.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EncryptionKey : IDisposable
 {
     private EncryptionKey(ECDiffieHellman pair, DateTimeOffset created)

@@ -11,6 +11,7 @@ namespace PeerPigeon.Transport;
 /// What is said to one peer within an hour has one ephemeral key, and each message its own number: the curve operations are paid once, and each
 /// message still opens by itself, in any order. Own keys are renewed every week and erased two weeks later, with all that was said under them.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageCipher : IDisposable
 {
     /// <summary>How long a key is announced. It opens messages for twice as long after that.</summary>

@@ -18,6 +18,7 @@ namespace PeerPigeon.Transport;
 /// </code>
 /// The commitment comes from the message key too. So whoever opens knows which of its keys was used, and a message opens under that one alone.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkCipher : IDisposable
 {
     private const int SaltBytes = 16, CommitmentBytes = 16, KeyBytes = 32, NumberBytes = 8, TagBytes = 16, NonceBytes = 12, ProofBytes = 16;

@@ -6,6 +6,7 @@ namespace PeerPigeon.Transport;
 /// <param name="key">What their members share.</param>
 /// <param name="newRandom">Makes sources that nobody can guess.</param>
 /// <param name="time">Says which message key is used.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeProvider time) : IDisposable
 {
     private readonly Lock _gate = new();

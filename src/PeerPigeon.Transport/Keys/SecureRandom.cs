@@ -7,6 +7,7 @@ namespace PeerPigeon.Transport;
 /// <remarks>
 /// Numbers come from a stock of each thread, since a call costs more than 64 of them. Bytes never do: no key waits in memory before it is made.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SecureRandom : Random
 {
     private const int StockNumbers = 64;

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>A hub, as an in-memory connection needs it. Shaped so that a few lines join it to the real hub.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemoryHub
 {
     /// <summary>A client has connected.</summary>
@@ -16,6 +17,7 @@ public interface IMemoryHub
 }
 
 /// <summary>What the hub gives for a connection: it takes what the client sends. Calls come one at a time, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemoryHubSession
 {
     /// <summary>A message; the next one waits until this one was taken.</summary>
@@ -29,6 +31,7 @@ public interface IMemoryHubSession
 }
 
 /// <summary>The hub's end of a connection. Never blocks, never calls the session from within.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemoryHubSocket
 {
     /// <summary>Text for logs: an address that the test network made up.</summary>

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What an in-memory network did so far, and every fault that it worked. Read at any time; values only grow.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InMemoryNetworkCounters
 {
     internal long Sent, Delivered, DeliveredBytes, Lost, Duplicated, Reordered, Partitioned, Full, Unread;

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What in-memory hub connections did so far. Read at any time; values only grow.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InMemorySignalingCounters
 {
     internal long Connected, Refused, Broken, Upward, Downward, Full;

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>How the ways to in-memory hubs behave. Immutable; give another one to change it while it runs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record InMemorySignalingOptions
 {
     /// <summary>Least time from one end to the other. Whole milliseconds; fractions are rounded up. Default 5 ms.</summary>

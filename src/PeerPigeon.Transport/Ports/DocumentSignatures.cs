@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Makes and checks the signatures of documents. Each costs a curve operation.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DocumentSignatures
 {
     /// <summary>The entry with this key's signature.</summary>

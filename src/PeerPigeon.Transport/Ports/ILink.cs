@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>What became of something given to be sent. Never an exception: a full queue and a closed link are everyday events.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SendOutcome
 {
     /// <summary>Taken into the send queue. Not a promise of delivery: the link may still break.</summary>
@@ -18,6 +19,7 @@ public enum SendOutcome
 /// <summary>One frame to send: JSON text as UTF-8, or the binary frame that a text header announced.</summary>
 /// <param name="Payload">At most <see cref="ProtocolLimits.MaxFrameBytes"/>. Nobody writes to these bytes after they were given away.</param>
 /// <param name="IsBinary">False for text.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LinkFrame(ReadOnlyMemory<byte> Payload, bool IsBinary);
 
 /// <summary>One open, ordered, bidirectional channel to a remote peer, in exactly one network.</summary>
@@ -25,6 +27,7 @@ public readonly record struct LinkFrame(ReadOnlyMemory<byte> Payload, bool IsBin
 /// Members may be called from any thread. A link never calls its receiver from within one of its own members, so an owner
 /// may use it while handling a call. Whoever got it from <see cref="ILinkAttemptObserver.OnOpened"/> owns it and closes it.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILink
 {
     /// <summary>Our end.</summary>

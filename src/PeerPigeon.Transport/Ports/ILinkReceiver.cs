@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Takes what a link delivers. Calls come one at a time, in order, on the link's thread; an implementation must not block.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkReceiver
 {
     /// <summary>A frame arrived. The receiver owns it from now on and releases it once it is done with it.</summary>
@@ -12,6 +13,7 @@ public interface ILinkReceiver
 }
 
 /// <summary>Hears that a frame's way has ended; the link that made the frame.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFrameOwner
 {
     /// <summary>Called once per frame, from any thread.</summary>
@@ -23,6 +25,7 @@ public interface IFrameOwner
 /// frame's way (delivered, forwarded, dropped) releases it.
 /// </summary>
 /// <remarks>The payload stays valid and unchanged after release, so slices of it may be kept; release is about flow, not memory.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InboundFrame
 {
     private IFrameOwner? _owner;

@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What a link counts besides bytes, for links that count it. Read at any time; values only grow.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkStatistics
 {
     /// <summary>Frames received.</summary>

@@ -10,6 +10,7 @@ namespace PeerPigeon.Transport;
 /// <param name="RequireProof">The remote is known to hold the key behind its id (it announced signatures): without a proof it is refused.</param>
 /// <param name="Component">Member <c>component</c> of what is emitted: the smallest id that we know to be joined to us; null leaves it out.</param>
 /// <param name="Need">Member <c>need</c> of an offer: why a full peer should still take us; null leaves it out.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkHandshake(
     PeerId Local,
     PeerId Remote,
@@ -27,6 +28,7 @@ public sealed record LinkHandshake(
 }
 
 /// <summary>One kind of link. Shared by all meshes of a process; members may be called from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkTransport : IAsyncDisposable
 {
     /// <summary>The kind of its links, as in <see cref="ILink.Kind"/>.</summary>
@@ -45,6 +47,7 @@ public interface ILinkTransport : IAsyncDisposable
 }
 
 /// <summary>One handshake, on either side. It ends by itself: opened, failed, or failed by its own time-out.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkAttempt : IDisposable
 {
     /// <summary>
@@ -60,6 +63,7 @@ public interface ILinkAttempt : IDisposable
 /// Hears how an attempt goes. Calls come one at a time, from any thread, and never from within <see cref="ILinkTransport.Offer"/>,
 /// <see cref="ILinkTransport.Answer"/>, <see cref="ILinkAttempt.OnSignal"/> or Dispose; an implementation must not block.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkAttemptObserver
 {
     /// <summary>Send this to the remote through the hub, in the handshake's network.</summary>

@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The private key behind a peer's id. Safe for use from any thread; the holder keeps it, links only borrow it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IPeerKey
 {
     /// <summary>The id that this key proves.</summary>
@@ -28,6 +29,7 @@ public interface IPeerKey
 }
 
 /// <summary>Checks what an <see cref="IPeerKey"/> signed. Safe for use from any thread; never throws on what a stranger sent.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignatureVerifier
 {
     /// <summary>Whether <paramref name="signature"/> (r, then s) over <paramref name="data"/> was made with the key.</summary>

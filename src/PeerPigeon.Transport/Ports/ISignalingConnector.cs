@@ -4,6 +4,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The way to a hub, as a client sees it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignalingConnector
 {
     /// <summary>Opens one connection; the caller owns it and closes it.</summary>
@@ -21,6 +22,7 @@ public interface ISignalingConnector
 }
 
 /// <summary>One open connection to a hub. Members may be called from any thread; the receiver is never called from within one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignalingConnection
 {
     /// <summary>Bytes accepted and not yet handed to the network.</summary>
@@ -39,6 +41,7 @@ public interface ISignalingConnection
 }
 
 /// <summary>Takes what a hub sends. Calls come one at a time, in order; an implementation must not block.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignalingReceiver
 {
     /// <summary>A message arrived, text or binary: a hub may send JSON either way.</summary>
@@ -53,6 +56,7 @@ public interface ISignalingReceiver
 }
 
 /// <summary>A hub could not be reached, or refused the connection. The message names the hub, the cause and the bound.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SignalingException : Exception
 {
     /// <summary>With nothing to say.</summary>

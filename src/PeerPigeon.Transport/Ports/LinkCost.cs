@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What a frame costs against a link's bounds, in bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkCost
 {
     /// <summary>Added to every payload, so that a flood of tiny frames is bounded by what it really occupies.</summary>

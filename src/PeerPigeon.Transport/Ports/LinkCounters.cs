@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What links of one kind did in this process. Read at any time; values only grow, but for those that say "now".</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LinkCounters
 {
     private long _opened;

@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>Makes and checks the signatures of records. Each costs a curve operation.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordSignatures
 {
     /// <summary>The record with this key's signature.</summary>

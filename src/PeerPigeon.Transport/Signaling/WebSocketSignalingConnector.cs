@@ -6,6 +6,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>How hub connections behave.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebSocketSignalingOptions
 {
     /// <summary>How long connecting may take. Default 10 s, as 1.1.3's client.</summary>
@@ -42,6 +43,7 @@ public sealed record WebSocketSignalingOptions
 }
 
 /// <summary>Reaches hubs over WebSockets (docs/wire-protocol.md, "The hub connection"). One instance serves all meshes of a process.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayConnector, IDisposable
 {
     // Most relay connections only stand by, so they are pinged rarely. A link that needs one verifies it at once.

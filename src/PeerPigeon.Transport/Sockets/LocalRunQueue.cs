@@ -13,6 +13,7 @@ namespace PeerPigeon.Transport;
 /// </para>
 /// <para>What is added must not wait for other work that was added: both may have one thread.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LocalRunQueue
 {
     [ThreadStatic]

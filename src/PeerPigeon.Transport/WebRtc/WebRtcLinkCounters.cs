@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>What WebRTC links did in this process. Read at any time; values only grow, but for those that say "now".</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebRtcLinkCounters : LinkCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<WebRtcRefusal>().Length];

@@ -3,6 +3,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>The bounds of WebRTC links. What belongs to the stack itself (sockets, ICE servers, send and receive windows) is its own.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebRtcLinkOptions
 {
     /// <summary>How long an attempt may take, offer to open channel. Default 10 s, after which a legacy peer gives up too.</summary>

@@ -10,6 +10,7 @@ namespace PeerPigeon.Transport;
 /// attempt's name, and each side's signature over the fingerprint of its DTLS certificate
 /// (<see cref="DescriptionProof"/>). A legacy peer signs nothing and its link is unproven.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebRtcLinkTransport : ILinkTransport
 {
     /// <summary>The <see cref="Kind"/> of these links.</summary>

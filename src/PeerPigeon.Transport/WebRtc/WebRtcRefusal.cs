@@ -1,6 +1,7 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Why a WebRTC handshake came to nothing, or a part of it was ignored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum WebRtcRefusal
 {
     /// <summary>The offer or answer is not one, or the stack cannot use its SDP.</summary>
