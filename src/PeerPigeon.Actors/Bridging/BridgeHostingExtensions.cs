@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 
@@ -23,7 +24,9 @@ public static class BridgeHostingExtensions
             settings.For(a.End, b.End, system.Scheduler.Now);
             BridgeCounters counters = new();
             system.RegisterOnTermination(MeshMeters.Add(counters).Dispose);
-            system.ActorOf(BridgeActor.Props(a, b, settings, counters), $"pigeon-bridge-{a.End.Self}-{b.End.Self}");
+            IActorRef bridge = system.ActorOf(BridgeActor.Props(a, b, settings, counters), $"pigeon-bridge-{a.End.Self}-{b.End.Self}");
+            // The actor subscribes when it starts. A message that arrives after the host has started must find it listening.
+            await bridge.Ask<ActorIdentity>(new Identify(null), TimeSpan.FromMinutes(1), CancellationToken.None);
         });
     }
 

@@ -38,14 +38,13 @@ public sealed class HostedBridgeTests : IAsyncLifetime
     public async Task A_bridge_carries_chats_both_ways_and_direct_messages_not_at_all()
     {
         IPeerPigeonMesh ann = await MemberAsync("alpha", Secrets), ben = await MemberAsync("beta", Secrets), deaf = await MemberAsync("beta", "");
-        Task annLinked = Linked(ann), benLinked = Linked(ben);
         IHost bridge = await StartAsync(Secrets, akka => akka
             .WithPeerPigeon("a", mesh => Strict(mesh, "alpha"))
             .WithPeerPigeon("b", mesh => Strict(mesh, "beta"))
             .WithPeerPigeonBridge("a", "b"));
         IPeerPigeonMesh atA = bridge.Services.GetRequiredKeyedService<IPeerPigeonMesh>("a");
         IPeerPigeonMesh atB = bridge.Services.GetRequiredKeyedService<IPeerPigeonMesh>("b");
-        await Task.WhenAll(annLinked, benLinked).WaitAsync(HangGuard);
+        await Task.WhenAll(Linked(ann, atA), Linked(ben, atB)).WaitAsync(HangGuard);
         List<MeshMessage> heardByDeaf = [];
         deaf.MessageReceived += (_, message) => heardByDeaf.Add(message);
 
@@ -91,10 +90,12 @@ public sealed class HostedBridgeTests : IAsyncLifetime
     private async Task<IPeerPigeonMesh> MemberAsync(string network, string settings) =>
         (await StartAsync(settings, akka => akka.WithPeerPigeon(mesh => Strict(mesh, network)))).Services.GetRequiredService<IPeerPigeonMesh>();
 
-    private static Task Linked(IPeerPigeonMesh mesh)
+    private static Task Linked(IPeerPigeonMesh mesh, IPeerPigeonMesh with)
     {
         var linked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        mesh.PeerConnected += (_, _) => linked.TrySetResult();
+        void Check() => _ = mesh.GetPeers().Any(peer => peer.PeerId == with.PeerId) && linked.TrySetResult();
+        mesh.PeerConnected += (_, _) => Check();
+        Check();
         return linked.Task;
     }
 
