@@ -10,6 +10,9 @@ public sealed class Feed : IAsyncLifetime
 
     private readonly string _root = Directory.CreateTempSubdirectory("pigeon-packages-").FullName;
 
+    /// <summary>Set where the tests have no network: the folder that holds every package that publishing needs.</summary>
+    public static string? OfflinePackages { get; } = Environment.GetEnvironmentVariable("PIGEON_OFFLINE_PACKAGES");
+
     private string Packages => Path.Combine(_root, "feed");
 
     public async Task InitializeAsync()

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Packages.Tests;
 
@@ -115,6 +116,13 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
             .Select(block => string.Join('\n', block.Lines))
             .Single(text => text.Contains("<PublishTrimmed>", StringComparison.Ordinal));
         string project = feed.WriteProject("published", Web, properties, [("Program.cs", Source("Published.cs"))], ("PeerPigeon.AspNetCore", null));
+        if (Feed.OfflinePackages is null)
+        {
+            // The service sees only packages that the repository has restored, and a build needs neither the trimmer nor the runtime packs.
+            await Feed.DotnetAsync(
+                Repository.Root, "restore", "src/PeerPigeon.Cli", $"-p:RuntimeIdentifier={RuntimeInformation.RuntimeIdentifier}",
+                "-p:PublishSingleFile=true", "-p:SelfContained=true", "--artifacts-path", $"{project}-restore", "-v", "quiet");
+        }
 
         ProcessStartInfo publish = new("dotnet", "publish -c Release --use-current-runtime -o out -v quiet -p:RunAnalyzers=false")
         {

@@ -17,10 +17,15 @@ public sealed class SingleFileTests : IDisposable
     public async Task The_program_as_one_file_starts_and_keeps_records_without_a_home_and_an_environment()
     {
         string program = Path.Combine(_root, "published", "pigeon"), state = Path.Combine(_root, "state");
+        // This restore has no lock file, so NuGet asks its sources for lists of versions even if it has every package.
+        string[] source = Feed.OfflinePackages is { } packages ? ["--source", packages] : [];
         await Feed.DotnetAsync(
-            Repository.Root, "publish", "src/PeerPigeon.Cli", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained",
-            "false", "-p:PublishSingleFile=true", "-p:RunAnalyzers=false",      // they ran in the build, and take most of its time
-            "--artifacts-path", Path.Combine(_root, "artifacts"), "-o", Path.GetDirectoryName(program)!, "-v", "quiet");
+            Repository.Root,
+            [
+                "publish", "src/PeerPigeon.Cli", "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "false",
+                "-p:PublishSingleFile=true", "-p:RunAnalyzers=false",      // they ran in the build, and take most of its time
+                "--artifacts-path", Path.Combine(_root, "artifacts"), "-o", Path.GetDirectoryName(program)!, "-v", "quiet", .. source,
+            ]);
         Assert.Equal([program], Directory.EnumerateFileSystemEntries(Path.GetDirectoryName(program)!));
 
         ProcessStartInfo start = new(program, ["join", "ws://127.0.0.1:9", "--network", "gaming", "--state", state, "--json"])
