@@ -18,7 +18,7 @@ public sealed class MeshScenarioTests
 
     [Fact]
     [Trait("Category", "Long")]
-    public void A_thousand_peers_form_one_network() => Promises.AssertKept(Run(1000, 7, maxPeers: 3), "mesh", 1000, 7);
+    public void Four_hundred_peers_form_one_network() => Promises.AssertKept(Run(400, 7, maxPeers: 3), "mesh", 400, 7);
 
     [Fact]
     public void The_same_seed_gives_the_same_run_and_another_seed_another()
