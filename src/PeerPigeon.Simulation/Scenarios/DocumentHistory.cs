@@ -109,6 +109,7 @@ internal sealed class DocumentHistory
         Spread();
         Meet([]);
         Act(writer);
+        _story.Pass(Second);      // the model expects the later of two concurrent writes to win, so their times must differ
         Act(other);
         Meet([writer, other]);
     }
