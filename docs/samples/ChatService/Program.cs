@@ -15,7 +15,7 @@ builder.Services.AddPeerPigeon().AddAkka("chat", akka => akka
     .WithPeerPigeon(mesh =>
     {
         mesh.NetworkName = network;
-        mesh.AllowGlobalFallback = false;      // true: alone, it goes to the network "global" and talks to whoever is there
+        mesh.AllowGlobalFallback = false;      // If true, the peer joins "global" while its network is empty.
         mesh.SignalingUrl = new(hub);
     }));
 
