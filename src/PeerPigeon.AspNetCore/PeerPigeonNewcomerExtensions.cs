@@ -43,7 +43,7 @@ public static class PeerPigeonNewcomerExtensions
     internal static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, NewcomerHub hub)
     {
         IServiceProvider services = endpoints.ServiceProvider;
-        // As for every hub: the server waits for its requests to end, of which each newcomer is one.
+        // The server waits for open requests, and each newcomer holds one. The event takes no asynchronous handler, so this one blocks.
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => hub.StopAsync().GetAwaiter().GetResult());
         ILogger log = services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Newcomers") ?? NullLogger.Instance;
         HubEntrance entrance = new(() => hub.Hub, hub, log, services);

@@ -40,6 +40,7 @@ public sealed class OpenFileLimitTests : IDisposable
         await ReceiveAsync(first, "pong");
 
         CloseClients();
+        // Polls, because nothing announces that the hub has released the closed sockets.
         while ((await ConnectAsync(url)).State != WebSocketState.Open)
             await Task.Delay(50, _hang.Token);
         await StopAsync(hub);
@@ -80,6 +81,7 @@ public sealed class OpenFileLimitTests : IDisposable
     private async Task WarnedAsync(PigeonProcess process, string source)
     {
         string warning = $"warning {source}: New connections are refused, because this process is close to its limit of {Limit} open files";
+        // Polls, because the process has no event for new output.
         while (!process.Errors.Contains(warning, StringComparison.Ordinal))
         {
             Assert.False(_hang.IsCancellationRequested, $"no warning from {source} in: {process.Errors}");
