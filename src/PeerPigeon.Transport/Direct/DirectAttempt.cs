@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>One side of one direct handshake: a single flow, so that the observer hears one thing at a time.</summary>
+/// <summary>One side of a direct-link handshake. It runs as a single async flow, so observer callbacks never overlap.</summary>
 internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
 {
     private readonly TaskCompletionSource<DirectAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -25,7 +25,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
         _observer = observer;
         _id = transport.Greeter.NewSecret(16);
         _stop = new(transport.Options.HandshakeTimeout, transport.Time);
-        _stopping = _stop.Token;   // for good: the source may be gone before the flow is at its end
+        _stopping = _stop.Token;   // cached: the source may be disposed before the flow ends
     }
 
     public void Offer()
@@ -99,7 +99,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
         _observer.OnFailed(fault);
     }
 
-    /// <summary>True for exactly one: the flow at its end, or whoever abandons it. That one alone disposes the source.</summary>
+    /// <summary>Returns true for exactly one caller, the completed flow or Dispose. Only that caller disposes the token source.</summary>
     private bool TryEnd() => Interlocked.Exchange(ref _over, 1) == 0;
 
     private async Task<DirectLink> OfferAsync()

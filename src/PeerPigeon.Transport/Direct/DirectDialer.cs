@@ -2,7 +2,7 @@ using System.Net.WebSockets;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Calls the URLs that a remote offered, all at once; the first that becomes a link wins.</summary>
+/// <summary>Dials the URLs that a remote peer offered in parallel, and keeps the first connection that becomes a link.</summary>
 internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time, DirectGreeter greeter, DirectLinkCounters counters) : IDisposable
 {
     private const int MaxCalls = 4;
@@ -18,7 +18,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
         PooledConnectionIdleTimeout = TimeSpan.Zero,
     });
 
-    /// <returns>A link, or why there is none; <c>IsFinal</c> when whoever answered is not who it should be.</returns>
+    /// <returns>A link, or the failure reason; <c>IsFinal</c> is true if the listener failed authentication.</returns>
     public async Task<(DirectLink? Link, string Reason, bool IsFinal)> CallAsync(
         IEnumerable<Uri> urls, string token, LinkHandshake handshake, CancellationToken stop)
     {

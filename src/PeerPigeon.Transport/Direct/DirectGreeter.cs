@@ -3,7 +3,7 @@ using System.Net.WebSockets;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Says hello on a fresh socket, from either side, and turns it into a link or into a counted refusal.</summary>
+/// <summary>Exchanges hello frames on a new WebSocket, as dialer or listener. The result is a link or a counted refusal.</summary>
 internal sealed class DirectGreeter(
     DirectLinkOptions options, TimeProvider time, ISignatureVerifier verifier, DirectLinkCounters counters, Action<Span<byte>> random)
 {
@@ -17,7 +17,7 @@ internal sealed class DirectGreeter(
         return Base64Url.EncodeToString(secret);
     }
 
-    /// <summary>As the listener: reads the caller's hello, uses the token up, answers, hands the link to the ticket.</summary>
+    /// <summary>Listener side: validates the dialer's hello, consumes the token, replies, and completes the ticket with the link.</summary>
     public async Task<DirectLink?> ReceiveAsync(OpenSocket socket, DirectTicket ticket)
     {
         using var patience = new CancellationTokenSource(options.HelloTimeout, time);
@@ -25,7 +25,7 @@ internal sealed class DirectGreeter(
         var isProven = false;
         if (hello is not null)
             refusal = hello.Check(ticket.Handshake, DirectHello.Caller, ticket.Token, nonce: null, verifier, out isProven);
-        // Else somebody on the way could have the listener sign an answer without a share.
+        // Otherwise an on-path attacker could make the listener sign a reply without a key share.
         if (refusal is null && hello!.AnnouncesShare && !(isProven && hello.HasCallersShare(verifier)))
             refusal = DirectRefusal.WrongProof;
         if (refusal is null && !hello!.IsByMember(ticket.Handshake.Members, callers: null))
@@ -69,7 +69,7 @@ internal sealed class DirectGreeter(
         return link;
     }
 
-    /// <summary>As the caller: speaks first and checks who answers.</summary>
+    /// <summary>Dialer side: sends the first hello and authenticates the listener's reply.</summary>
     public async Task<(DirectLink? Link, DirectRefusal? Refusal)> CallAsync(
         OpenSocket socket, LinkHandshake handshake, string token, CancellationToken stop)
     {

@@ -6,33 +6,36 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The first text frame, each way, of a direct link: who speaks to whom, in which network, by which token.</summary>
+/// <summary>The first text frame in each direction of a direct link. It carries both peer ids, the network and the one-time token.</summary>
 /// <remarks>
 /// {"type":"pigeon-hello","role":"caller","token":…,"nonce":…,"from":…,"to":…,"network":…,"key":…,"signature":…}.
-/// The nonce is the caller's and the listener signs it too, so that neither can play an old hello of the other again.
-/// Key and signature stand only where the key's hash is the id. There, a share may follow: <see cref="SealShare"/>. Whoever carries the hellos
-/// cannot take the shares out: the caller signs a nonce that announces one, and a listener that knows this signs its own share in place of the rest.
+/// The caller chooses the nonce and the listener signs it too, which prevents replay of an old hello.
+/// Key and signature are present only if the id is the hash of the key. In that case an ECDH key share may follow: <see cref="SealShare"/>.
+/// An on-path attacker cannot strip the shares: the caller signs a nonce that announces one, and a listener that supports shares then signs the form
+/// that includes its own.
 /// </remarks>
 internal sealed record DirectHello(
     string Role, string Token, string Nonce, PeerId From, PeerId To, NetworkName Network, string? Key, string? Signature)
 {
-    /// <summary>What the speaker adds to the keys of the link; null: it does not seal.</summary>
+    /// <summary>The sender's ephemeral ECDH public key; null if the sender does not encrypt the link.</summary>
     public string? Share { get; private init; }
 
-    /// <summary>A caller's signature over <see cref="SharedBytes"/>, beside the one that every build knows. A listener has one for all.</summary>
+    /// <summary>
+    /// The caller's signature over <see cref="SharedBytes"/>, in addition to the one that all versions check. A listener sends only one signature.
+    /// </summary>
     public string? ShareSignature { get; private init; }
 
-    /// <summary>In a private network: proves that the speaker is a member, over all that <see cref="SharedBytes"/> holds.</summary>
+    /// <summary>In a private network, the sender's proof of membership, computed over <see cref="SharedBytes"/>.</summary>
     public string? Member { get; private init; }
 
-    /// <summary>Whether the caller's nonce says that a share comes with it.</summary>
+    /// <summary>Whether the caller's nonce announces a key share.</summary>
     public bool AnnouncesShare => Nonce.StartsWith(SharingNonce, StringComparison.Ordinal);
 
     public const int MaxBytes = 4096;
     public const string Caller = "caller";
     public const string Listener = "listener";
 
-    /// <summary>How the nonce of a caller begins that sends a share.</summary>
+    /// <summary>The nonce prefix of a caller that sends a key share.</summary>
     public const string SharingNonce = "seal1-";
 
     private const string TypeName = "pigeon-hello";
@@ -46,10 +49,10 @@ internal sealed record DirectHello(
             : hello;
     }
 
-    /// <summary>The same hello with a part of the link's keys, if it has a proof.</summary>
-    /// <param name="key">Our key.</param>
-    /// <param name="share">Ours, as <see cref="SealShare.Public"/>.</param>
-    /// <param name="callers">The caller's share, where the listener speaks.</param>
+    /// <summary>Returns this hello with a signed key share, or unchanged if it has no proof of identity.</summary>
+    /// <param name="key">The local peer's key.</param>
+    /// <param name="share">The local <see cref="SealShare.Public"/>.</param>
+    /// <param name="callers">The caller's share, if this is the listener's hello.</param>
     public DirectHello With(IPeerKey? key, string share, string? callers)
     {
         if (key is null || Key is null)
@@ -59,37 +62,37 @@ internal sealed record DirectHello(
         return Role == Caller ? hello with { ShareSignature = signature } : hello with { Signature = signature };
     }
 
-    /// <summary>The same hello with the proof that a private network asks for.</summary>
-    /// <param name="members">Makes it; null: the network is open.</param>
-    /// <param name="callers">The caller's share, where the listener speaks.</param>
+    /// <summary>Returns this hello with the membership proof that a private network requires.</summary>
+    /// <param name="members">Creates the proof; null for an open network.</param>
+    /// <param name="callers">The caller's share, if this is the listener's hello.</param>
     public DirectHello By(NetworkCipher? members, string? callers) =>
         members is null ? this : this with { Member = Base64Url.EncodeToString(members.Prove(SharedBytes(callers))) };
 
-    /// <summary>Whether the speaker may be in the network.</summary>
-    /// <param name="members">Checks it; null: everybody may.</param>
-    /// <param name="callers">The caller's share, where the listener speaks.</param>
+    /// <summary>Whether the sender is allowed in the network.</summary>
+    /// <param name="members">Verifies the proof; null for an open network.</param>
+    /// <param name="callers">The caller's share, if this is the listener's hello.</param>
     public bool IsByMember(NetworkCipher? members, string? callers) =>
         members is null
         || (AnnouncesShare && Share is not null && TryDecode(Member, out byte[]? proof) && members.IsProven(SharedBytes(callers), proof));
 
-    /// <summary>Whether the share is the word of the caller, who is proven.</summary>
+    /// <summary>Whether the key share is signed by the caller's key.</summary>
     public bool HasCallersShare(ISignatureVerifier verifier) =>
         Key is not null && Share is not null && TryDecode(ShareSignature, out byte[]? signature)
         && verifier.Verify(Key, SharedBytes(callers: null), signature);
 
-    /// <summary>What the signature of the share covers: the hello, and every share said so far.</summary>
+    /// <summary>The bytes that the share signature covers: the hello and all key shares sent so far.</summary>
     public byte[] SharedBytes(string? callers) =>
         Encoding.UTF8.GetBytes($"peerpigeon-direct-seal/1\n{Role}\n{Token}\n{Nonce}\n{From}\n{To}\n{Network.WireName}\n{Share}\n{callers}");
 
-    /// <summary>Whether this is what the handshake's remote must say, and whether it proves its id.</summary>
-    /// <param name="handshake">Who speaks with whom.</param>
-    /// <param name="role">Who has to speak.</param>
-    /// <param name="token">The handshake's.</param>
-    /// <param name="nonce">The caller's, where the listener speaks.</param>
+    /// <summary>Validates the hello against the expected handshake, and verifies its proof of identity.</summary>
+    /// <param name="handshake">The expected peers and network.</param>
+    /// <param name="role">The expected role of the sender.</param>
+    /// <param name="token">The handshake's token.</param>
+    /// <param name="nonce">The caller's nonce, if this is the listener's hello.</param>
     /// <param name="verifier">Checks signatures.</param>
-    /// <param name="isProven">Whether the speaker proves its id.</param>
-    /// <param name="callers">The caller's share, where the listener speaks; null: it sent none.</param>
-    /// <returns>Null, or why not.</returns>
+    /// <param name="isProven">Whether the sender proved its id.</param>
+    /// <param name="callers">The caller's share, if this is the listener's hello; null if the caller sent none.</param>
+    /// <returns>Null if the hello is valid, otherwise the refusal reason.</returns>
     public DirectRefusal? Check(
         LinkHandshake handshake, string role, string token, string? nonce, ISignatureVerifier verifier, out bool isProven, string? callers = null)
     {
@@ -157,7 +160,7 @@ internal sealed record DirectHello(
         return true;
     }
 
-    // The nonce alone could hold a line feed; reading refuses one, so two hellos never sign the same bytes.
+    // Only the nonce could contain a line feed, and TryRead rejects that, so different hellos never sign the same bytes.
     private byte[] SignedBytes() => Encoding.UTF8.GetBytes($"peerpigeon-direct-hello/1\n{Role}\n{Token}\n{Nonce}\n{From}\n{To}\n{Network.WireName}");
 
     private static string? Text(RawJson raw, string member) =>

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>A WebSocket between two peers, after both have said hello.</summary>
+/// <summary>A link over a WebSocket between two peers that have completed the hello exchange.</summary>
 internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketReceiver
 {
     private readonly SocketChannel _channel;

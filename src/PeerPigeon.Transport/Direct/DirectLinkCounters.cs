@@ -1,6 +1,8 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What direct links did in this process. Read at any time; values only grow, but for the two that say "now".</summary>
+/// <summary>
+/// Counters of this process's direct links. Thread-safe. All values are cumulative, except the gauges of open links and half-open connections.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectLinkCounters : LinkCounters
 {
@@ -14,13 +16,13 @@ public sealed class DirectLinkCounters : LinkCounters
     /// <summary>Attempts that failed, for whatever reason.</summary>
     public long AttemptsFailed => Interlocked.Read(ref _failed);
 
-    /// <summary>Calls made to URLs that others offered.</summary>
+    /// <summary>Connection attempts to URLs that remote peers offered.</summary>
     public long CallsMade => Interlocked.Read(ref _callsMade);
 
-    /// <summary>Offered URLs that <see cref="DirectLinkOptions.MayCall"/> forbade.</summary>
+    /// <summary>Offered URLs that <see cref="DirectLinkOptions.MayCall"/> rejected.</summary>
     public long CallsForbidden => Interlocked.Read(ref _callsForbidden);
 
-    /// <summary>Callers now that have not said hello yet.</summary>
+    /// <summary>Current number of inbound connections that have not sent a hello yet.</summary>
     public int HalfOpen => InPlace;
 
     /// <summary>Handshakes refused for a reason, on either side.</summary>

@@ -3,30 +3,34 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Where direct links listen, how they name themselves to others, and their bounds.</summary>
+/// <summary>Options for direct links: the listen address, the advertised URLs, timeouts and limits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectLinkOptions
 {
     /// <summary>
-    /// Where to listen: an http URL with an IP address or <c>localhost</c>; port 0 picks one. Null: never listen, only call others.
+    /// Where to listen: an http URL with an IP address or <c>localhost</c>; port 0 picks a free port. Null allows outbound connections only.
     /// </summary>
     /// <value>Default <c>http://127.0.0.1:0</c>, which serves peers of the same machine.</value>
     public Uri? Listen { get; init; } = new("http://127.0.0.1:0");
 
-    /// <summary>What others call, ws or wss, at most four; a path is kept. Empty (default): the address that is listened on.</summary>
-    /// <remarks>Needed behind a NAT or a proxy that ends TLS. Without it, <c>0.0.0.0</c> and <c>[::]</c> stand for the machine's addresses.</remarks>
+    /// <summary>
+    /// Up to four ws or wss URLs that remote peers dial; a path is preserved. If empty (default), the listen address is advertised.
+    /// </summary>
+    /// <remarks>
+    /// Needed behind a NAT or a TLS-terminating proxy. Without it, <c>0.0.0.0</c> and <c>[::]</c> expand to the machine's addresses.
+    /// </remarks>
     public ImmutableArray<Uri> Advertise { get; init; } = [];
 
-    /// <summary>Asked before a URL that a stranger offered is called; null (default) allows every one.</summary>
+    /// <summary>Decides whether a URL offered by an untrusted peer may be dialed; null (default) allows all.</summary>
     public Func<Uri, bool>? MayCall { get; init; }
 
     /// <summary>How long an attempt may take, and how long its token is good. Default 10 s.</summary>
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long the offered URLs are tried before the other side is asked to call. Default 3 s.</summary>
+    /// <summary>How long the offered URLs are dialed before the remote peer is asked to dial instead. Default 3 s.</summary>
     public TimeSpan CallTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a caller may take to say hello. Default 5 s.</summary>
+    /// <summary>How long an inbound connection may take to send its hello. Default 5 s.</summary>
     public TimeSpan HelloTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a close may take before the connection is cut. Default 2 s.</summary>
@@ -35,8 +39,8 @@ public sealed record DirectLinkOptions
     /// <summary>How often a silent remote is pinged. Default 5 s.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long it may take to answer; with the interval, a dead remote is noticed within 15 s. Default 7 s.</summary>
-    /// <remarks>A receiver that keeps its window full for so long counts as dead, for nobody reads its pongs.</remarks>
+    /// <summary>How long to wait for a pong; together with the interval, a dead remote is detected within 15 s. Default 7 s.</summary>
+    /// <remarks>If the receive window stays full for this long, the link counts as dead too, because pongs are not read.</remarks>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
     /// <summary>The largest frame, in bytes. Default 262,144.</summary>
@@ -48,13 +52,13 @@ public sealed record DirectLinkOptions
     /// <summary>Delivered and unreleased bytes of one link at which it stops reading, <see cref="LinkCost"/> included. Default 1 MiB.</summary>
     public long ReceiveWindow { get; init; } = 1 << 20;
 
-    /// <summary>Handshakes of this process that may wait for a caller at a time. Default 1,024.</summary>
+    /// <summary>Maximum number of handshakes in this process that wait for an inbound connection. Default 1,024.</summary>
     public int MaxWaiting { get; init; } = 1024;
 
-    /// <summary>Callers that have not said hello yet, over all handshakes; each handshake takes four. Default 128.</summary>
+    /// <summary>Maximum number of inbound connections that have not sent a hello yet; each handshake allows four. Default 128.</summary>
     public int MaxHalfOpen { get; init; } = 128;
 
-    /// <summary>Connections that have not named a handshake yet (plain HTTP). Default 256.</summary>
+    /// <summary>Maximum number of connections that have not been upgraded for a handshake yet (plain HTTP). Default 256.</summary>
     public int MaxConnections { get; init; } = 256;
 
     /// <summary>Replaces the listener's guard, whose warnings reach no log.</summary>

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What <see cref="DirectLinkOptions"/> must hold, and the words when they do not.</summary>
+/// <summary>Validates <see cref="DirectLinkOptions"/>.</summary>
 internal static class DirectLinkRules
 {
     public const int MaxAdvertised = 4;

@@ -5,13 +5,13 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Links that are a WebSocket between two .NET peers, negotiated through the hub. The offerer names URLs and a one-time
-/// token; the answerer calls them, or, where none answers, names its own and is called.
+/// Creates links that are a WebSocket between two .NET peers, negotiated through the hub. The offer carries URLs and a one-time token. The answerer
+/// dials those URLs; if none is reachable, it returns its own and the offerer dials.
 /// </summary>
 /// <remarks>
 /// One instance, and one listener, serves all meshes of a process; the listener is bound at the first handshake, or by
-/// <see cref="StartAsync"/>. Both ends say hello before anything else (token, ids, network, and a signature by the key
-/// behind the id where there is one), so whoever gets hold of a URL alone gets nothing.
+/// <see cref="StartAsync"/>. Both ends first send a hello (token, ids, network, and a signature if the id is derived from a key), so a leaked URL is
+/// not enough to open a link.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectLinkTransport : ILinkTransport
@@ -19,7 +19,7 @@ public sealed class DirectLinkTransport : ILinkTransport
     /// <summary>The <see cref="Kind"/> of these links.</summary>
     public const string KindName = "direct";
 
-    /// <summary>The reason in the answer of a peer that can neither call nor be called.</summary>
+    /// <summary>The reason in the answer of a peer that can neither dial nor accept a connection.</summary>
     internal const string UnreachableReason = "unreachable";
 
     private readonly ConcurrentDictionary<DirectLink, byte> _links = new();
@@ -48,7 +48,7 @@ public sealed class DirectLinkTransport : ILinkTransport
     /// <inheritdoc />
     public string Kind => KindName;
 
-    /// <summary>What happened so far, refusals by reason.</summary>
+    /// <summary>Counters of this transport, including refusals by reason.</summary>
     public DirectLinkCounters Counters { get; } = new();
 
     /// <summary>The open links, for status pages; each also counts frames (<see cref="ILinkStatistics"/>).</summary>
@@ -56,7 +56,7 @@ public sealed class DirectLinkTransport : ILinkTransport
 
     internal DirectLinkOptions Options { get; }
 
-    /// <summary>Whether it listens, but only peers of this machine can call it.</summary>
+    /// <summary>Whether the transport listens but is reachable only from this machine.</summary>
     internal bool IsLoopbackOnly =>
         Options.Listen is { } listen && (Options.Advertise.IsDefaultOrEmpty ? [listen] : Options.Advertise).All(url => url.IsLoopback);
 
@@ -108,7 +108,7 @@ public sealed class DirectLinkTransport : ILinkTransport
         await Task.WhenAll(_links.Keys.Select(l => l.Completion));
         if (listener is not null)
         {
-            // One that is just starting has a port too, or will have.
+            // A listener that is still starting also holds a port, or soon will.
             await ((Task)listener).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (listener.IsCompletedSuccessfully)
                 await (await listener).DisposeAsync();
@@ -121,7 +121,7 @@ public sealed class DirectLinkTransport : ILinkTransport
         $"no direct link could be opened{(fault is null ? "" : $": {fault}")}",
         "have one peer listen on an address that the other can reach (--direct-listen, peerpigeon.direct.listen), or use webrtc links");
 
-    /// <summary>The listener; null where there is none by choice.</summary>
+    /// <summary>Returns the listener, starting it if needed; null if listening is disabled.</summary>
     internal async Task<DirectListener?> ListenerAsync()
     {
         if (Options.Listen is null)

@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// The one place of a process where direct links are called. Knows the handshakes that wait, and nobody else gets past the request line.
+/// The HTTP server that accepts the inbound direct links of a process. It refuses requests whose path matches no pending handshake.
 /// </summary>
 internal sealed class DirectListener : IAsyncDisposable
 {
@@ -71,7 +71,7 @@ internal sealed class DirectListener : IAsyncDisposable
         return listener;
     }
 
-    /// <summary>Makes a handshake wait for a caller. Whoever gets the ticket withdraws it.</summary>
+    /// <summary>Registers a handshake that waits for an inbound connection. The caller of this method must withdraw the ticket.</summary>
     /// <returns>Null when <see cref="DirectLinkOptions.MaxWaiting"/> are waiting already.</returns>
     public DirectTicket? Issue(LinkHandshake handshake)
     {
@@ -148,7 +148,7 @@ internal sealed class DirectListener : IAsyncDisposable
         context.Response.Headers.Connection = "close";
     }
 
-    // Nobody can call a wildcard address. IPv4 comes first, because a machine often has an IPv6 address that others cannot reach.
+    // A wildcard address cannot be dialed. IPv4 comes first, because a machine often has an IPv6 address that others cannot reach.
     private static IEnumerable<Uri> Callable(Uri bound)
     {
         if (!IPAddress.TryParse(bound.DnsSafeHost, out IPAddress? ip) || !(ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))

@@ -4,13 +4,13 @@ namespace PeerPigeon.Transport;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DirectRefusal
 {
-    /// <summary>The request was no WebSocket upgrade.</summary>
+    /// <summary>The request was not a WebSocket upgrade.</summary>
     NotWebSocket,
 
     /// <summary>The URL names no handshake that is waiting: never made, or expired.</summary>
     UnknownHandshake,
 
-    /// <summary>Too many callers had not said hello yet.</summary>
+    /// <summary>Too many inbound connections had not sent a hello yet.</summary>
     TooManyHalfOpen,
 
     /// <summary>No hello in time.</summary>
@@ -31,7 +31,7 @@ public enum DirectRefusal
     /// <summary>The token is not this handshake's.</summary>
     WrongToken,
 
-    /// <summary>The token was shown before.</summary>
+    /// <summary>The token was already used.</summary>
     UsedToken,
 
     /// <summary>The ids are not this handshake's.</summary>
@@ -40,7 +40,7 @@ public enum DirectRefusal
     /// <summary>The network is not this handshake's.</summary>
     WrongNetwork,
 
-    /// <summary>The signature does not hold, or its key is not the id's.</summary>
+    /// <summary>The signature is invalid, or its key does not match the id.</summary>
     WrongProof,
 
     /// <summary>A proof was required and none was given.</summary>

@@ -1,11 +1,11 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>One handshake that waits for a caller: the secret route in the URL, the token, and who may show it.</summary>
+/// <summary>A handshake that waits for an inbound connection: the secret URL path segment, the one-time token, and the expected peer.</summary>
 internal sealed class DirectTicket(LinkHandshake handshake, string route, string token, IReadOnlyList<Uri> urls)
 {
     private const int MaxCallers = 4;
 
-    // The link is handed over on the taker's own time, never on the listener's.
+    // Continuations run asynchronously, so the code that awaits the link never runs on the listener's thread.
     private readonly TaskCompletionSource<DirectLink> _link = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _claimed;
     private int _callers;
@@ -18,10 +18,10 @@ internal sealed class DirectTicket(LinkHandshake handshake, string route, string
 
     public IReadOnlyList<Uri> Urls => urls;
 
-    /// <summary>The link, once a caller has shown the token and proved itself.</summary>
+    /// <summary>Completes with the link once a caller has presented the token and passed authentication.</summary>
     public Task<DirectLink> Link => _link.Task;
 
-    /// <summary>Uses the token up; true for exactly one.</summary>
+    /// <summary>Consumes the token; returns true only once.</summary>
     public bool TryClaim() => Interlocked.Exchange(ref _claimed, 1) == 0;
 
     public bool TryEnter()
@@ -36,7 +36,7 @@ internal sealed class DirectTicket(LinkHandshake handshake, string route, string
 
     public void Fulfil(DirectLink link) => _link.TrySetResult(link);
 
-    /// <summary>Nobody waits any more: the token is used up, and a link that was just being made is closed.</summary>
+    /// <summary>Cancels the wait: consumes the token, and closes a link whose handshake was in progress.</summary>
     public void Abandon()
     {
         if (!TryClaim())

@@ -4,17 +4,17 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What one end of a link adds to its keys: a P-256 key pair that is forgotten when they are agreed (ECDH).</summary>
+/// <summary>One end's key share for link encryption: an ephemeral P-256 ECDH key pair, discarded after key agreement.</summary>
 internal sealed class SealShare : IDisposable
 {
     private readonly ECDiffieHellman _pair;
 
-    /// <summary>A new one.</summary>
+    /// <summary>Generates a new key pair.</summary>
     public SealShare() : this(ECDiffieHellman.Create(ECCurve.NamedCurves.nistP256))
     {
     }
 
-    /// <summary>One with this key pair, which it owns.</summary>
+    /// <summary>Takes ownership of an existing key pair.</summary>
     internal SealShare(ECDiffieHellman pair)
     {
         _pair = pair;
@@ -24,12 +24,12 @@ internal sealed class SealShare : IDisposable
     /// <summary>The public key as a point, base64url.</summary>
     public string Public { get; }
 
-    /// <summary>The keys of the link.</summary>
+    /// <summary>Derives the link's encryption keys.</summary>
     /// <param name="theirs">The other end's <see cref="Public"/>.</param>
-    /// <param name="transcript">What both ends signed, the caller's part first: other words make other keys.</param>
+    /// <param name="transcript">What both ends signed, the caller's part first. The keys are bound to it.</param>
     /// <param name="isCaller">Which end we are.</param>
-    /// <param name="seal">Seals what we send and opens what comes.</param>
-    /// <returns>False: theirs is no point of the curve.</returns>
+    /// <param name="seal">Encrypts outgoing and decrypts incoming messages.</param>
+    /// <returns>False if the remote share is not a point on the curve.</returns>
     public bool TryAgree(string theirs, ReadOnlySpan<byte> transcript, bool isCaller, [NotNullWhen(true)] out MessageSeal? seal)
     {
         seal = null;

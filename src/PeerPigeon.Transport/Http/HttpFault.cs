@@ -4,13 +4,13 @@ using System.Text.Json;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Why there was no answer over HTTP, or not the one that was asked for, in words that name the cause.</summary>
+/// <summary>Turns HTTP exceptions and unexpected status codes into error messages that name the cause.</summary>
 internal static class HttpFault
 {
-    // What a server says of another place may be long, and is not ours.
+    // A Location header is untrusted and may be long.
     private const int MaxLocation = 200;
 
-    // Nor does a hub have much to say.
+    // A hub's problem details are short.
     private const int MaxProblemBytes = 1_024;
 
     // Only OpenSSL reads that variable, and .NET does not use OpenSSL on Windows and macOS.
@@ -28,7 +28,7 @@ internal static class HttpFault
         AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it speaks no TLS, use ws:// or http://",
         HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } when asked.Scheme is "ws" or "http" =>
             "it closed the connection without an answer; if it speaks TLS, use wss:// or https://",
-        // The outer message of a socket's fault has the address too.
+        // The outer message of a socket error also includes the address.
         System.Net.Sockets.SocketException when fault is HttpRequestException => fault.Message,
         Exception inner => inner.Message,
     };
@@ -36,7 +36,7 @@ internal static class HttpFault
     /// <summary>The status with which a server refused a WebSocket; null if the fault has another cause.</summary>
     public static HttpStatusCode? StatusOf(Exception fault) => (Innermost(fault) as HttpRequestException)?.StatusCode;
 
-    /// <summary>Like <see cref="Hint"/>, with the reason that a hub gives for not letting somebody in.</summary>
+    /// <summary>Like <see cref="Hint"/>, but prefers the reason that a hub gives for refusing a client.</summary>
     public static async Task<string> HintAsync(HttpResponseMessage answer, CancellationToken stop)
     {
         if (answer.IsSuccessStatusCode || answer.Content.Headers.ContentType?.MediaType != "application/problem+json")
@@ -57,7 +57,7 @@ internal static class HttpFault
         }
     }
 
-    /// <summary>What an answer with another status than the expected one may mean: ", …" or nothing.</summary>
+    /// <summary>A message suffix that explains an unexpected status code; empty if there is no hint.</summary>
     public static string Hint(HttpResponseMessage answer) => (answer.StatusCode, answer.Headers.Location?.OriginalString) switch
     {
         (>= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest, { Length: > 0 } elsewhere) =>

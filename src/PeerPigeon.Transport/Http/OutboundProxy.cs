@@ -2,8 +2,8 @@ using System.Net;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The proxy that the environment names, for everything but this machine: no proxy leads back to it.</summary>
-/// <param name="given">Asked instead of <see cref="HttpClient.DefaultProxy"/>.</param>
+/// <summary>The HTTP proxy configured in the environment, bypassed for this machine, which a proxy could not reach.</summary>
+/// <param name="given">Used instead of <see cref="HttpClient.DefaultProxy"/>.</param>
 internal sealed class OutboundProxy(IWebProxy? given = null) : IWebProxy
 {
     /// <inheritdoc />
@@ -22,7 +22,7 @@ internal sealed class OutboundProxy(IWebProxy? given = null) : IWebProxy
     public bool IsBypassed(Uri host) => IsThisMachine(host) || Inner.IsBypassed(host);
 
     /// <summary>
-    /// For an error about <paramref name="destination"/>: which proxy was on the way, and how to go around it; empty where there was none.
+    /// An error message suffix that names the proxy used for <paramref name="destination"/> and how to bypass it; empty if none is used.
     /// </summary>
     public string On(Uri destination) => GetProxy(destination) is { } proxy && proxy != destination
         ? $" through the proxy {proxy.GetComponents(UriComponents.SchemeAndServer, UriFormat.UriEscaped)} (no_proxy={destination.IdnHost} goes around it)"

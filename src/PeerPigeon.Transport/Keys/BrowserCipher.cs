@@ -3,20 +3,20 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Encrypts direct messages as PeerPigeon 1.1.3 does, and opens those of its peers (docs/wire-protocol.md, "Cryptography").</summary>
+/// <summary>Encrypts and decrypts direct messages in the format of PeerPigeon 1.1.3 (docs/wire-protocol.md, "Cryptography").</summary>
 /// <remarks>
-/// It hides what is said from whoever relays it, and no more: keys are exchanged unsigned, so a peer on the way can put its own in place, and nothing
-/// says who encrypted. The keys are those of the <see cref="MessageCipher"/>; the hash that makes secrets of them is another.
+/// It only protects against passive forwarders: keys are exchanged unsigned, so an on-path peer can substitute its own, and the sender is not
+/// authenticated. It uses the keys of the <see cref="MessageCipher"/> with a different key derivation hash.
 /// </remarks>
 /// <param name="keys">This peer's keys.</param>
-/// <param name="random">A source that nobody can guess.</param>
+/// <param name="random">A cryptographically secure random source.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BrowserCipher(MessageCipher keys, Random random)
 {
     /// <summary>The key that others are to encrypt with.</summary>
     public string PublicKeyAt(DateTimeOffset now) => BrowserKey.Of(Base64Url.DecodeFromChars(keys.KeyAt(now).PublicKey));
 
-    /// <summary>A key that signs, as 1.1.3 writes it.</summary>
+    /// <summary>Formats a public signing key as 1.1.3 does.</summary>
     /// <param name="key">P-256.</param>
     public static string SigningKeyOf(IPeerKey key)
     {
@@ -25,23 +25,23 @@ public sealed class BrowserCipher(MessageCipher keys, Random random)
         return BrowserKey.Of(Base64Url.DecodeFromChars(key.PublicKey).AsSpan(^CurvePoint.Bytes..));
     }
 
-    /// <summary>Whether somebody can encrypt with this text.</summary>
+    /// <summary>Whether the text is a valid encryption key.</summary>
     public static bool IsKey(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         return text.Length <= ProtocolLimits.MaxKeyLength && BrowserKey.TryRead(text, out _);
     }
 
-    /// <summary>The content of a direct message that its addressee can read.</summary>
-    /// <param name="recipient">The addressee's key, as it sent it.</param>
-    /// <param name="message">What is said.</param>
-    /// <param name="from">The key that this peer signs with, as 1.1.3 writes it. It proves nothing.</param>
+    /// <summary>Encrypts a direct message for its recipient.</summary>
+    /// <param name="recipient">The recipient's public key, as it was received.</param>
+    /// <param name="message">The plaintext.</param>
+    /// <param name="from">This peer's public signing key in the 1.1.3 format. It is not authenticated.</param>
     /// <param name="timestamp">Milliseconds since 1970.</param>
-    /// <returns>Null: <paramref name="recipient"/> is no key.</returns>
+    /// <returns>Null if <paramref name="recipient"/> is not a valid key.</returns>
     public RawJson? Seal(string recipient, RawJson message, string from, long timestamp) =>
         BrowserEnvelope.Seal(recipient, message, from, timestamp, random);
 
-    /// <summary>Opens the content of a direct message.</summary>
+    /// <summary>Decrypts the content of a direct message.</summary>
     /// <returns>False: it is not encrypted in this way, or not for this peer.</returns>
     public bool TryOpen(RawJson content, out RawJson message) => BrowserEnvelope.TryOpen(content, keys.Agree, out message);
 }

@@ -5,19 +5,19 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>An encrypted message as PeerPigeon 1.1.3 writes it: ECDH with a key pair of its own, then AES-256-GCM.</summary>
+/// <summary>The encrypted message format of PeerPigeon 1.1.3: ECDH with an ephemeral key pair, then AES-256-GCM.</summary>
 internal static class BrowserEnvelope
 {
     private const int NonceBytes = 12, TagBytes = 16;
 
     /// <summary>Encrypts a message.</summary>
-    /// <param name="recipient">Whose holder can read it: <see cref="BrowserKey"/>.</param>
-    /// <param name="message">What is said.</param>
-    /// <param name="from">The key that the sender signs with. It proves nothing.</param>
+    /// <param name="recipient">The recipient's public key: <see cref="BrowserKey"/>.</param>
+    /// <param name="message">The plaintext.</param>
+    /// <param name="from">The sender's public signing key. It is not authenticated.</param>
     /// <param name="timestamp">Milliseconds since 1970.</param>
-    /// <param name="random">A source that nobody can guess.</param>
+    /// <param name="random">A cryptographically secure random source.</param>
     /// <param name="group">The group that it is for; null: one peer.</param>
-    /// <returns>Null: <paramref name="recipient"/> is no key.</returns>
+    /// <returns>Null if <paramref name="recipient"/> is not a valid key.</returns>
     public static RawJson? Seal(string recipient, RawJson message, string from, long timestamp, Random random, string? group = null)
     {
         using ECDiffieHellman pair = EncryptionKey.NewPair(random);
@@ -44,10 +44,10 @@ internal static class BrowserEnvelope
         return RawJson.From(envelope);
     }
 
-    /// <summary>Opens a message.</summary>
-    /// <param name="content">What came.</param>
-    /// <param name="agree">What our keys have in common with the sender's point.</param>
-    /// <param name="message">What was said.</param>
+    /// <summary>Decrypts a message.</summary>
+    /// <param name="content">The received envelope.</param>
+    /// <param name="agree">Returns the ECDH shared secret of each local key with the sender's point.</param>
+    /// <param name="message">The plaintext.</param>
     /// <returns>False: it has another form, or is not for these keys.</returns>
     public static bool TryOpen(RawJson content, Func<byte[], IEnumerable<byte[]>> agree, out RawJson message)
     {
@@ -68,14 +68,14 @@ internal static class BrowserEnvelope
             }
             catch (AuthenticationTagMismatchException)
             {
-                // It was made for an older key of ours, or for somebody else.
+                // It was encrypted for an older local key, or for another peer.
             }
         }
 
         return false;
     }
 
-    /// <summary>A member of an object, if it is text.</summary>
+    /// <summary>The value of a JSON field, if it is a string.</summary>
     public static string? Text(RawJson json, string member) =>
         json.TryGetMember(member, out RawJson value) && value.TryGetString(out string? text) ? text : null;
 

@@ -47,8 +47,8 @@ internal static class CurvePoint
         return [Uncompressed, .. point.X!, .. point.Y!];
     }
 
-    /// <summary>What both ends of an exchange know, and nobody else: the x coordinate of the common point.</summary>
-    /// <returns>False: <paramref name="theirs"/> is no point of the curve.</returns>
+    /// <summary>Computes the ECDH shared secret: the x coordinate of the common point.</summary>
+    /// <returns>False if <paramref name="theirs"/> is not a point on the curve.</returns>
     public static bool TryAgree(ECDiffieHellman ours, ReadOnlySpan<byte> theirs, [NotNullWhen(true)] out byte[]? secret)
     {
         secret = null;

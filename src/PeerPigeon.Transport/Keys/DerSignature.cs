@@ -1,7 +1,7 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>A P-256 signature between its two forms: r and s of 32 bytes each on the wire, a DER sequence for OpenSSL (RFC 3279, 2.2.3).</summary>
-/// <remarks>Every length fits one byte, and nothing that a stranger sent is read as DER. So this needs no general reader or writer.</remarks>
+/// <summary>Converts P-256 signatures between the wire format (r and s, 32 bytes each) and OpenSSL's DER sequence (RFC 3279, 2.2.3).</summary>
+/// <remarks>Every length fits in one byte and untrusted input is never parsed as DER, so no general ASN.1 reader or writer is needed.</remarks>
 internal static class DerSignature
 {
     /// <summary>Bytes of the form on the wire.</summary>
@@ -23,7 +23,7 @@ internal static class DerSignature
         return 2 + length;
     }
 
-    /// <summary>The form on the wire of what OpenSSL has signed.</summary>
+    /// <summary>Converts a signature made by OpenSSL to the wire format.</summary>
     public static byte[] ToFixed(ReadOnlySpan<byte> der)
     {
         var signature = new byte[FixedBytes];
@@ -39,7 +39,7 @@ internal static class DerSignature
         return 2 + der[1];
     }
 
-    // As few bytes as hold it with its sign.
+    // Minimal two's complement encoding.
     private static int WriteInteger(ReadOnlySpan<byte> number, Span<byte> der)
     {
         number = number.TrimStart((byte)0);

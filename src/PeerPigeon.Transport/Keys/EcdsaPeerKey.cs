@@ -61,7 +61,7 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
         }
     }
 
-    /// <summary>The private key as unencrypted PKCS#8. Keep it secret: whoever holds it is this peer.</summary>
+    /// <summary>The private key as unencrypted PKCS#8. Keep it secret: it allows impersonating this peer.</summary>
     public byte[] Export()
     {
         lock (_gate)

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>A P-256 key pair with which others encrypt messages for a peer. Apart from the key that signs, and replaced now and then.</summary>
+/// <summary>A P-256 key pair for end-to-end encryption of messages to a peer. It is separate from the signing key and is rotated regularly.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EncryptionKey : IDisposable
 {
@@ -19,7 +19,7 @@ public sealed class EncryptionKey : IDisposable
     /// <summary>The public key as an uncompressed point, base64url.</summary>
     public string PublicKey { get; }
 
-    /// <summary>What messages call it.</summary>
+    /// <summary>The key id that encrypted messages refer to.</summary>
     public string Name { get; }
 
     /// <summary>When it was made.</summary>
@@ -29,11 +29,11 @@ public sealed class EncryptionKey : IDisposable
 
     /// <summary>A new key.</summary>
     /// <param name="created">Now.</param>
-    /// <param name="random">Draws it; null: the operating system does. A simulation gives one with a seed.</param>
+    /// <param name="random">The random source; null for the operating system's. Simulations pass a seeded one.</param>
     public static EncryptionKey Create(DateTimeOffset created, Random? random = null) => new(NewPair(random), created);
 
     /// <summary>Reads what <see cref="Export"/> wrote.</summary>
-    /// <exception cref="CryptographicException">It is no such key.</exception>
+    /// <exception cref="CryptographicException">The bytes are not a valid private key.</exception>
     public static EncryptionKey Import(ReadOnlySpan<byte> pkcs8, DateTimeOffset created)
     {
         var pair = ECDiffieHellman.Create();
@@ -63,7 +63,7 @@ public sealed class EncryptionKey : IDisposable
             return ECDiffieHellman.Create(ECCurve.NamedCurves.nistP256);
         byte[] secret = new byte[32];
         random.NextBytes(secret);
-        secret[0] = 1;      // in the range of the curve, whatever was drawn
+        secret[0] = 1;      // keeps the scalar in the curve's valid range
         return ECDiffieHellman.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, D = secret });
     }
 }

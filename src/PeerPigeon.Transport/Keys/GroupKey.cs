@@ -7,8 +7,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The key of a group as PeerPigeon 1.1.3 has it: whoever has it reads what is said to the group, and can speak there.</summary>
-/// <remarks>The application gives it to the members, tabs among them (<c>generateGroupKey</c>, <c>addGroupKey</c>).</remarks>
+/// <summary>A shared group key in the format of PeerPigeon 1.1.3. Any holder can read and send the group's messages.</summary>
+/// <remarks>The application distributes it to the members, including 1.1.3 peers (<c>generateGroupKey</c>, <c>addGroupKey</c>).</remarks>
 public sealed class GroupKey : IDisposable
 {
     private readonly ECDiffieHellman _pair;
@@ -21,7 +21,7 @@ public sealed class GroupKey : IDisposable
 
     internal string PublicKey => BrowserKey.Of(CurvePoint.Of(_pair));
 
-    /// <summary>A new key.</summary>
+    /// <summary>Generates a new key for a group.</summary>
     public static GroupKey Create(string groupId)
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
@@ -35,8 +35,8 @@ public sealed class GroupKey : IDisposable
         });
     }
 
-    /// <summary>Reads what <c>generateGroupKey</c> gave in a tab, or <see cref="ToJson"/> here.</summary>
-    /// <exception cref="FormatException">It is no key of a group.</exception>
+    /// <summary>Parses the output of <see cref="ToJson"/>, or of <c>generateGroupKey</c> in a 1.1.3 peer.</summary>
+    /// <exception cref="FormatException">The text is not a valid group key.</exception>
     public static GroupKey Parse(string json)
     {
         ArgumentNullException.ThrowIfNull(json);
@@ -47,7 +47,7 @@ public sealed class GroupKey : IDisposable
         }
         catch (JsonException)
         {
-            // It is told below, without a word of it.
+            // Reported below, without quoting the secret input.
         }
 
         return read?["groupId"] is JValue { Value: string { Length: > 0 } groupId } && TryImport(read, out ECDiffieHellman? pair)
@@ -55,28 +55,28 @@ public sealed class GroupKey : IDisposable
             : throw new FormatException("this is no key of a group: an object with groupId, pub, priv, epub and epriv, as generateGroupKey gives it");
     }
 
-    /// <summary>The key as text. Whoever reads it is a member.</summary>
+    /// <summary>Serializes the key, including its private part. Keep the result secret.</summary>
     public string ToJson() => _json.ToString(Formatting.None);
 
-    /// <summary>The name alone.</summary>
+    /// <summary>Returns the group's name, without key material.</summary>
     public override string ToString() => $"key of group {GroupId}";
 
     /// <inheritdoc />
     public void Dispose() => _pair.Dispose();
 
-    /// <summary>The content of a broadcast that the group can read.</summary>
-    /// <param name="message">What is said.</param>
-    /// <param name="from">The key that this peer signs with.</param>
+    /// <summary>Encrypts a message for the group, as the content of a broadcast.</summary>
+    /// <param name="message">The plaintext.</param>
+    /// <param name="from">This peer's public signing key.</param>
     /// <param name="timestamp">Milliseconds since 1970.</param>
-    /// <param name="random">A source that nobody can guess.</param>
+    /// <param name="random">A cryptographically secure random source.</param>
     public RawJson Seal(RawJson message, string from, long timestamp, Random random)
     {
         ArgumentNullException.ThrowIfNull(random);
         return BrowserEnvelope.Seal(PublicKey, message, from, timestamp, random, GroupId)!.Value;
     }
 
-    /// <summary>Opens the content of a broadcast.</summary>
-    /// <returns>False: it is not for this group.</returns>
+    /// <summary>Decrypts the content of a broadcast.</summary>
+    /// <returns>False if it was not encrypted for this group.</returns>
     public bool TryOpen(RawJson content, out RawJson message)
     {
         message = default;

@@ -5,14 +5,12 @@ using System.Security.Cryptography;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Encrypts for the holder of one key (RFC 9180, base mode: DHKEM(P-256, HKDF-SHA256), HKDF-SHA256, AES-128-GCM). Each message has a number.
+/// An HPKE encryption context (RFC 9180, base mode: DHKEM(P-256, HKDF-SHA256), HKDF-SHA256, AES-128-GCM) with explicit sequence numbers.
 /// </summary>
-/// <remarks>
-/// The sender counts the numbers up and uses none twice. Whoever opens may do so in any order. Safe for use from one thread at a time.
-/// </remarks>
+/// <remarks>The sender must never reuse a sequence number. The recipient may decrypt in any order. Not thread-safe.</remarks>
 internal sealed class HpkeContext : IDisposable
 {
-    /// <summary>What encryption adds to a message.</summary>
+    /// <summary>The size of the authentication tag that encryption adds.</summary>
     public const int TagBytes = 16;
 
     private const int KeyBytes = 16, NonceBytes = 12, SecretBytes = 32;
@@ -28,18 +26,18 @@ internal sealed class HpkeContext : IDisposable
         _baseNonce = Expand(secret, Suite, "base_nonce"u8, schedule, NonceBytes);
     }
 
-    // The numbers of the algorithms in the RFC's registries.
+    // The suite ids, made of the algorithm identifiers in the RFC's registries.
     private static ReadOnlySpan<byte> Kem => "KEM\x00\x10"u8;
 
     private static ReadOnlySpan<byte> Suite => "HPKE\x00\x10\x00\x01\x00\x01"u8;
 
-    /// <summary>Begins to encrypt for somebody.</summary>
-    /// <param name="recipient">Their public key: <see cref="CurvePoint"/>.</param>
-    /// <param name="info">What both sides know; with other words nothing opens.</param>
+    /// <summary>Creates a sender context (SetupBaseS).</summary>
+    /// <param name="recipient">The recipient's public key: <see cref="CurvePoint"/>.</param>
+    /// <param name="info">Application context that the keys are bound to; both sides must use the same value.</param>
     /// <param name="encapsulated">What the recipient needs to open the messages. Not secret.</param>
     /// <param name="context">Encrypts.</param>
-    /// <param name="ephemeral">A key pair that is used for this alone; null: a new one.</param>
-    /// <returns>False: the recipient's key is none.</returns>
+    /// <param name="ephemeral">A single-use key pair; null generates one.</param>
+    /// <returns>False if the recipient's key is invalid.</returns>
     public static bool TrySend(
         ReadOnlySpan<byte> recipient, ReadOnlySpan<byte> info, [NotNullWhen(true)] out byte[]? encapsulated,
         [NotNullWhen(true)] out HpkeContext? context, ECDiffieHellman? ephemeral = null)
@@ -53,8 +51,8 @@ internal sealed class HpkeContext : IDisposable
         return true;
     }
 
-    /// <summary>Begins to open what somebody encrypted for a key of ours.</summary>
-    /// <returns>False: <paramref name="encapsulated"/> is none.</returns>
+    /// <summary>Creates a recipient context (SetupBaseR).</summary>
+    /// <returns>False if <paramref name="encapsulated"/> is not a valid key.</returns>
     public static bool TryReceive(
         ECDiffieHellman recipient, ReadOnlySpan<byte> encapsulated, ReadOnlySpan<byte> info, [NotNullWhen(true)] out HpkeContext? context)
     {
@@ -65,9 +63,9 @@ internal sealed class HpkeContext : IDisposable
     }
 
     /// <summary>Encrypts a message.</summary>
-    /// <param name="number">Used once.</param>
-    /// <param name="message">What only the recipient may read.</param>
-    /// <param name="bound">What is sent in clear and has to stay as it is.</param>
+    /// <param name="number">The sequence number; it must not be reused.</param>
+    /// <param name="message">The plaintext.</param>
+    /// <param name="bound">Associated data: authenticated but not encrypted.</param>
     /// <returns>The encrypted message with its tag.</returns>
     public byte[] Seal(ulong number, ReadOnlySpan<byte> message, ReadOnlySpan<byte> bound)
     {
@@ -76,7 +74,7 @@ internal sealed class HpkeContext : IDisposable
         return result;
     }
 
-    /// <summary>Opens a message.</summary>
+    /// <summary>Decrypts a message.</summary>
     /// <returns>False: it was made with another key, number, info or <paramref name="bound"/>, or changed.</returns>
     public bool TryOpen(ulong number, ReadOnlySpan<byte> encrypted, ReadOnlySpan<byte> bound, [NotNullWhen(true)] out byte[]? message)
     {

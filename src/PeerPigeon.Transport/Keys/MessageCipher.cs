@@ -6,21 +6,22 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Encrypts messages for other peers, and opens those that others encrypted for this one. Safe for use from any thread.</summary>
+/// <summary>End-to-end encryption of messages to and from other peers, using HPKE. Thread-safe.</summary>
 /// <remarks>
-/// What is said to one peer within an hour has one ephemeral key, and each message its own number: the curve operations are paid once, and each
-/// message still opens by itself, in any order. Own keys are renewed every week and erased two weeks later, with all that was said under them.
+/// Messages to one peer share an ephemeral key for up to an hour, and each has its own sequence number. The curve operations therefore run once, and
+/// messages can still be decrypted independently, in any order. Local keys are rotated weekly and erased two weeks later; messages encrypted for them
+/// can then no longer be decrypted.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageCipher : IDisposable
 {
-    /// <summary>How long a key is announced. It opens messages for twice as long after that.</summary>
+    /// <summary>How long a key is announced. It can decrypt messages for twice as long after that.</summary>
     public static readonly TimeSpan KeyLifetime = TimeSpan.FromDays(7);
 
     private const int RememberedContexts = 256;
     private const long MessagesPerShare = 1L << 20;
 
-    // Beyond this a frame may have no room for the third more that base64 takes.
+    // Larger messages are compressed, because a frame may have no room for the 33% overhead of base64.
     private const int PackedFrom = 128 * 1024;
 
     private static readonly TimeSpan ShareLifetime = TimeSpan.FromHours(1);
@@ -33,9 +34,9 @@ public sealed class MessageCipher : IDisposable
     private readonly Dictionary<string, HpkeContext> _receiving = new(StringComparer.Ordinal);
     private bool _hasEnded;
 
-    /// <summary>Starts with the keys of before.</summary>
-    /// <param name="keys">The newest last; none: the first is made when it is to be announced.</param>
-    /// <param name="save">Keeps all keys, before a new one is announced. It must not throw. Null: they end with the process.</param>
+    /// <summary>Creates a cipher with previously saved keys.</summary>
+    /// <param name="keys">The keys, newest last. If empty, the first is generated on demand.</param>
+    /// <param name="save">Persists all keys before a new one is announced. It must not throw. Null keeps them in memory only.</param>
     /// <param name="random">As for <see cref="EncryptionKey.Create"/>.</param>
     public MessageCipher(IEnumerable<EncryptionKey> keys, Action<IReadOnlyList<EncryptionKey>>? save = null, Random? random = null) =>
         (_keys, _save, _random) = ([.. keys], save, random);
@@ -70,12 +71,12 @@ public sealed class MessageCipher : IDisposable
     }
 
     /// <summary>Encrypts a message.</summary>
-    /// <param name="recipient">The recipient's <see cref="EncryptionKey.PublicKey"/>, as it was heard.</param>
-    /// <param name="info">What both sides know of who speaks to whom.</param>
-    /// <param name="message">What only the recipient may read.</param>
-    /// <param name="bound">What is sent beside it and has to stay as it is.</param>
+    /// <param name="recipient">The recipient's <see cref="EncryptionKey.PublicKey"/>, as it was received.</param>
+    /// <param name="info">The HPKE info string, which identifies sender and recipient.</param>
+    /// <param name="message">The plaintext.</param>
+    /// <param name="bound">Associated data: authenticated but not encrypted.</param>
     /// <param name="now">The time.</param>
-    /// <returns>Null: <paramref name="recipient"/> is no key.</returns>
+    /// <returns>Null if <paramref name="recipient"/> is not a valid key.</returns>
     public SealedContent? Seal(string recipient, string info, ReadOnlySpan<byte> message, ReadOnlySpan<byte> bound, DateTimeOffset now)
     {
         bool isPacked = message.Length >= PackedFrom;
@@ -99,8 +100,8 @@ public sealed class MessageCipher : IDisposable
         }
     }
 
-    /// <summary>Opens a message.</summary>
-    /// <returns>False: its key is gone, or it was made for somebody else, said elsewhere, or changed.</returns>
+    /// <summary>Decrypts a message.</summary>
+    /// <returns>False if its key was erased, or it was encrypted for another peer or context, or modified.</returns>
     public bool TryOpen(SealedContent message, string info, ReadOnlySpan<byte> bound, [NotNullWhen(true)] out byte[]? opened)
     {
         opened = null;
@@ -122,7 +123,7 @@ public sealed class MessageCipher : IDisposable
         }
     }
 
-    /// <summary>What each key of ours has in common with another one, the newest first. Each costs a tenth of a millisecond.</summary>
+    /// <summary>The ECDH shared secret of each local key with a remote key, newest first. Each takes about 0.1 ms.</summary>
     /// <param name="theirs">A public key: <see cref="CurvePoint"/>.</param>
     internal IEnumerable<byte[]> Agree(byte[] theirs)
     {
@@ -179,7 +180,7 @@ public sealed class MessageCipher : IDisposable
 
     private static bool TryUnpack(ref byte[]? message)
     {
-        // No more than a frame could have held.
+        // Limit the decompressed size to that of a frame.
         byte[] buffer = new byte[ProtocolLimits.Default.MaxFrameBytes + 1];
         try
         {

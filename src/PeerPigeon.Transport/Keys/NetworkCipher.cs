@@ -8,15 +8,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Encrypts what is said in one private network for all of its members, and proves that this peer is one.</summary>
+/// <summary>Encrypts the messages of one private network for all of its members, and creates and verifies membership proofs.</summary>
 /// <remarks>
 /// Safe for use from any thread.
-/// Every instance encrypts under keys of its own, which it derives from the network's message key and a random salt. So no two peers, and no two
-/// starts of one, ever use a key and a number together twice. What is encrypted:
+/// Every instance encrypts with its own keys, derived from the network's message key and a random salt, so a key and nonce pair is never reused
+/// across peers or restarts. The ciphertext layout is:
 /// <code>
 /// salt 16 · commitment 16 · number 8 · AES-256-GCM(message) · tag 16
 /// </code>
-/// The commitment comes from the message key too. So whoever opens knows which of its keys was used, and a message opens under that one alone.
+/// The key commitment is derived from the message key too. It tells the recipient which key was used, and ensures that only that key decrypts.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkCipher : IDisposable
@@ -24,7 +24,7 @@ public sealed class NetworkCipher : IDisposable
     private const int SaltBytes = 16, CommitmentBytes = 16, KeyBytes = 32, NumberBytes = 8, TagBytes = 16, NonceBytes = 12, ProofBytes = 16;
     private const int HeadBytes = SaltBytes + CommitmentBytes + NumberBytes;
 
-    // Of members that spoke last; another is derived again within microseconds.
+    // Derived keys of recent senders; deriving one again takes microseconds.
     private const int RememberedKeys = 1_024;
 
     private static readonly ProtocolLimits Unlimited = new() { MaxMessageBytes = int.MaxValue };
@@ -44,11 +44,11 @@ public sealed class NetworkCipher : IDisposable
 
     private static ReadOnlySpan<byte> Tail => "\"}"u8;
 
-    /// <summary>For one network.</summary>
-    /// <param name="key">The network's.</param>
+    /// <summary>Creates a cipher for one network.</summary>
+    /// <param name="key">The network's key.</param>
     /// <param name="network">Its name, from <see cref="NetworkKey.NameOf"/>.</param>
-    /// <param name="random">A source that nobody can guess.</param>
-    /// <param name="time">Says which message key is used.</param>
+    /// <param name="random">A cryptographically secure random source.</param>
+    /// <param name="time">The clock that selects the current message key.</param>
     public NetworkCipher(NetworkKey key, NetworkName network, Random random, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -56,7 +56,7 @@ public sealed class NetworkCipher : IDisposable
         (_random, _time) = (random, time);
         byte[] salt = Encoding.UTF8.GetBytes($"peerpigeon-network/1\n{network.WireName}");
         _secrets = [.. key.Messages.Select(message => message with { Secret = HKDF.Extract(HashAlgorithmName.SHA256, message.Secret, salt) })];
-        // The same in every network of the key: a subscription goes along when the home changes.
+        // Independent of the network name, so that subscriptions survive a change of the home network.
         _names = HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Meeting, KeyBytes, "peerpigeon-network/1"u8.ToArray(), "record names"u8.ToArray());
     }
 
@@ -64,8 +64,8 @@ public sealed class NetworkCipher : IDisposable
     public static int Overhead => HeadBytes + TagBytes;
 
     /// <summary>Encrypts a message.</summary>
-    /// <param name="message">What only members may read.</param>
-    /// <param name="bound">What others know of it and nobody may change: who says it, where and why.</param>
+    /// <param name="message">The plaintext.</param>
+    /// <param name="bound">Associated data, authenticated but not encrypted: the sender, location and purpose of the message.</param>
     public byte[] Seal(ReadOnlySpan<byte> message, string bound)
     {
         DateTimeOffset now = _time.GetUtcNow();
@@ -92,8 +92,8 @@ public sealed class NetworkCipher : IDisposable
         return result;
     }
 
-    /// <summary>Opens a message.</summary>
-    /// <returns>False: it was made without a key of ours, said elsewhere, or changed.</returns>
+    /// <summary>Decrypts a message.</summary>
+    /// <returns>False if it was encrypted with an unknown key or other associated data, or modified.</returns>
     public bool TryOpen(ReadOnlySpan<byte> encrypted, string bound, [NotNullWhen(true)] out byte[]? message)
     {
         message = null;
@@ -128,14 +128,14 @@ public sealed class NetworkCipher : IDisposable
         Head.CopyTo(json);
         Base64Url.EncodeToUtf8(encrypted, json.AsSpan(Head.Length));
         Tail.CopyTo(json.AsSpan(^Tail.Length..));
-        // However long: whoever sends it says how much a frame holds.
+        // No size limit here: the sender enforces the frame limit.
         return RawJson.TryParse(json, Unlimited, out RawJson result, out Rejection rejection)
             ? result
             : throw new ArgumentException($"the message cannot be encrypted: {rejection.Detail}", nameof(message));
     }
 
-    /// <summary>Opens JSON that <see cref="Seal(RawJson, string)"/> made.</summary>
-    /// <returns>False: it is in clear, made without a key of ours, said elsewhere, or changed.</returns>
+    /// <summary>Decrypts JSON that <see cref="Seal(RawJson, string)"/> produced.</summary>
+    /// <returns>False if it is plaintext, was encrypted with an unknown key or other associated data, or was modified.</returns>
     public bool TryOpen(RawJson encrypted, string bound, out RawJson message)
     {
         message = default;
@@ -159,11 +159,11 @@ public sealed class NetworkCipher : IDisposable
         return bytes.AsSpan().StartsWith(derived.Head);
     }
 
-    /// <summary>What hides the name of a record: nobody without the network's key can find out or test a name.</summary>
+    /// <summary>The keyed hash that hides a record's name. Without the network key, a name can be neither recovered nor tested.</summary>
     public byte[] NameOf(string record) => HMACSHA256.HashData(_names, Encoding.UTF8.GetBytes(record));
 
-    /// <summary>Proves that we have the network's key: one proof for each message key, of which the other side needs one.</summary>
-    /// <param name="transcript">What the proof holds for, and nothing else.</param>
+    /// <summary>Creates a membership proof with one MAC per message key; the verifier needs only one to match.</summary>
+    /// <param name="transcript">The data that the proof is bound to.</param>
     public byte[] Prove(ReadOnlySpan<byte> transcript)
     {
         byte[] proofs = new byte[_secrets.Length * ProofBytes];
@@ -172,9 +172,9 @@ public sealed class NetworkCipher : IDisposable
         return proofs;
     }
 
-    /// <summary>Whether somebody has a message key of ours.</summary>
-    /// <param name="transcript">What the proof has to hold for.</param>
-    /// <param name="proofs">What <see cref="Prove(ReadOnlySpan{byte})"/> gave there.</param>
+    /// <summary>Verifies that a remote peer holds one of the local message keys.</summary>
+    /// <param name="transcript">The data that the proof must be bound to.</param>
+    /// <param name="proofs">The remote peer's result of <see cref="Prove(ReadOnlySpan{byte})"/>.</param>
     public bool IsProven(ReadOnlySpan<byte> transcript, ReadOnlySpan<byte> proofs)
     {
         var isProven = false;
@@ -204,7 +204,7 @@ public sealed class NetworkCipher : IDisposable
     private static ReadOnlySpan<byte> Prove(MessageSecret secret, ReadOnlySpan<byte> transcript) =>
         HMACSHA256.HashData(HKDF.Expand(HashAlgorithmName.SHA256, secret.Secret, KeyBytes, "link"u8.ToArray()), transcript).AsSpan(0, ProofBytes);
 
-    // Salt and commitment were derived together, so one stands for both.
+    // The commitment is derived from the salt, so it is enough as the cache key.
     private Derived? Find(ReadOnlySpan<byte> head)
     {
         ReadOnlySpan<byte> salt = head[..SaltBytes], commitment = head.Slice(SaltBytes, CommitmentBytes);

@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The private networks of one key: a cipher for each name. Safe for use from any thread.</summary>
-/// <param name="key">What their members share.</param>
-/// <param name="newRandom">Makes sources that nobody can guess.</param>
-/// <param name="time">Says which message key is used.</param>
+/// <summary>Creates and caches a <see cref="NetworkCipher"/> for each private network of one key. Thread-safe.</summary>
+/// <param name="key">The shared network key.</param>
+/// <param name="newRandom">Creates cryptographically secure random sources.</param>
+/// <param name="time">The clock that selects the current message key.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeProvider time) : IDisposable
 {
@@ -13,10 +13,10 @@ public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeP
     private readonly Dictionary<NetworkName, NetworkCipher> _ciphers = [];
     private readonly Dictionary<NetworkName, NetworkCipher> _handshakes = [];
 
-    /// <summary>The network that people call by this name.</summary>
+    /// <summary>Maps a user-chosen name to the private network's name.</summary>
     public NetworkName NameOf(NetworkName chosen) => key.NameOf(chosen);
 
-    /// <summary>Encrypts for the members of a network; null: it is not private.</summary>
+    /// <summary>Returns the cipher of a network; null if the network is not private.</summary>
     /// <param name="network">From <see cref="NameOf"/>.</param>
     public NetworkCipher? Find(NetworkName network)
     {
@@ -31,8 +31,8 @@ public sealed class NetworkCiphers(NetworkKey key, Func<Random> newRandom, TimeP
     }
 
     /// <summary>
-    /// The same with the oldest message key, for what is said to make a link: members who do not have the latest file yet understand that. Null also
-    /// where there is one message key alone.
+    /// Like <see cref="Find"/>, but encrypts with the oldest message key, so that members without the latest key file can still complete link
+    /// handshakes. Also null if there is only one message key.
     /// </summary>
     public NetworkCipher? FindForHandshakes(NetworkName network)
     {

@@ -8,23 +8,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What the members of a private network share: whoever has it can join and read everything, and nobody else can.</summary>
+/// <summary>The shared secret of a private network. Only its holders can join the network, and each of them can read all of its traffic.</summary>
 /// <remarks>
 /// As text, one line for each part:
 /// <code>
-/// meeting SECRET                 gives the name by which hubs know the network
-/// message SECRET                 encrypts; all are understood, and the first whose time has come is used
+/// meeting SECRET                 derives the name by which hubs know the network
+/// message SECRET                 all message keys decrypt; the first whose start time has passed encrypts
 /// message SECRET from TIME
-/// check   DIGITS                 of the lines above, so that a broken copy is noticed
+/// check   DIGITS                 checksum of the lines above, to detect a damaged copy
 /// </code>
-/// Empty lines and lines that begin with <c>#</c> say nothing. A secret is 32 random bytes as base64url.
+/// Empty lines and lines that begin with <c>#</c> are ignored. A secret is 32 random bytes as base64url.
 /// </remarks>
 public sealed class NetworkKey
 {
-    /// <summary>Message keys at most.</summary>
+    /// <summary>The maximum number of message keys.</summary>
     public const int MaxMessageKeys = 8;
 
-    /// <summary>Characters of a text at most.</summary>
+    /// <summary>The maximum length of the text form, in characters.</summary>
     public const int MaxLength = 4_096;
 
     private const int SecretBytes = 32, CheckDigits = 8;
@@ -32,45 +32,47 @@ public sealed class NetworkKey
 
     private NetworkKey(byte[] meeting, ImmutableArray<MessageSecret> messages) => (Meeting, Messages) = (meeting, messages);
 
-    /// <summary>How many message keys are understood.</summary>
+    /// <summary>The number of message keys.</summary>
     public int MessageKeyCount => Messages.Length;
 
     internal byte[] Meeting { get; }
 
     internal ImmutableArray<MessageSecret> Messages { get; }
 
-    /// <summary>A new key.</summary>
-    /// <param name="random">For simulations; null: a source that nobody can guess.</param>
+    /// <summary>Generates a new key.</summary>
+    /// <param name="random">For simulations; null uses a cryptographically secure source.</param>
     public static NetworkKey Create(Random? random = null) => new(NewSecret(random), [new(NewSecret(random), DateTimeOffset.MinValue)]);
 
-    /// <summary>When a message key that is not used yet will be; null: none waits.</summary>
+    /// <summary>The start time of the next message key that is not active yet; null if there is none.</summary>
     public DateTimeOffset? PendingFrom(DateTimeOffset now) => Messages.LastOrDefault(message => message.From > now)?.From;
 
-    /// <summary>The same network with one more message key. Without room the last one goes, so do not rotate again while one waits.</summary>
-    /// <param name="from">From when on it is used. Every member should have it by then.</param>
-    /// <param name="random">For simulations; null: a source that nobody can guess.</param>
+    /// <summary>
+    /// Returns a copy with a new message key. At <see cref="MaxMessageKeys"/> the oldest is dropped, so do not rotate again while a key is pending.
+    /// </summary>
+    /// <param name="from">When the new key becomes active. Every member should have it by then.</param>
+    /// <param name="random">For simulations; null uses a cryptographically secure source.</param>
     public NetworkKey Rotate(DateTimeOffset from, Random? random = null) =>
         new(Meeting, [new(NewSecret(random), Whole(from)), .. Messages.Take(MaxMessageKeys - 1)]);
 
-    /// <summary>The same network without the message keys that are not used any more. What was stored under them cannot be read then.</summary>
+    /// <summary>Returns a copy without the superseded message keys. Data stored under those keys can no longer be read.</summary>
     public NetworkKey WithoutOld(DateTimeOffset now)
     {
         int current = Messages.IndexOf(Messages.FirstOrDefault(message => message.From <= now)!);
         return current < 0 ? this : new(Meeting, Messages[..(current + 1)]);
     }
 
-    /// <summary>The name by which hubs and other peers know a network of this key. Only this key gives it.</summary>
-    /// <param name="chosen">The name that people chose.</param>
+    /// <summary>Derives the name by which hubs and other peers know a network. It cannot be computed without this key.</summary>
+    /// <param name="chosen">The user-chosen name.</param>
     public NetworkName NameOf(NetworkName chosen)
     {
         byte[] hash = HMACSHA256.HashData(Meeting, Encoding.UTF8.GetBytes($"peerpigeon-network/1 name\n{chosen.Value}"));
         return chosen.KnownAs(WirePrefix + Base64Url.EncodeToString(hash.AsSpan(0, 24)));
     }
 
-    /// <summary>Reads a key.</summary>
+    /// <summary>Tries to parse a key from its text form.</summary>
     /// <param name="text">What <see cref="ToText"/> wrote.</param>
     /// <param name="key">The key.</param>
-    /// <param name="error">Null, or what is wrong. It quotes nothing of the text.</param>
+    /// <param name="error">Null, or a description of the problem. It never quotes the text.</param>
     public static bool TryParse(string? text, [NotNullWhen(true)] out NetworkKey? key, [NotNullWhen(false)] out string? error)
     {
         key = null;
@@ -130,19 +132,17 @@ public sealed class NetworkKey
         return true;
     }
 
-    /// <summary>Reads a key.</summary>
-    /// <exception cref="FormatException">The text is none; the message says why and quotes nothing of it.</exception>
+    /// <summary>Parses a key from its text form.</summary>
+    /// <exception cref="FormatException">The text is not a valid key. The message gives the reason and never quotes the text.</exception>
     public static NetworkKey Parse(string? text) => TryParse(text, out NetworkKey? key, out string? error) ? key : throw new FormatException(error);
 
-    /// <summary>
-    /// The same key for handshakes: it speaks with the oldest message key, which members have who did not get the latest file yet.
-    /// </summary>
+    /// <summary>A copy for link handshakes that encrypts with the oldest message key, which members without the latest key file also have.</summary>
     internal NetworkKey ForHandshakes() => new(Meeting, [.. Messages.Reverse().Select(message => message with { From = DateTimeOffset.MinValue })]);
 
-    /// <summary>The key as text. Whoever reads it is a member.</summary>
+    /// <summary>The text form of the key. Keep it secret: it grants membership.</summary>
     public string ToText() => $"{Lines()}check {Check()}\n";
 
-    /// <summary>Nothing of the key.</summary>
+    /// <summary>A description without key material.</summary>
     public override string ToString() => $"network key with {Messages.Length} message keys";
 
     private const string CopyAgain = "copy the whole file again, from somebody who has it";
@@ -192,6 +192,6 @@ public sealed class NetworkKey
 /// <param name="From">From when on it is used to encrypt.</param>
 internal sealed record MessageSecret(byte[] Secret, DateTimeOffset From)
 {
-    /// <summary>Nothing of the secret.</summary>
+    /// <summary>A description without the secret.</summary>
     public override string ToString() => $"message key from {From}";
 }

@@ -6,7 +6,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Transport;
 
 /// <summary>An <c>EVP_PKEY_CTX</c> of one key, for signing or for verifying. It serves any number of times, one caller at a time.</summary>
-/// <remarks>A failure leaves nothing in OpenSSL's queue of errors: TLS and DTLS on the same thread would take it for theirs.</remarks>
+/// <remarks>Failures clear OpenSSL's error queue, because TLS and DTLS on the same thread would misread leftover errors as their own.</remarks>
 internal sealed class OpenSslKeyContext : SafeHandle
 {
     private const string Library = "libcrypto.so.3";

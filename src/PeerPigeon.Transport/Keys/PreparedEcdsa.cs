@@ -2,12 +2,14 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>A P-256 key that signs or verifies many times: SHA-256, signatures as r and s of 32 bytes each. It has one caller at a time.</summary>
+/// <summary>
+/// A P-256 ECDSA key that reuses its OpenSSL contexts across calls. It uses SHA-256 and 64-byte (r, s) signatures. Not thread-safe.
+/// </summary>
 /// <remarks>
 /// .NET has OpenSSL look up the algorithm and set up a context for each signature. In a process that has just woken, that takes as long as the
 /// arithmetic. So the contexts are kept, where .NET uses OpenSSL 3. Elsewhere .NET does all of it.
 /// </remarks>
-/// <param name="key">Is disposed of with this. Only a key of <see cref="CreateKey"/> gets contexts.</param>
+/// <param name="key">The key, which this instance owns. Only keys from <see cref="CreateKey"/> get cached contexts.</param>
 internal sealed class PreparedEcdsa(ECDsa key) : IDisposable
 {
     private const DSASignatureFormat Format = DSASignatureFormat.IeeeP1363FixedFieldConcatenation;

@@ -3,9 +3,9 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The operating system's source of chance behind the type that everything takes chance from. Safe for use from any thread.</summary>
+/// <summary>A <see cref="Random"/> backed by the operating system's cryptographically secure generator. Thread-safe.</summary>
 /// <remarks>
-/// Numbers come from a stock of each thread, since a call costs more than 64 of them. Bytes never do: no key waits in memory before it is made.
+/// Numbers come from a per-thread buffer, since one call costs more than 64 of them. Bytes are never buffered, so future keys are not in memory.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SecureRandom : Random

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What is to be done when, one thing at a time: handshakes, time-outs, detection of the dead.</summary>
+/// <summary>Runs the in-memory network's timed actions one at a time: handshakes, timeouts and failure detection.</summary>
 internal sealed class Agenda : IDeliverTo<Action>
 {
     private readonly DeliveryQueue<Action> _queue;

@@ -3,24 +3,24 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>A hub, as an in-memory connection needs it. Shaped so that a few lines join it to the real hub.</summary>
+/// <summary>The hub side of in-memory signaling. A thin adapter connects it to the real hub.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemoryHub
 {
     /// <summary>A client has connected.</summary>
     /// <param name="peerId">The query's <c>peerId</c>.</param>
-    /// <param name="socket">The way back to the client.</param>
+    /// <param name="socket">The socket for sending to the client.</param>
     IMemoryHubSession Open(string? peerId, IMemoryHubSocket socket);
 
-    /// <summary>What it lists. Completes on the clock's own thread.</summary>
+    /// <summary>Lists the hub's networks. Completes on the clock's own thread.</summary>
     Task<ImmutableArray<NetworkListing>> ListNetworksAsync();
 }
 
-/// <summary>What the hub gives for a connection: it takes what the client sends. Calls come one at a time, in order.</summary>
+/// <summary>The hub's handler for one client connection. Calls are sequential and in order.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemoryHubSession
 {
-    /// <summary>A message; the next one waits until this one was taken.</summary>
+    /// <summary>Handles a message. The next one is delivered after the returned task completes.</summary>
     ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary);
 
     /// <summary>A sign of life: a pong, or any byte.</summary>
@@ -34,7 +34,7 @@ public interface IMemoryHubSession
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMemoryHubSocket
 {
-    /// <summary>Text for logs: an address that the test network made up.</summary>
+    /// <summary>A synthetic client address, for logs.</summary>
     string? RemoteAddress { get; }
 
     /// <summary>Bytes under way to the client.</summary>
@@ -43,7 +43,7 @@ public interface IMemoryHubSocket
     /// <summary>Queues one text message for the client.</summary>
     SendOutcome TrySend(ReadOnlyMemory<byte> utf8);
 
-    /// <summary>Asks for a sign of life; an intact client gives one after a round trip.</summary>
+    /// <summary>Sends a ping; a healthy client responds after one round trip.</summary>
     void Ping();
 
     /// <summary>Closes after what was queued.</summary>

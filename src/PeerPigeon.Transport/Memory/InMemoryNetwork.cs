@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Links between peers of one process, with faults drawn from a seed. Everything is delivered by timers of the clock that
-/// the caller passes in: under a virtual clock the same seed and the same calls give the same deliveries.
+/// A simulated network for links between peers in one process, with seeded fault injection. All deliveries run on timers of the given clock, so with
+/// a virtual clock the same seed and the same calls produce the same deliveries.
 /// </summary>
 /// <remarks>
 /// A link across a partition loses frames at once and ends on both sides after <see cref="InMemoryNetworkOptions.DetectionTime"/>;
@@ -20,10 +20,10 @@ public sealed class InMemoryNetwork
     private volatile HashSet<(PeerId, PeerId)> _unlinkable = [];
     private volatile InMemoryNetworkOptions _options;
 
-    /// <summary>A network without peers.</summary>
+    /// <summary>Creates an empty network.</summary>
     /// <param name="time">Drives every delivery and time-out.</param>
     /// <param name="seed">Decides latencies and faults.</param>
-    /// <param name="options">How it behaves at first; null for the defaults.</param>
+    /// <param name="options">The initial options; null for the defaults.</param>
     public InMemoryNetwork(TimeProvider time, ulong seed, InMemoryNetworkOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(time);
@@ -34,14 +34,14 @@ public sealed class InMemoryNetwork
         _options = options ?? new();
     }
 
-    /// <summary>How the network behaves from now on; what is under way keeps the time drawn for it.</summary>
+    /// <summary>The current options. Frames already in flight keep their delivery time.</summary>
     public InMemoryNetworkOptions Options
     {
         get => _options;
         set => _options = value ?? throw new ArgumentNullException(nameof(value));
     }
 
-    /// <summary>What happened so far.</summary>
+    /// <summary>Counters of traffic and injected faults.</summary>
     public InMemoryNetworkCounters Counters { get; } = new();
 
     internal MemoryClock Clock { get; }
@@ -53,17 +53,18 @@ public sealed class InMemoryNetwork
     internal ulong Seed { get; }
 
     /// <summary>
-    /// A transport for one peer. Disposing it closes the peer's links; after <see cref="Crash"/> a new one is the restarted peer's.
+    /// Creates a transport for one peer. Disposing it closes the peer's links. After <see cref="Crash"/>, create a new one to simulate a restart.
     /// </summary>
     /// <param name="self">The peer.</param>
-    /// <param name="namesAttempts">Whether its offers name their attempt; those of a 1.1.3 peer do not, and by that it is told apart.</param>
+    /// <param name="namesAttempts">Whether its offers carry an attempt id. Pass false to simulate a 1.1.3 peer, which is recognized by the missing
+    /// id.</param>
     public ILinkTransport CreateTransport(PeerId self, bool namesAttempts = true) => new MemoryTransport(this, self, namesAttempts);
 
-    /// <summary>Puts a peer behind a line of limited rate, which all of its links share. Frames sent from now on pass it.</summary>
+    /// <summary>Limits a peer's bandwidth, shared by all of its links. Applies to frames sent from now on.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="upBytesPerSecond">The rate at which it sends; null: unlimited.</param>
     /// <param name="downBytesPerSecond">The rate at which it receives; null: unlimited.</param>
-    /// <param name="bufferBytes">What the line's router queues in each direction. More waits at the sender.</param>
+    /// <param name="bufferBytes">The size of the simulated router's queue in each direction. Excess data waits at the sender.</param>
     public void LimitBandwidth(PeerId peer, long? upBytesPerSecond, long? downBytesPerSecond, long bufferBytes = 16_384)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(upBytesPerSecond ?? 1, 1, nameof(upBytesPerSecond));
@@ -74,7 +75,7 @@ public sealed class InMemoryNetwork
         MemoryLine? Line(long? rate) => rate is null ? null : new(rate.Value, bufferBytes);
     }
 
-    /// <summary>Passes a frame through the sender's line and the receiver's.</summary>
+    /// <summary>Applies the sender's upstream and the receiver's downstream bandwidth limit to a frame.</summary>
     /// <inheritdoc cref="MemoryLine.Pass" path="/returns" />
     internal (long SentAt, long PassedAt) Transmit(PeerId from, PeerId to, long bytes)
     {
@@ -101,17 +102,17 @@ public sealed class InMemoryNetwork
         Recheck();
     }
 
-    /// <summary>From now on the two cannot open a link (as behind two hostile NATs); one that is open stays.</summary>
+    /// <summary>Prevents two peers from opening a link, as if NAT traversal failed. An existing link stays open.</summary>
     public void ForbidLink(PeerId one, PeerId other) => ChangeUnlinkable(one, other, forbid: true);
 
-    /// <summary>Takes <see cref="ForbidLink"/> back.</summary>
+    /// <summary>Undoes <see cref="ForbidLink"/>.</summary>
     public void AllowLink(PeerId one, PeerId other) => ChangeUnlinkable(one, other, forbid: false);
 
     /// <summary>
-    /// The process behind a transport dies: its links and attempts say nothing more to anyone; what it had sent still
-    /// arrives; the others notice after <see cref="InMemoryNetworkOptions.DetectionTime"/>.
+    /// Simulates a process crash: the transport's links and attempts stop silently. Frames already sent still arrive, and remote peers detect the
+    /// failure after <see cref="InMemoryNetworkOptions.DetectionTime"/>.
     /// </summary>
-    /// <exception cref="ArgumentException">The transport is not one of this network.</exception>
+    /// <exception cref="ArgumentException">The transport was not created by this network.</exception>
     public void Crash(ILinkTransport transport)
     {
         if (transport is not MemoryTransport memory)

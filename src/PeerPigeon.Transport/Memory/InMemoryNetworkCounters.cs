@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What an in-memory network did so far, and every fault that it worked. Read at any time; values only grow.</summary>
+/// <summary>Cumulative counters of an in-memory network's traffic and injected faults. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InMemoryNetworkCounters
 {

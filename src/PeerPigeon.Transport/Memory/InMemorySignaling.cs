@@ -4,11 +4,10 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Connections between clients and hubs of one process, late and breakable by a seed. The counterpart of <see cref="InMemoryNetwork"/>.
+/// Simulated connections between clients and hubs in one process, with seeded latency and faults. The counterpart of <see cref="InMemoryNetwork"/>.
 /// </summary>
 /// <remarks>
-/// Connections complete on the clock's own thread, so under a virtual clock nothing leaves it. Members may be called from
-/// any thread.
+/// Connection tasks complete on the clock's thread, so with a virtual clock no work moves to the thread pool. Thread-safe.
 /// </remarks>
 public sealed class InMemorySignaling : ISignalingConnector
 {
@@ -19,7 +18,7 @@ public sealed class InMemorySignaling : ISignalingConnector
     private volatile InMemorySignalingOptions _options;
     private ulong _ordinal;
 
-    /// <summary>Without hubs yet.</summary>
+    /// <summary>Creates an instance without hubs.</summary>
     public InMemorySignaling(TimeProvider time, ulong seed, InMemorySignalingOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(time);
@@ -29,19 +28,19 @@ public sealed class InMemorySignaling : ISignalingConnector
         _options = options ?? new();
     }
 
-    /// <summary>How connections behave from now on.</summary>
+    /// <summary>The current latency and fault options.</summary>
     public InMemorySignalingOptions Options
     {
         get => _options;
         set => _options = value ?? throw new ArgumentNullException(nameof(value));
     }
 
-    /// <summary>What happened so far.</summary>
+    /// <summary>Counters of connections, messages and injected faults.</summary>
     public InMemorySignalingCounters Counters { get; } = new();
 
     internal Agenda Agenda { get; }
 
-    /// <summary>Puts a hub at an address; connections to any other address are refused. Replaces a hub that is there.</summary>
+    /// <summary>Registers a hub at an address, replacing any existing one. Connections to unregistered addresses are refused.</summary>
     public void Listen(Uri address, IMemoryHub hub)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -49,7 +48,7 @@ public sealed class InMemorySignaling : ISignalingConnector
         Agenda.Post(() => _hubs[address] = hub);
     }
 
-    /// <summary>Takes the hub at an address away: its connections break, new ones are refused.</summary>
+    /// <summary>Removes the hub at an address: its connections break, and new ones are refused.</summary>
     public void Stop(Uri address)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -63,17 +62,17 @@ public sealed class InMemorySignaling : ISignalingConnector
     /// <summary>Breaks every connection; both sides notice at once.</summary>
     public void CutAll() => Each(_ => true, c => c.Break("cut"));
 
-    /// <summary>The peer's process dies: it hears nothing more; hubs see its connections end.</summary>
+    /// <summary>Simulates a crash of the peer's process: it receives nothing more, and hubs see its connections close.</summary>
     public void Crash(PeerId peer) => Each(c => c.Self == peer, c => c.Crash(noticed: true));
 
-    /// <summary>The peer's machine vanishes: it hears nothing more, and hubs notice nothing until they ask for a sign of life.</summary>
+    /// <summary>Simulates the loss of the peer's machine: it receives nothing more, and hubs detect that only by pinging it.</summary>
     public void Vanish(PeerId peer) => Each(c => c.Self == peer, c => c.Crash(noticed: false));
 
     /// <inheritdoc />
     public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(hub);
-        // Continuations run where the clock fires: a hop to the pool would leave the seed's order.
+        // Continuations run inline on the clock's thread, because the thread pool would break determinism.
         var opened = new TaskCompletionSource<ISignalingConnection>();
         CancellationTokenRegistration registration = stop.Register(() => opened.TrySetCanceled(stop));
         Agenda.Post(() => Knock(hub, self, opened, registration));

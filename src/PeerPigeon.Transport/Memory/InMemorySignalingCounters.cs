@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What in-memory hub connections did so far. Read at any time; values only grow.</summary>
+/// <summary>Cumulative counters of in-memory hub connections. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InMemorySignalingCounters
 {

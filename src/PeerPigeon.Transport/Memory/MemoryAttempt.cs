@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>One side of an in-memory handshake. Everything but the flag runs on the network's agenda.</summary>
+/// <summary>One side of an in-memory link handshake. Except for Dispose, its state changes on the network's scheduler.</summary>
 internal sealed class MemoryAttempt(InMemoryNetwork network, MemoryTransport owner, LinkHandshake handshake, ILinkAttemptObserver observer)
     : ILinkAttempt
 {

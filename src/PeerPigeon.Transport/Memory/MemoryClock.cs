@@ -1,8 +1,8 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Whole milliseconds on the caller's clock. Deliveries fall on this grid, so that those which come together share a timer,
-/// and so that a real clock, whose timers know no fractions, is not asked again and again for the last one.
+/// The in-memory network's clock, in whole milliseconds. Rounding lets simultaneous deliveries share a timer, and keeps a real timer, which has
+/// millisecond resolution, from firing repeatedly for the last fraction.
 /// </summary>
 internal sealed class MemoryClock(TimeProvider time)
 {
@@ -10,7 +10,7 @@ internal sealed class MemoryClock(TimeProvider time)
 
     private long Ticks => time.GetElapsedTime(_origin).Ticks;
 
-    /// <summary>The first grid point that is not in the past.</summary>
+    /// <summary>The current time, rounded up to a whole millisecond.</summary>
     public long Now => Ceiling(Ticks);
 
     public bool IsDue(long due) => Ticks >= due * TimeSpan.TicksPerMillisecond;

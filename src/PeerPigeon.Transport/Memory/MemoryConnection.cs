@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>Both ends of a link, for the network's book-keeping; on the agenda alone.</summary>
+/// <summary>The network's record of both ends of an in-memory link. Used only on the network's scheduler.</summary>
 internal sealed class MemoryConnection(MemoryLink one, MemoryTransport ownerOfOne, MemoryLink other, MemoryTransport ownerOfOther)
 {
     private bool _isSevered;
@@ -21,7 +21,7 @@ internal sealed class MemoryConnection(MemoryLink one, MemoryTransport ownerOfOn
             ends.Add(other);
     }
 
-    /// <summary>Looks again at the partitions; one that outlasts the detection time ends both ends.</summary>
+    /// <summary>Re-evaluates the partitions. One that outlasts the detection time aborts both ends.</summary>
     public void Recheck(InMemoryNetwork network)
     {
         bool severed = network.Blocks(one.Local, one.Remote) || network.Blocks(one.Remote, one.Local);

@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// The handshakes of a network: offer and answer travel by way of the hub; when the answer is back at the offerer the two
-/// ends are joined here. Runs on the agenda alone, so one thing at a time.
+/// Tracks the link handshakes of an in-memory network. Offer and answer travel through the hub, and the two ends are connected when the answer
+/// reaches the offerer. Runs only on the network's scheduler, so it needs no lock.
 /// </summary>
 internal sealed class MemoryHandshakes(InMemoryNetwork network)
 {

@@ -54,7 +54,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
             _signaling.Agenda.After(_signaling.Options.CloseTimeout, () => _up.Break(reason));
     }
 
-    /// <summary>Both ends learn that the connection broke.</summary>
+    /// <summary>Aborts the connection and notifies both ends.</summary>
     public void Break(string reason)
     {
         Interlocked.Increment(ref _signaling.Counters.Broken);
@@ -62,7 +62,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
         _down.Break(reason);
     }
 
-    /// <summary>The client's process is gone. A hub learns of it at once (<paramref name="noticed"/>) or not at all.</summary>
+    /// <summary>Simulates a client crash. The hub is notified at once if <paramref name="noticed"/> is set, otherwise never.</summary>
     public void Crash(bool noticed)
     {
         _clientEnd.Stop();

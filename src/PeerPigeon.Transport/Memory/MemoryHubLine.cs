@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What travels between a client and a hub.</summary>
+/// <summary>A message or control frame in flight between a client and an in-memory hub.</summary>
 internal readonly record struct MemoryHubItem(MemoryHubItemKind Kind, ReadOnlyMemory<byte> Payload = default, int? Code = null, string Reason = "");
 
 internal enum MemoryHubItemKind
@@ -11,7 +11,7 @@ internal enum MemoryHubItemKind
     Closed,
 }
 
-/// <summary>One direction of a hub connection: ordered, late by a drawn time, bounded in bytes.</summary>
+/// <summary>One direction of an in-memory hub connection: ordered delivery with random latency and a byte limit.</summary>
 internal sealed class MemoryHubLine
 {
     private readonly InMemorySignaling _signaling;
@@ -31,7 +31,7 @@ internal sealed class MemoryHubLine
         _break = onBreak;
     }
 
-    /// <summary>Nothing passes and nothing is noticed any more, as when a cable is pulled.</summary>
+    /// <summary>Whether everything sent is silently dropped, as when a cable is pulled.</summary>
     public bool IsDead { get; set; }
 
     public long Pending => Interlocked.Read(ref _pending);
@@ -67,7 +67,7 @@ internal sealed class MemoryHubLine
         }
     }
 
-    /// <summary>A close, after everything sent before; false when one was sent before.</summary>
+    /// <summary>Queues a close after all earlier items; returns false if it was already closed.</summary>
     public bool Close(int? code, string reason)
     {
         lock (_gate)
@@ -80,7 +80,7 @@ internal sealed class MemoryHubLine
         }
     }
 
-    /// <summary>A break: what is under way is lost and the receiving end learns of it now.</summary>
+    /// <summary>Aborts: items in flight are lost, and the receiver is notified immediately.</summary>
     public void Break(string reason)
     {
         lock (_gate)

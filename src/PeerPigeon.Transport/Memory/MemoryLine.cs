@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>One direction of a peer's access line, which all of its in-memory links share. Frames pass it one after another.</summary>
+/// <summary>Simulates the bandwidth limit of one direction of a peer's access link. All of the peer's in-memory links share it.</summary>
 /// <param name="bytesPerSecond">Its rate.</param>
 /// <param name="bufferBytes">What its router queues. Links are reliable, so the rest waits at the sender, as TCP's unsent data does.</param>
 internal sealed class MemoryLine(long bytesPerSecond, long bufferBytes)

@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What is under way to one end of a link: a frame, or the news that the link is over.</summary>
+/// <summary>An item in flight to one end of an in-memory link: a frame or a close notification.</summary>
 internal readonly record struct MemoryItem(ReadOnlyMemory<byte> Payload, bool IsBinary, string? CloseReason);
 
-/// <summary>One end of an in-memory link: what is under way to it, and the chance that its own sending meets.</summary>
+/// <summary>One end of an in-memory link. It queues incoming frames, and applies random latency and faults to outgoing ones.</summary>
 internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
 {
     private readonly InMemoryNetwork _network;
@@ -78,7 +78,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
 
     public long BytesOut => Interlocked.Read(ref _bytesOut);
 
-    /// <summary>Told once, when this end is over.</summary>
+    /// <summary>Called once, when this end has closed.</summary>
     public Action? Finished { get; set; }
 
     bool IDeliverTo<MemoryItem>.CanTake =>
@@ -159,7 +159,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
         });
     }
 
-    /// <summary>Ends this end now; what was under way to it is dropped.</summary>
+    /// <summary>Closes this end immediately and drops the frames in flight to it.</summary>
     public void Abort(string reason)
     {
         if (_aborted || _finished)
@@ -171,7 +171,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
             Retire();
     }
 
-    /// <summary>The process behind this end is gone: it hears nothing more, and sends nothing more.</summary>
+    /// <summary>Simulates a process crash: this end stops sending and receiving.</summary>
     public void Crash()
     {
         if (_finished)
@@ -252,7 +252,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
             _unsentBytes -= _unsent.Dequeue().Cost;
     }
 
-    // The other end learns it as over a real network: it hears nothing, whether or not a partition is healed meanwhile.
+    // As on a real network, the remote end finds out by a timeout, even if a partition is healed in the meantime.
     private void GoSilent() =>
         _network.Agenda.After(_network.Options.DetectionTime, () => _remote.Abort($"nothing heard from {Local}"));
 

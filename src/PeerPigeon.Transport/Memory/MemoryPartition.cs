@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>One rule about who cannot reach whom; disposing it heals that much.</summary>
+/// <summary>A simulated network partition between two sets of peers. Disposing it removes the partition.</summary>
 internal sealed class MemoryPartition(InMemoryNetwork network, IEnumerable<PeerId> from, IEnumerable<PeerId>? to, bool bothWays) : IDisposable
 {
     private readonly FrozenSet<PeerId> _from = from.ToFrozenSet();

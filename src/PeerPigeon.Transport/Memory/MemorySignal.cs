@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The data of in-memory offers and answers; the members besides <c>type</c> are named as in a direct link's.</summary>
-/// <remarks>A legacy peer names no attempts: its offers carry theirs as <c>session</c>, as one does that stands in a description.</remarks>
+/// <summary>Builds and parses in-memory offers and answers. Fields other than <c>type</c> have the same names as for direct links.</summary>
+/// <remarks>A simulated legacy peer sends no <c>attempt</c> field. Its offers carry the id as <c>session</c>, like the session id in SDP.</remarks>
 internal static class MemorySignal
 {
     private const string OfferType = "memory-offer";
@@ -33,7 +33,7 @@ internal static class MemorySignal
     public static bool TryGetAttempt(RawJson data, [NotNullWhen(true)] out string? attempt) =>
         TryGetText(data, "attempt", out attempt) || TryGetText(data, "session", out attempt);
 
-    /// <summary>Whether an answer of whatever type declines, and with which words.</summary>
+    /// <summary>Whether an answer of any type declines the offer, and the reason.</summary>
     public static bool Declines(RawJson data, out string reason)
     {
         reason = TryGetText(data, "reason", out string? text) ? text : "no reason given";

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>One peer's door into an <see cref="InMemoryNetwork"/>.</summary>
+/// <summary>One peer's link transport in an <see cref="InMemoryNetwork"/>.</summary>
 internal sealed class MemoryTransport(InMemoryNetwork network, PeerId self, bool namesAttempts) : ILinkTransport
 {
     public const string KindName = "memory";
@@ -11,10 +11,10 @@ internal sealed class MemoryTransport(InMemoryNetwork network, PeerId self, bool
 
     public string Kind => KindName;
 
-    /// <summary>Whether its offers name their attempt, as only those of native peers do.</summary>
+    /// <summary>Whether its offers carry an attempt id, as only those of native peers do.</summary>
     public bool NamesAttempts => namesAttempts;
 
-    /// <summary>Disposed or crashed: its attempts hear nothing more.</summary>
+    /// <summary>Whether it was disposed or has crashed; its attempts then get no more callbacks.</summary>
     public bool IsGone
     {
         get => _isGone;

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Signatures of what members keep, whatever it is.</summary>
+/// <summary>Signing and verification shared by records and documents.</summary>
 internal static class ContentSignatures
 {
     private const int SignatureBytes = 64;
@@ -12,11 +12,11 @@ internal static class ContentSignatures
     /// <summary>This key's signature of some bytes.</summary>
     public static FrameSignature Make(IPeerKey key, byte[] signed) => new(key.PublicKey, Base64Url.EncodeToString(key.Sign(signed)));
 
-    /// <summary>What a signature proves. Without one nothing is computed.</summary>
+    /// <summary>Verifies a signature and returns what it proves about the writer. Costs nothing for unsigned content.</summary>
     /// <param name="verifier">Checks it.</param>
     /// <param name="signature">The signature; null: there is none.</param>
     /// <param name="signed">What it covers.</param>
-    /// <param name="writer">Who claims to have written it.</param>
+    /// <param name="writer">The claimed writer.</param>
     public static RecordProof Prove(ISignatureVerifier verifier, FrameSignature? signature, Func<byte[]> signed, PeerId writer)
     {
         if (signature is null)

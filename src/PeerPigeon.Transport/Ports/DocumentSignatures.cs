@@ -18,7 +18,7 @@ public static class DocumentSignatures
             : signed;
     }
 
-    /// <summary>What the entry's signature proves. Without one nothing is computed.</summary>
+    /// <summary>Verifies the entry's signature and returns what it proves. Costs nothing for an unsigned entry.</summary>
     public static RecordProof Prove(this ISignatureVerifier verifier, DocumentEntry entry)
     {
         ArgumentNullException.ThrowIfNull(verifier);

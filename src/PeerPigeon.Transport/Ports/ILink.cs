@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>What became of something given to be sent. Never an exception: a full queue and a closed link are everyday events.</summary>
+/// <summary>The result of a send. A full queue and a closed link are normal conditions, so they do not throw.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SendOutcome
 {
@@ -17,7 +17,7 @@ public enum SendOutcome
 }
 
 /// <summary>One frame to send: JSON text as UTF-8, or the binary frame that a text header announced.</summary>
-/// <param name="Payload">At most <see cref="ProtocolLimits.MaxFrameBytes"/>. Nobody writes to these bytes after they were given away.</param>
+/// <param name="Payload">At most <see cref="ProtocolLimits.MaxFrameBytes"/>. The bytes must not be modified after the send.</param>
 /// <param name="IsBinary">False for text.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LinkFrame(ReadOnlyMemory<byte> Payload, bool IsBinary);
@@ -25,12 +25,12 @@ public readonly record struct LinkFrame(ReadOnlyMemory<byte> Payload, bool IsBin
 /// <summary>One open, ordered, bidirectional channel to a remote peer, in exactly one network.</summary>
 /// <remarks>
 /// Members may be called from any thread. A link never calls its receiver from within one of its own members, so an owner
-/// may use it while handling a call. Whoever got it from <see cref="ILinkAttemptObserver.OnOpened"/> owns it and closes it.
+/// may use it while handling a callback. The observer that receives it in <see cref="ILinkAttemptObserver.OnOpened"/> owns it and must close it.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILink
 {
-    /// <summary>Our end.</summary>
+    /// <summary>The local peer's id.</summary>
     PeerId Local { get; }
 
     /// <summary>The other end, as named by the signalling handshake; <see cref="IsProven"/> says whether it also proved it.</summary>
@@ -45,7 +45,7 @@ public interface ILink
     /// <summary>Whether the remote proved, in this link's own handshake, the key whose hash is its id.</summary>
     bool IsProven { get; }
 
-    /// <summary>Whether what comes here is the remote's own: it is proven, and whoever carries the link can neither read nor change it.</summary>
+    /// <summary>Whether the link is authenticated and encrypted end to end, so that intermediaries can neither read nor modify it.</summary>
     bool IsSealed => false;
 
     /// <summary>Whether a hub or a TURN server relays the link now. It can change while the link is open.</summary>
@@ -73,7 +73,7 @@ public interface ILink
     long BytesOut { get; }
 
     /// <summary>Starts delivery. Frames that came before wait in the link, within its receive window.</summary>
-    /// <remarks>Start soon: a direct link that is not read answers no pings, and the remote gives it up within 15 s.</remarks>
+    /// <remarks>Call it promptly: a direct link that is not being read answers no pings, and the remote closes it within 15 s.</remarks>
     /// <exception cref="InvalidOperationException">Called a second time.</exception>
     void Start(ILinkReceiver receiver);
 

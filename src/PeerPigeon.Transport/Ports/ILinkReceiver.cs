@@ -1,18 +1,18 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>Takes what a link delivers. Calls come one at a time, in order, on the link's thread; an implementation must not block.</summary>
+/// <summary>Receives a link's frames. Calls are sequential, in order and on the link's thread; an implementation must not block.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkReceiver
 {
     /// <summary>A frame arrived. The receiver owns it from now on and releases it once it is done with it.</summary>
     void OnFrame(InboundFrame frame);
 
-    /// <summary>The link is gone, whoever ended it. Exactly once, after the last <see cref="OnFrame"/>.</summary>
-    /// <param name="reason">For logs; the remote may have chosen the words.</param>
+    /// <summary>The link was closed by either side. Called exactly once, after the last <see cref="OnFrame"/>.</summary>
+    /// <param name="reason">For logs; the text may come from the remote peer.</param>
     void OnClosed(string reason);
 }
 
-/// <summary>Hears that a frame's way has ended; the link that made the frame.</summary>
+/// <summary>Implemented by links, to be notified when a received frame is released.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFrameOwner
 {
@@ -21,8 +21,8 @@ public interface IFrameOwner
 }
 
 /// <summary>
-/// One frame that arrived. The link stops reading while more than its receive window is unreleased, so whoever ends the
-/// frame's way (delivered, forwarded, dropped) releases it.
+/// A received frame. The link stops reading while the unreleased bytes exceed its receive window, so the component that finally delivers, forwards or
+/// drops the frame must release it.
 /// </summary>
 /// <remarks>The payload stays valid and unchanged after release, so slices of it may be kept; release is about flow, not memory.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -30,10 +30,10 @@ public sealed class InboundFrame
 {
     private IFrameOwner? _owner;
 
-    /// <summary>Made by links.</summary>
-    /// <param name="payload">Bytes that nobody writes to any more.</param>
+    /// <summary>Creates a frame; called by link implementations.</summary>
+    /// <param name="payload">The bytes, which must not be modified afterwards.</param>
     /// <param name="isBinary">False for text.</param>
-    /// <param name="owner">Who counts unreleased bytes; null where nobody does.</param>
+    /// <param name="owner">The link that counts unreleased bytes; null if there is no flow control.</param>
     public InboundFrame(ReadOnlyMemory<byte> payload, bool isBinary, IFrameOwner? owner)
     {
         Payload = payload;

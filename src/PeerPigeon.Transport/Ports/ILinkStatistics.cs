@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What a link counts besides bytes, for links that count it. Read at any time; values only grow.</summary>
+/// <summary>Cumulative frame counters that some links provide. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkStatistics
 {

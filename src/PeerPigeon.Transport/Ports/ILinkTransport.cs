@@ -2,14 +2,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Between whom a link is to be made, and in which network. Everything that the handshake binds.</summary>
-/// <param name="Local">Our end.</param>
-/// <param name="Remote">The end that the hub's message came from or goes to.</param>
+/// <summary>The parameters of a link handshake: both peers, the network, and the authentication requirements.</summary>
+/// <param name="Local">The local peer's id.</param>
+/// <param name="Remote">The remote peer's id, as used in signaling through the hub.</param>
 /// <param name="Network">The network that the link will belong to.</param>
 /// <param name="Key">Proves <paramref name="Local"/>; null, or a key of another id, and the link is unproven to the remote.</param>
 /// <param name="RequireProof">The remote is known to hold the key behind its id (it announced signatures): without a proof it is refused.</param>
-/// <param name="Component">Member <c>component</c> of what is emitted: the smallest id that we know to be joined to us; null leaves it out.</param>
-/// <param name="Need">Member <c>need</c> of an offer: why a full peer should still take us; null leaves it out.</param>
+/// <param name="Component">The <c>component</c> field of the offer or answer: the smallest peer id in our connected component; null omits it.</param>
+/// <param name="Need">The <c>need</c> field of an offer: why a peer at its link limit should still accept; null omits it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkHandshake(
     PeerId Local,
@@ -27,21 +27,21 @@ public sealed record LinkHandshake(
     internal NatTraversal? Traversal { get; init; }
 }
 
-/// <summary>One kind of link. Shared by all meshes of a process; members may be called from any thread.</summary>
+/// <summary>Creates links of one kind. Shared by all meshes of a process; thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkTransport : IAsyncDisposable
 {
     /// <summary>The kind of its links, as in <see cref="ILink.Kind"/>.</summary>
     string Kind { get; }
 
-    /// <summary>Whether an offer's data is of this kind; looks at its form alone.</summary>
+    /// <summary>Whether an offer is for this kind of link. Only the offer's format is checked.</summary>
     bool Handles(RawJson offer);
 
     /// <summary>Begins a handshake as the side that offers (the greater id); emits the offer through the observer.</summary>
     ILinkAttempt Offer(LinkHandshake handshake, ILinkAttemptObserver observer);
 
     /// <summary>
-    /// Takes an offer up; emits the answer. A malformed offer ends in <see cref="ILinkAttemptObserver.OnFailed"/>, never in an exception.
+    /// Accepts an offer and emits the answer. A malformed offer ends in <see cref="ILinkAttemptObserver.OnFailed"/>, never in an exception.
     /// </summary>
     ILinkAttempt Answer(LinkHandshake handshake, RawJson offer, ILinkAttemptObserver observer);
 }
@@ -56,11 +56,11 @@ public interface ILinkAttempt : IDisposable
     /// </summary>
     void OnSignal(SignalKind kind, RawJson data);
 
-    // Dispose abandons the attempt: the observer hears nothing more, and a link that opened is closed. Whoever took the link lets go of the attempt.
+    // Dispose abandons the attempt: the observer gets no more calls, and an opened link is closed. Do not dispose it after taking the link.
 }
 
 /// <summary>
-/// Hears how an attempt goes. Calls come one at a time, from any thread, and never from within <see cref="ILinkTransport.Offer"/>,
+/// Receives the events of a link attempt. Calls are sequential, on any thread, and never from within <see cref="ILinkTransport.Offer"/>,
 /// <see cref="ILinkTransport.Answer"/>, <see cref="ILinkAttempt.OnSignal"/> or Dispose; an implementation must not block.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -69,9 +69,9 @@ public interface ILinkAttemptObserver
     /// <summary>Send this to the remote through the hub, in the handshake's network.</summary>
     void OnEmit(SignalKind kind, RawJson data);
 
-    /// <summary>The link stands; the observer owns it, starts it and closes it. Exactly one of this and <see cref="OnFailed"/>.</summary>
+    /// <summary>The link is open; the observer must start and close it. Either this or <see cref="OnFailed"/> is called, exactly once.</summary>
     void OnOpened(ILink link);
 
-    /// <summary>No link came of it. Nothing follows.</summary>
+    /// <summary>The attempt failed. No further calls follow.</summary>
     void OnFailed(string reason);
 }

@@ -17,10 +17,11 @@ public interface IPeerKey
     /// <returns>64 bytes: r, then s (IEEE P1363).</returns>
     byte[] Sign(ReadOnlySpan<byte> data);
 
-    /// <summary>A secret that the holders of two keys share: each finds it with the other's public key.</summary>
-    /// <param name="publicKey">The other's, as <see cref="PublicKey"/> has it; one's own gives a secret that nobody else knows.</param>
-    /// <param name="secret">At least 32 bytes; not a key yet (HKDF makes one).</param>
-    /// <returns>False: this key agrees on nothing, or the other is none.</returns>
+    /// <summary>Computes a shared secret with another key (key agreement).</summary>
+    /// <param name="publicKey">The other key, in the format of <see cref="PublicKey"/>. Passing this key's own gives a secret that only this peer
+    /// knows.</param>
+    /// <param name="secret">At least 32 bytes of raw key material; derive keys from it with HKDF.</param>
+    /// <returns>False if this key does not support key agreement, or the other key is invalid.</returns>
     bool TryAgree(string publicKey, [NotNullWhen(true)] out byte[]? secret)
     {
         secret = null;
@@ -28,7 +29,7 @@ public interface IPeerKey
     }
 }
 
-/// <summary>Checks what an <see cref="IPeerKey"/> signed. Safe for use from any thread; never throws on what a stranger sent.</summary>
+/// <summary>Verifies signatures made by an <see cref="IPeerKey"/>. Thread-safe; never throws on untrusted input.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignatureVerifier
 {
@@ -39,14 +40,14 @@ public interface ISignatureVerifier
     bool Verify(string publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature);
 
     /// <summary>Whether <paramref name="signature"/>, which the frame carries, was made with the key over the frame.</summary>
-    /// <remarks>Costs hashing the frame, and a curve operation; a verifier of many that get copies of one frame may know it from the first.</remarks>
+    /// <remarks>Costs a hash and a curve operation. A verifier shared by peers that receive the same frame may cache the result.</remarks>
     /// <param name="frame">What was signed.</param>
     /// <param name="publicKey">The key that the frame's signature names, as <see cref="Verify"/> takes it.</param>
     /// <param name="signature">The frame's signature, decoded.</param>
     bool VerifyFrame(GossipFrame frame, string publicKey, ReadOnlySpan<byte> signature) => Verify(publicKey, frame.SignedBytes(), signature);
 
-    /// <summary>As <see cref="Verify"/>, for what is asked again and again, since several frames share the signature.</summary>
-    /// <remarks>A verifier may remember what it found true.</remarks>
+    /// <summary>Like <see cref="Verify"/>, for a signature that several frames share and that is therefore checked repeatedly.</summary>
+    /// <remarks>A verifier may cache successful results.</remarks>
     /// <inheritdoc cref="Verify" path="/param" />
     bool VerifyShared(string publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) => Verify(publicKey, data, signature);
 

@@ -3,21 +3,21 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The way to a hub, as a client sees it.</summary>
+/// <summary>Opens client connections to hubs.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignalingConnector
 {
     /// <summary>Opens one connection; the caller owns it and closes it.</summary>
     /// <param name="hub">ws, wss, http or https; path and query are kept.</param>
     /// <param name="self">Goes into the query as <c>peerId</c>.</param>
-    /// <param name="stop">Gives up; the task is then cancelled.</param>
-    /// <exception cref="SignalingException">Unreachable, refused, or not there in time.</exception>
+    /// <param name="stop">Cancels the operation.</param>
+    /// <exception cref="SignalingException">The hub is unreachable, refuses, or times out.</exception>
     Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop);
 
     /// <summary>The networks that a hub lists, unlisted ones left out, by name. Needs no connection.</summary>
     /// <param name="hub">ws, wss, http or https; its path and query do not matter.</param>
-    /// <param name="stop">Gives up; the task is then cancelled.</param>
-    /// <exception cref="SignalingException">Unreachable, not there in time, or a hub that keeps no list, as 1.1.3's.</exception>
+    /// <param name="stop">Cancels the operation.</param>
+    /// <exception cref="SignalingException">The hub is unreachable, times out, or has no list, like a 1.1.3 hub.</exception>
     Task<ImmutableArray<NetworkListing>> ListNetworksAsync(Uri hub, CancellationToken stop);
 }
 
@@ -32,7 +32,7 @@ public interface ISignalingConnection
     /// <exception cref="InvalidOperationException">Called a second time.</exception>
     void Start(ISignalingReceiver receiver);
 
-    /// <summary>Queues one text message; never blocks. Nobody writes to the bytes afterwards.</summary>
+    /// <summary>Queues one text message; never blocks. The bytes must not be modified afterwards.</summary>
     SendOutcome TrySend(ReadOnlyMemory<byte> utf8);
 
     /// <summary>Flushes what was accepted, within a bounded time, and closes with code 1000. Further calls do nothing.</summary>
@@ -40,18 +40,18 @@ public interface ISignalingConnection
     void Close(string reason);
 }
 
-/// <summary>Takes what a hub sends. Calls come one at a time, in order; an implementation must not block.</summary>
+/// <summary>Receives a hub's messages. Calls are sequential and in order; an implementation must not block.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISignalingReceiver
 {
     /// <summary>A message arrived, text or binary: a hub may send JSON either way.</summary>
     /// <param name="utf8">Unchecked bytes that stay valid.</param>
-    /// <param name="release">To be called once when done; reading pauses while too much is unreleased. Null where nobody counts.</param>
+    /// <param name="release">Call it once when done; reading pauses while too many bytes are unreleased. Null if there is no flow control.</param>
     void OnMessage(ReadOnlyMemory<byte> utf8, Action? release);
 
     /// <summary>The connection is gone. Exactly once, after the last message.</summary>
     /// <param name="code">The close code, or null when there was no close frame.</param>
-    /// <param name="reason">For logs; the hub may have chosen the words.</param>
+    /// <param name="reason">For logs; the text may come from the hub.</param>
     void OnClosed(int? code, string reason);
 }
 
@@ -59,18 +59,18 @@ public interface ISignalingReceiver
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SignalingException : Exception
 {
-    /// <summary>With nothing to say.</summary>
+    /// <summary>Creates an exception without a message.</summary>
     public SignalingException()
     {
     }
 
-    /// <summary>With what happened.</summary>
+    /// <summary>Creates an exception with a message.</summary>
     public SignalingException(string message)
         : base(message)
     {
     }
 
-    /// <summary>With what happened and why.</summary>
+    /// <summary>Creates an exception with a message and its cause.</summary>
     public SignalingException(string message, Exception innerException)
         : base(message, innerException)
     {

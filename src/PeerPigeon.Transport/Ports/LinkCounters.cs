@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What links of one kind did in this process. Read at any time; values only grow, but for those that say "now".</summary>
+/// <summary>Counters for the links of one kind in this process. Thread-safe; cumulative unless described as a current value.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LinkCounters
 {
@@ -26,7 +26,7 @@ public abstract class LinkCounters
     /// <summary>Sends refused because a link was at its limit, of links that have ended; a live link counts its own.</summary>
     public long FullSends => Interlocked.Read(ref _fullSends);
 
-    /// <summary>Bounded places that are taken now: <see cref="TryEnter"/>.</summary>
+    /// <summary>The number of slots currently taken with <see cref="TryEnter"/>.</summary>
     private protected int InPlace => Volatile.Read(ref _inPlace);
 
     internal void Opened() => Interlocked.Increment(ref _opened);
@@ -39,7 +39,7 @@ public abstract class LinkCounters
 
     internal void Oversize() => Interlocked.Increment(ref _oversize);
 
-    /// <summary>Takes a place; false when <paramref name="bound"/> are taken already.</summary>
+    /// <summary>Takes a slot; false if <paramref name="bound"/> slots are already taken.</summary>
     internal bool TryEnter(int bound)
     {
         if (Interlocked.Increment(ref _inPlace) <= bound)

@@ -14,7 +14,7 @@ public static class RecordSignatures
         return record.With(ContentSignatures.Make(key, record.SignedBytes()));
     }
 
-    /// <summary>What the record's signature proves. Without one nothing is computed.</summary>
+    /// <summary>Verifies the record's signature and returns what it proves. Costs nothing for an unsigned record.</summary>
     public static RecordProof Prove(this ISignatureVerifier verifier, DhtRecord record)
     {
         ArgumentNullException.ThrowIfNull(verifier);

@@ -4,7 +4,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Which help of its hub a peer accepts.</summary>
+/// <summary>Which of its hub's NAT traversal services a peer uses.</summary>
 /// <param name="UsesRelay">Whether links may go through the hub's relay.</param>
 /// <param name="UsesIceServers">Whether to use the STUN and TURN servers that the hub names.</param>
 /// <param name="IsRelayOnly">Whether links must not use a direct path.</param>
@@ -29,7 +29,7 @@ internal sealed class NatTraversal : IDisposable
     /// <param name="self">The local peer.</param>
     /// <param name="endpoints">Its WebRTC endpoints; null if it has no links on our own stack.</param>
     /// <param name="connector">Reaches the relay.</param>
-    /// <param name="options">Which help it accepts.</param>
+    /// <param name="options">Which services it uses.</param>
     /// <param name="monitor">Reports changes of this machine's addresses.</param>
     /// <param name="time">Drives retries.</param>
     public NatTraversal(

@@ -11,8 +11,8 @@ namespace PeerPigeon.Transport;
 internal sealed record RelayFault(string Reason, bool IsFull);
 
 /// <summary>
-/// One peer's connection to the relay of its hub, for one network. It stands by while any link has a channel, so that a link whose direct
-/// path dies needs no handshake first. Channels outlive connections: they are bound again on the next one, also at another hub.
+/// One peer's connection to the relay of its hub, for one network. It stays open while any link has a channel, so that a link whose direct path fails
+/// needs no handshake first. Channels outlive connections: they are bound again on the next one, also at another hub.
 /// </summary>
 /// <remarks>
 /// The two peers of a link change hubs at different times. So the connection to the former hub stays open, and a channel sends through both hubs
@@ -83,7 +83,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     /// <summary>
     /// The connection may be dead, because TCP does not notice that an address changed. Unless the hub answers a ping soon, a new connection
-    /// is opened beside it, and replaces it once it stands.
+    /// is opened in parallel, and replaces it once it is established.
     /// </summary>
     /// <param name="hasNetworkChanged">Whether this machine's addresses changed, which also dooms a connection that is being opened.</param>
     public void Verify(bool hasNetworkChanged)

@@ -2,14 +2,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The addresses that follow from the URL of a hub.</summary>
+/// <summary>Derives the signaling, relay and HTTP URLs from a hub's URL.</summary>
 internal static class HubAddress
 {
     private const string Parameter = "peerId", Token = "access_token";
 
     /// <summary>
-    /// Where a hub may answer over HTTP for a page such as <c>networks</c>: under its own path, as behind a proxy, then
-    /// at the root, for a hub takes WebSockets on any path.
+    /// The candidate URLs of an HTTP page such as <c>networks</c>: first under the hub's path, as behind a proxy, then at the root, because a hub
+    /// accepts WebSockets on any path.
     /// </summary>
     public static IReadOnlyList<Uri> PagesOf(Uri hub, string page)
     {
@@ -17,7 +17,7 @@ internal static class HubAddress
         return path.Length == 0 ? [PageOf(hub, "", page)] : [PageOf(hub, path, page), PageOf(hub, "", page)];
     }
 
-    /// <summary>Keeps path and query, and sets the parameter: what stood there under its name goes.</summary>
+    /// <summary>The WebSocket URL with the <c>peerId</c> parameter set or replaced. The path and other parameters are kept.</summary>
     public static Uri WithPeer(Uri hub, PeerId self)
     {
         IEnumerable<string> others = hub.Query.TrimStart('?')
@@ -33,7 +33,7 @@ internal static class HubAddress
     /// <summary>Where the hub relays: the URL of a session with one more parameter, so that a proxy needs no rule of its own for it.</summary>
     public static Uri RelayOf(Uri hub, PeerId self) => new($"{WithPeer(hub, self).AbsoluteUri}&{RelayFrame.QueryParameter}=1");
 
-    /// <summary>The URL as logs and errors have it: they show that it has a token, but not which.</summary>
+    /// <summary>The URL for logs and errors, with the token's value redacted.</summary>
     public static string Shown(Uri hub) => WithoutToken(hub) is var bare && ReferenceEquals(bare, hub)
         ? hub.ToString()
         : $"{bare}{(bare.Query.Length > 0 ? '&' : '?')}{Token}=…";
@@ -46,7 +46,7 @@ internal static class HubAddress
         return kept.Length == pairs.Length ? hub : new UriBuilder(hub) { Query = string.Join('&', kept) }.Uri;
     }
 
-    // The query stays: what lets a caller pass a proxy may stand there.
+    // The query is kept, because it may hold credentials for a proxy.
     private static Uri PageOf(Uri hub, string path, string page) => new UriBuilder(WebSocketUpgrade.WithScheme(hub, secure: "https", plain: "http"))
     {
         UserName = "",

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Asks a hub over HTTP. Nothing of an answer is believed to be a hub's yet.</summary>
+/// <summary>An HTTP client for a hub's pages. It does not validate that the response comes from a hub.</summary>
 internal sealed class HubPages : IDisposable
 {
     private readonly HttpClient _http;
@@ -10,7 +10,7 @@ internal sealed class HubPages : IDisposable
     private readonly TimeProvider _time;
 
     /// <param name="maxBytes">The longest answer that is read.</param>
-    /// <param name="proxy">The way out; null for the environment's.</param>
+    /// <param name="proxy">The proxy; null for the environment's.</param>
     /// <param name="time">Drives time-outs.</param>
     public HubPages(int maxBytes, IWebProxy? proxy, TimeProvider time)
     {
@@ -24,17 +24,17 @@ internal sealed class HubPages : IDisposable
             PooledConnectionIdleTimeout = TimeSpan.Zero,
         })
         {
-            Timeout = Timeout.InfiniteTimeSpan,      // `_time` measures
+            Timeout = Timeout.InfiniteTimeSpan,      // timeouts use `_time`
             MaxResponseContentBufferSize = maxBytes,
         };
     }
 
-    /// <summary>What the hub answers for a page such as <c>networks</c>, whole, whatever its status.</summary>
+    /// <summary>Fetches a page such as <c>networks</c> and returns the buffered response, whatever its status.</summary>
     /// <param name="hub">The URL of the hub as users give it.</param>
     /// <param name="page">The last part of the path.</param>
-    /// <param name="patience">How long it may take.</param>
-    /// <param name="stop">Gives up.</param>
-    /// <param name="token">What the hub wants to see; null for nothing.</param>
+    /// <param name="patience">The request timeout.</param>
+    /// <param name="stop">Cancels the request.</param>
+    /// <param name="token">The bearer token; null for none.</param>
     /// <exception cref="SignalingException">There was no answer; the message says why.</exception>
     public async Task<HttpResponseMessage> GetAsync(Uri hub, string page, TimeSpan patience, CancellationToken stop, string? token = null)
     {
@@ -68,7 +68,7 @@ internal sealed class HubPages : IDisposable
                 return answer;
             }
 
-            // Whoever reads the error typed the first address.
+            // Report the first response, because that is the address the user typed.
             if (first is null)
                 first = answer;
             else
@@ -78,12 +78,12 @@ internal sealed class HubPages : IDisposable
         return first!;
     }
 
-    /// <summary>The address that gave an answer, and by which way; for errors about it.</summary>
+    /// <summary>The URL of a response and the proxy that was used, for error messages.</summary>
     public string Describe(HttpResponseMessage answer) => answer.RequestMessage?.RequestUri is { } url ? Shown(url) + _proxy.On(url) : "it";
 
     public void Dispose() => _http.Dispose();
 
-    // A query may hold what lets its owner pass.
+    // The query may hold credentials.
     private static string Shown(Uri url) => url.GetLeftPart(UriPartial.Path);
 
     private static bool IsElsewhere(HttpResponseMessage answer) =>

@@ -1,12 +1,12 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>The token of a hub, or several, for each connection anew, since tokens end.</summary>
-/// <param name="owners">The hubs that may see it; none: each that a peer is told to connect to.</param>
-/// <param name="read">Gives it.</param>
+/// <summary>Provides the access token for one or more hubs. It is read again for each connection, because tokens expire.</summary>
+/// <param name="owners">The hubs that may receive the token; if empty, every hub that the peer connects to.</param>
+/// <param name="read">Returns the current token.</param>
 internal sealed class HubTokenSource(IReadOnlyCollection<Uri> owners, Func<CancellationToken, ValueTask<string?>> read)
 {
     /// <summary>The token for a hub; null: there is none, or it is another hub's.</summary>
-    /// <exception cref="SignalingException">It fits in no header. Not a word of it is repeated.</exception>
+    /// <exception cref="SignalingException">The token is not a valid header value. The message does not quote it.</exception>
     public async ValueTask<string?> ReadAsync(Uri hub, CancellationToken stop)
     {
         if (owners.Count > 0 && !owners.Any(owner => IsSame(owner, hub)))
@@ -17,7 +17,7 @@ internal sealed class HubTokenSource(IReadOnlyCollection<Uri> owners, Func<Cance
             : throw new SignalingException($"the token for hub {hub.IdnHost} is empty, or has blanks or characters beyond ASCII; give the hub's token as it is");
     }
 
-    // A connection without TLS is another place: whoever listens there would get the token.
+    // TLS and plaintext count as different origins, because an eavesdropper would get the token.
     private static bool IsSame(Uri one, Uri other) =>
         one.IdnHost.Equals(other.IdnHost, StringComparison.OrdinalIgnoreCase) && one.Port == other.Port && IsSecure(one) == IsSecure(other);
 

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>How hub connections behave.</summary>
+/// <summary>Timeouts and limits of hub connections.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebSocketSignalingOptions
 {
@@ -18,7 +18,7 @@ public sealed record WebSocketSignalingOptions
     /// <summary>How often a silent hub is pinged. Default 5 s.</summary>
     public TimeSpan KeepAliveInterval { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long it may take to answer. Default 7 s.</summary>
+    /// <summary>How long to wait for a pong. Default 7 s.</summary>
     public TimeSpan KeepAliveTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
     /// <summary>The largest message either way, in bytes. Default 1 MiB.</summary>
@@ -36,7 +36,7 @@ public sealed record WebSocketSignalingOptions
     /// <summary>The longest list that is read, in bytes. Default 8 MiB: a native hub knows 10,000 networks at most by default.</summary>
     public int MaxListBytes { get; init; } = 8 << 20;
 
-    /// <summary>The way out; null for what the environment names.</summary>
+    /// <summary>The proxy; null for the environment's.</summary>
     internal IWebProxy? Proxy { get; init; }
 
     internal SocketChannelLimits Limits => new(MaxMessageBytes, SendLimit, ReceiveWindow, CloseTimeout);
@@ -56,7 +56,7 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     private readonly HttpMessageInvoker _http;
     private readonly HubListReader _lists;
 
-    /// <summary>Connects nowhere yet.</summary>
+    /// <summary>Creates a connector; no connection is opened yet.</summary>
     /// <param name="options">Bounds; null for the defaults.</param>
     /// <param name="time">Drives time-outs; null for the system's.</param>
     public WebSocketSignalingConnector(WebSocketSignalingOptions? options = null, TimeProvider? time = null)
@@ -74,9 +74,9 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     /// <inheritdoc />
     public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => ConnectAsync(hub, self, null, stop);
 
-    /// <summary>The same connector for somebody who has a hub's token, which goes into the header <c>Authorization</c>. Never logged.</summary>
-    /// <param name="hubs">Whose token it is: no others get it. Empty: each hub that is connected to.</param>
-    /// <param name="token">Asked before each connection, since tokens end; null for none.</param>
+    /// <summary>Returns a connector that sends a bearer token in the <c>Authorization</c> header. The token is never logged.</summary>
+    /// <param name="hubs">The only hubs that receive the token. If empty, every hub does.</param>
+    /// <param name="token">Called before each connection, because tokens expire; it returns null for no token.</param>
     public ISignalingConnector WithToken(IReadOnlyCollection<Uri> hubs, Func<CancellationToken, ValueTask<string?>> token)
     {
         ArgumentNullException.ThrowIfNull(hubs);
@@ -131,21 +131,21 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
         return await _lists.ReadAsync(hub, tokens is null ? null : await tokens.ReadAsync(hub, stop), stop);
     }
 
-    /// <summary>The URL of a hub for logs and errors: the value of <c>access_token</c>, with which browsers pass, is left out.</summary>
+    /// <summary>The URL of a hub for logs and errors, with the value of <c>access_token</c> (which browsers use to authenticate) redacted.</summary>
     public static string Describe(Uri hub)
     {
         ArgumentNullException.ThrowIfNull(hub);
         return HubAddress.Shown(hub);
     }
 
-    /// <summary>Connections that are open stay open.</summary>
+    /// <summary>Releases the HTTP clients. Open connections stay open.</summary>
     public void Dispose()
     {
         _http.Dispose();
         _lists.Dispose();
     }
 
-    // A peer names the hub itself, and of a fault the innermost cause alone.
+    // The inner exception holds only the cause, because a peer reports the hub's name itself and shows the innermost message.
     private static SignalingException Unreachable(Uri hub, string cause, HttpStatusCode? status = null) => new(
         $"hub {HubAddress.Shown(hub)} cannot be reached: {cause}",
         new IOException(cause, status is null ? null : new HttpRequestException(cause, inner: null, status)));

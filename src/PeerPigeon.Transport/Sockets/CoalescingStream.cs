@@ -3,12 +3,12 @@ using System.Buffers;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Sits between a WebSocket, which writes and flushes frame by frame and reads header by header, and the network, where
-/// every call is a system call: small frames are written together, and one read serves many.
+/// A buffering stream under a WebSocket that reduces system calls. The WebSocket flushes every frame and reads every header separately; this stream
+/// writes small frames together and serves many frames from one read.
 /// </summary>
 /// <remarks>
-/// The WebSocket serialises its writes, pings included. While <see cref="HoldBack"/> is set flushes are swallowed; whoever
-/// sets it promises another frame, whose flush then carries all. A WebSocket whose keep-alive fails disposes the stream
+/// The WebSocket serialises its writes, pings included. While <see cref="HoldBack"/> is set, flushes are ignored; the caller must then send another
+/// frame, whose flush writes everything. A WebSocket whose keep-alive fails disposes the stream
 /// under a pending read; disposing Kestrel's stream does not end that read, aborting its request does.
 /// </remarks>
 internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
@@ -32,10 +32,10 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
         set => _holdBack = value;
     }
 
-    /// <summary>The closing handshake is done: disposing now ends the connection in good order, what was written still goes out.</summary>
+    /// <summary>Marks the closing handshake as complete, so that disposing closes gracefully and written data is still sent.</summary>
     public void Finish() => _isOver = true;
 
-    /// <summary>Cuts the connection, whatever state it is in.</summary>
+    /// <summary>Aborts the connection in any state.</summary>
     public void Abort()
     {
         _isOver = true;
@@ -45,7 +45,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
         }
         catch (ObjectDisposedException)
         {
-            // The request has ended, and its connection with it; a timer may come too late to cut anything.
+            // The request and its connection have already ended; a timer may fire that late.
         }
 
         Dispose();
@@ -123,8 +123,8 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
         return TakeBuffered(buffer);
     }
 
-    // A busy socket completes at once for ever, and its thread may be the one that reads other sockets too. Bytes are counted, not messages: the
-    // WebSocket reads pongs and empty fragments without end and shows none of them.
+    // A busy socket always completes synchronously, and its thread may serve other sockets too, so yield regularly. Count bytes, not messages: the
+    // WebSocket consumes any number of pongs and empty fragments without surfacing them.
     private async ValueTask<int> ReadInTurnAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         if (_readInTurn >= BytesPerTurn)

@@ -4,14 +4,15 @@ using System.Runtime.ExceptionServices;
 namespace PeerPigeon.Transport;
 
 /// <summary>
-/// Work that a thread sets going, and does itself right after what it is doing: to wake another thread often takes longer than the work.
+/// A thread-local work queue: work that a thread schedules runs on that thread right after its current work, because waking another thread often
+/// takes longer than the work itself.
 /// </summary>
 /// <remarks>
 /// <para>
-/// A thread has such a queue while it is within <see cref="Run{TState}"/>. Everything else goes to the thread pool, as usual: work that is added
-/// elsewhere, what is left after <see cref="MostTime"/>, and all of it while there is much to do. So other cores take their share.
+/// A thread has such a queue while it is inside <see cref="Run{TState}"/>. The thread pool gets all other work: items added outside of it, items left
+/// after <see cref="MostTime"/>, and all items under high load, so that other cores share the work.
 /// </para>
-/// <para>What is added must not wait for other work that was added: both may have one thread.</para>
+/// <para>A work item must not wait for another one, because both may run on the same thread.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LocalRunQueue
@@ -22,7 +23,7 @@ public sealed class LocalRunQueue
     private readonly TimeProvider _time;
     private long _lastRun;
 
-    /// <summary>Nothing is queued. Work of other instances is never mixed with that of this one.</summary>
+    /// <summary>Creates an empty queue. Its work is never mixed with that of other instances.</summary>
     /// <param name="time">Measures how long a thread keeps its work.</param>
     public LocalRunQueue(TimeProvider time)
     {
@@ -31,7 +32,7 @@ public sealed class LocalRunQueue
         _lastRun = time.GetTimestamp();
     }
 
-    /// <summary>The one of this process.</summary>
+    /// <summary>The process-wide instance.</summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "Threads live in real time.")]
     public static LocalRunQueue Shared { get; } = new(TimeProvider.System);
 
@@ -40,14 +41,14 @@ public sealed class LocalRunQueue
     public static TimeSpan MostTime { get; } = TimeSpan.FromMilliseconds(2);
 
     /// <summary>
-    /// There is much to do if the last <see cref="Run{TState}"/> began so long ago at most: 200 µs. Threads are awake then, and each finds more to do
-    /// at once if nothing is done too early: messages that share a signature, frames that share a system call.
+    /// The high-load threshold, 200 µs: if the previous <see cref="Run{TState}"/> began more recently, work goes to the thread pool. Its threads are
+    /// awake then, and deferring allows batching, such as messages that share a signature or frames that share a system call.
     /// </summary>
     public static TimeSpan Rush { get; } = TimeSpan.FromMicroseconds(200);
 
-    /// <summary>Runs something, and then what it added.</summary>
-    /// <param name="work">What to run. No lock may be held, since others run too.</param>
-    /// <param name="state">What it gets.</param>
+    /// <summary>Runs an action, and then the work items that it added.</summary>
+    /// <param name="work">The action. The caller must hold no lock, because other work runs too.</param>
+    /// <param name="state">The action's argument.</param>
     /// <typeparam name="TState">The type of <paramref name="state"/>.</typeparam>
     public void Run<TState>(Action<TState> work, TState state)
     {
@@ -65,7 +66,7 @@ public sealed class LocalRunQueue
             work(state);
     }
 
-    /// <summary>Runs it on this thread when that is done with what it does now, or on the thread pool.</summary>
+    /// <summary>Queues work to run on this thread after its current work, or else on the thread pool.</summary>
     /// <param name="work">Must not throw.</param>
     public void Add(IThreadPoolWorkItem work)
     {
@@ -74,10 +75,10 @@ public sealed class LocalRunQueue
     }
 
     /// <summary>
-    /// Runs it on this thread when that is done with what it does now, if this is within <see cref="Run{TState}"/> and there is time left.
+    /// Queues work to run on this thread after its current work, if the thread is inside <see cref="Run{TState}"/> and has time left.
     /// </summary>
     /// <param name="work">Must not throw.</param>
-    /// <returns>Whether it will run. False: it is the caller's still.</returns>
+    /// <returns>Whether it was queued. If false, the caller must schedule it.</returns>
     public bool TryAdd(IThreadPoolWorkItem work)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -87,7 +88,7 @@ public sealed class LocalRunQueue
         return true;
     }
 
-    /// <summary>As <see cref="Add"/>, for what is in no hurry: on this thread it waits for all other work, also for what is added later.</summary>
+    /// <summary>Like <see cref="Add"/>, with low priority: on this thread it runs after all other work, including work added later.</summary>
     /// <param name="work">Must not throw.</param>
     public void AddLast(IThreadPoolWorkItem work)
     {
@@ -160,7 +161,7 @@ public sealed class LocalRunQueue
             }
             catch (Exception fault)
             {
-                // It ends the process, as it would on the pool. Whoever set it going has nothing to do with it.
+                // Rethrow on the pool, which ends the process as usual. The caller that scheduled the work must not see the exception.
                 Pool(new Fault(ExceptionDispatchInfo.Capture(fault)));
             }
         }

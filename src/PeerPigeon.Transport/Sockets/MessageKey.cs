@@ -3,10 +3,12 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The key of one direction of a link (AES-128-GCM). Each message has the next number, so none can be left out, repeated or moved.</summary>
+/// <summary>
+/// The AES-128-GCM key of one direction of a link. The nonce is a message counter, so dropped, replayed or reordered messages are detected.
+/// </summary>
 /// <remarks>
-/// After <see cref="MessagesPerKey"/> messages both ends take the next key, so one key never encrypts more than is safe, and what was said before
-/// stays closed to whoever learns a key later.
+/// After <see cref="MessagesPerKey"/> messages both ends ratchet to the next key. That keeps each key within its safe usage limit, and a key that
+/// leaks later does not decrypt earlier messages.
 /// </remarks>
 internal sealed class MessageKey : IDisposable
 {
@@ -21,7 +23,7 @@ internal sealed class MessageKey : IDisposable
     private int _count;
 
     /// <summary>The first key of a direction.</summary>
-    /// <param name="secret">What both ends agreed on; 32 bytes.</param>
+    /// <param name="secret">The shared secret; 32 bytes.</param>
     /// <param name="direction">Tells the two directions apart.</param>
     public MessageKey(byte[] secret, ReadOnlySpan<byte> direction)
     {

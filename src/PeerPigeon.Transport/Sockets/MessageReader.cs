@@ -38,7 +38,7 @@ internal sealed class MessageReader(WebSocket socket, int maxBytes)
         }
     }
 
-    /// <summary>A copy of the message read last, of exactly its size, that nobody writes to again.</summary>
+    /// <summary>Returns a copy of the last message read, in a new array of exactly its size.</summary>
     public byte[] Take()
     {
         byte[] message = GC.AllocateUninitializedArray<byte>(_length);
@@ -47,7 +47,7 @@ internal sealed class MessageReader(WebSocket socket, int maxBytes)
         return message;
     }
 
-    /// <summary>What was sealed in the message read last.</summary>
+    /// <summary>Decrypts the last message read.</summary>
     /// <inheritdoc cref="MessageSeal.TryOpen" />
     public bool TryTake(MessageSeal seal, [NotNullWhen(true)] out byte[]? payload, out bool isBinary)
     {

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Encrypts what one end of a link sends, and opens what the other end sent. Each direction is used by one caller at a time.</summary>
+/// <summary>Encrypts and decrypts the messages of a direct link, with one key per direction. Each direction allows one caller at a time.</summary>
 /// <remarks>A sealed message is binary: 0 for text or 1 for binary, the encrypted bytes, and the tag over both.</remarks>
 internal sealed class MessageSeal(MessageKey ours, MessageKey theirs) : IDisposable
 {
@@ -22,8 +22,8 @@ internal sealed class MessageSeal(MessageKey ours, MessageKey theirs) : IDisposa
     }
 
     /// <summary>Opens the next message.</summary>
-    /// <param name="message">As it came.</param>
-    /// <param name="payload">What was sealed: bytes that nobody writes to again.</param>
+    /// <param name="message">The received message.</param>
+    /// <param name="payload">The plaintext, in a new array.</param>
     /// <param name="isBinary">Whether it was sent as binary.</param>
     /// <returns>False: it is not the next message that the other end sealed.</returns>
     public bool TryOpen(ReadOnlySpan<byte> message, [NotNullWhen(true)] out byte[]? payload, out bool isBinary)

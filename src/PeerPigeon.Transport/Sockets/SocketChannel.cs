@@ -8,8 +8,8 @@ namespace PeerPigeon.Transport;
 
 /// <summary>An open WebSocket with a bounded send queue, a receive window and no thread of its own while idle.</summary>
 /// <remarks>
-/// Senders enqueue without a lock; the first one sets a drain going on the pool, which writes until the queue is empty, so
-/// that frames which pile up meanwhile share a system call. One receive loop delivers, and alone ends the channel.
+/// Senders enqueue without a lock. The first one schedules a drain, which writes until the queue is empty, so frames that accumulate meanwhile share
+/// a system call. A single receive loop delivers messages, and only that loop ends the channel.
 /// </remarks>
 internal sealed class SocketChannel : IThreadPoolWorkItem
 {
@@ -47,12 +47,12 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     private long _framesOut;
     private long _fullSends;
 
-    /// <summary>Nothing is sent or read yet.</summary>
-    /// <param name="socket">Open.</param>
-    /// <param name="stream">Under the socket.</param>
-    /// <param name="limits">Bounds of queues, messages and times.</param>
-    /// <param name="time">For the times.</param>
-    /// <param name="seal">What both ends agreed to encrypt with; null: messages go as they are.</param>
+    /// <summary>Wraps an open socket; nothing is sent or read yet.</summary>
+    /// <param name="socket">The open WebSocket.</param>
+    /// <param name="stream">The WebSocket's underlying stream.</param>
+    /// <param name="limits">Queue sizes, message size and timeouts.</param>
+    /// <param name="time">Drives the timeouts.</param>
+    /// <param name="seal">The negotiated encryption; null sends plaintext.</param>
     public SocketChannel(WebSocket socket, CoalescingStream stream, SocketChannelLimits limits, TimeProvider time, MessageSeal? seal = null)
     {
         _socket = socket;
@@ -75,7 +75,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
     public long FullSends => Interlocked.Read(ref _fullSends);
 
-    /// <summary>Ends, never faulted, when the socket is disposed and the receiver was told.</summary>
+    /// <summary>Completes, never faulted, when the socket is disposed and the receiver has been notified.</summary>
     public Task Completion => _completion.Task;
 
     public void Start(ISocketReceiver receiver)
@@ -315,7 +315,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         return reason;
     }
 
-    /// <summary>Why we close. One object: the remote may close at the same moment, and must not be told half of it.</summary>
+    /// <summary>The local close code and reason. One object, so that a concurrent remote close never reads only one of them.</summary>
     private sealed record Farewell(int Code, string Reason);
 
     private sealed class NobodyListens : ISocketReceiver
@@ -324,12 +324,12 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
         public void OnMessage(ReadOnlyMemory<byte> payload, bool isBinary)
         {
-            // Nobody took the connection before it was closed; what comes in the closing moments is dropped within the window.
+            // The connection was closed before it was started; late messages are dropped, within the receive window.
         }
 
         public void OnClosed(int? code, string reason)
         {
-            // Whoever starts it later is told then.
+            // A receiver that starts it later is notified then.
         }
     }
 }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Transport;
 /// <param name="CloseTimeout">How long a close may take before the connection is cut.</param>
 internal sealed record SocketChannelLimits(int MaxMessageBytes, long SendLimit, long ReceiveWindow, TimeSpan CloseTimeout);
 
-/// <summary>Takes what a <see cref="SocketChannel"/> delivers, one call at a time.</summary>
+/// <summary>Receives the messages of a <see cref="SocketChannel"/>, one call at a time.</summary>
 internal interface ISocketReceiver
 {
     void OnMessage(ReadOnlyMemory<byte> payload, bool isBinary);

@@ -88,7 +88,7 @@ internal static class WebSocketUpgrade
         return Open(stream, () => Abort(context), isServer: true, keepAlive, keepAliveTimeout);
     }
 
-    // A link's last timer may fire when the server has ended the request already; nothing is left to cut then.
+    // A link's last timer may fire after the server has already ended the request.
     private static void Abort(HttpContext context)
     {
         try

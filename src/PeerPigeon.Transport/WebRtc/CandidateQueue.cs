@@ -18,7 +18,7 @@ internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
     {
         if (!IceCandidateData.TryRead(data, out IceCandidateData? candidate, out _))
             return;
-        // Empty means that no more come, which nobody waits for.
+        // An empty candidate is the end-of-candidates indication, which is not needed.
         if (candidate is { Candidate.Length: 0, Candidates.IsEmpty: true })
             return;
         lock (_gate)

@@ -6,7 +6,7 @@ namespace PeerPigeon.Transport;
 /// <summary>Makes and checks the proof in an offer or answer: a signature that binds the peer's key to its DTLS certificate.</summary>
 internal static class LinkProof
 {
-    /// <summary>Adds our proof, where we have a key that proves our id and the other side names its attempts, as native peers do.</summary>
+    /// <summary>Adds the local proof, if the local id is derived from a key and the description has an attempt id, as between native peers.</summary>
     public static SessionDescription Sign(
         SessionDescription description, LinkHandshake handshake, ReadOnlyMemory<byte> ours, ReadOnlyMemory<byte> theirs)
     {
@@ -18,14 +18,14 @@ internal static class LinkProof
         return description with { Key = key.PublicKey, Proof = Base64Url.EncodeToString(key.Sign(proof.SignedBytes())) };
     }
 
-    /// <summary>Whether the description proves that it is the remote's.</summary>
-    /// <param name="description">What came.</param>
-    /// <param name="handshake">Between whom.</param>
+    /// <summary>Verifies that a description was signed by the remote peer.</summary>
+    /// <param name="description">The received description.</param>
+    /// <param name="handshake">The expected peers and network.</param>
     /// <param name="theirs">The fingerprint that the description names.</param>
-    /// <param name="ours">Ours, if the description is an answer.</param>
-    /// <param name="attempt">The name of the attempt.</param>
+    /// <param name="ours">The local fingerprint, if the description is an answer.</param>
+    /// <param name="attempt">The attempt id.</param>
     /// <param name="verifier">Checks signatures.</param>
-    /// <param name="isProven">Whether it does; false without a fault where nothing was to be proved.</param>
+    /// <param name="isProven">Whether the proof is valid. It is also false, without a refusal, if an optional proof is absent.</param>
     /// <returns>Null, or why the handshake ends.</returns>
     public static WebRtcRefusal? Check(
         SessionDescription description,

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace PeerPigeon.Transport;
 
 /// <summary>A STUN or TURN server, written as RFC 7064 and RFC 7065 have it, with the TURN user before an <c>@</c>.</summary>
-/// <param name="IsTurn">Relays (TURN), rather than only telling addresses (STUN).</param>
+/// <param name="IsTurn">True for a TURN server, false for a STUN server.</param>
 /// <param name="Host">Name or address.</param>
 /// <param name="Port">Default 3478.</param>
 /// <param name="IsTcp">Whether the server is reached by TCP; TURN only.</param>
@@ -63,7 +63,7 @@ public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp
         return true;
     }
 
-    /// <summary>Without user and password, which stay out of logs.</summary>
+    /// <summary>The server's URL without credentials, safe for logs.</summary>
     public override string ToString() => Url(login: "");
 
     /// <summary>The text that <see cref="TryParse"/> reads, with user and password.</summary>

@@ -5,12 +5,12 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Links on our own WebRTC stack: one UDP socket per local peer.</summary>
+/// <summary>The built-in WebRTC stack, with one UDP socket per local peer.</summary>
 public sealed class RtcStack : IRtcStack
 {
     private readonly Dictionary<PeerId, PeerEndpoints> _peers = [];
     private readonly Lock _gate = new();
-    /// <summary>Bytes of one connection that may wait; links have a limit of their own, far below.</summary>
+    /// <summary>The send buffer limit of one connection. Links have their own, much lower limit.</summary>
     private const long SendLimit = 64L << 20;
 
     private readonly RtcOptions _options;
@@ -20,10 +20,10 @@ public sealed class RtcStack : IRtcStack
     private bool _isDisposed;
 
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
-    /// <param name="options">Of every endpoint; a fixed port is the first one's.</param>
+    /// <param name="options">The options for every endpoint; a fixed port applies only to the first.</param>
     /// <param name="time">Null for the system's.</param>
     /// <exception cref="OpenSslMissingException"><see cref="RtcStackOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
-    /// <exception cref="IOException">The address is taken, or not this machine's.</exception>
+    /// <exception cref="IOException">The address is in use or does not belong to this machine.</exception>
     public RtcStack(RtcStackOptions? options = null, TimeProvider? time = null)
     {
         options ??= new();
@@ -63,7 +63,7 @@ public sealed class RtcStack : IRtcStack
         return EndpointsOf(local).Create(observer, remote, roaming: null);
     }
 
-    /// <summary>Ends every connection, and says so to the other sides.</summary>
+    /// <summary>Closes every connection and notifies the remote peers.</summary>
     public async ValueTask DisposeAsync()
     {
         PeerEndpoints[] peers;

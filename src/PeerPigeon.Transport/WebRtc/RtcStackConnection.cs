@@ -69,7 +69,7 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
 
     void IPeerConnectionObserver.OnChannelOpen(DataChannel channel)
     {
-        // One link, one channel: whatever else the other side opens is not for us.
+        // A link uses one channel; close any other that the remote peer opens.
         if (_channel is not null)
         {
             channel.Close();

@@ -6,7 +6,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Where a stack listens and whom it asks for addresses; what every <see cref="IRtcStack"/> is made from.</summary>
+/// <summary>The bind address and ICE servers of an <see cref="IRtcStack"/>.</summary>
 public sealed record RtcStackOptions
 {
     /// <summary>Address of the one UDP socket that carries all links. Default every address of this machine, IPv4 and IPv6.</summary>
@@ -24,7 +24,9 @@ public sealed record RtcStackOptions
     /// <summary>The implementation of DTLS in the built-in stack. Default: OpenSSL where it loads, otherwise the managed one.</summary>
     public DtlsProvider Dtls { get; init; }
 
-    /// <summary>Told in words what no link can tell: a STUN or TURN server that does not answer, a fault of the stack. Any thread.</summary>
+    /// <summary>
+    /// Receives warnings that belong to no single link, such as an unresponsive STUN or TURN server or an internal error. Called on any thread.
+    /// </summary>
     public Action<string>? Trouble { get; init; }
 
     /// <summary>Whether no address of this machine is offered, so that every link is relayed.</summary>

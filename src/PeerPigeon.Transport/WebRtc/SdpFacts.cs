@@ -28,7 +28,7 @@ internal readonly record struct SdpFacts(byte[] Fingerprint, string[] Ufrags)
     /// <summary>Whether a candidate may belong to this description; one that names no fragment may.</summary>
     public bool Owns(string? ufrag) => ufrag is null || Ufrags.Length == 0 || Ufrags.Contains(ufrag, StringComparer.Ordinal);
 
-    /// <summary>The fragment that stands in a candidate line itself, as Chromium writes it.</summary>
+    /// <summary>The <c>ufrag</c> extension attribute of a candidate line, as Chromium writes it.</summary>
     public static string? UfragOf(string candidate)
     {
         string[] words = candidate.Split(' ', StringSplitOptions.RemoveEmptyEntries);
