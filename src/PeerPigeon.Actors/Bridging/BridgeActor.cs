@@ -8,11 +8,11 @@ namespace PeerPigeon.Actors;
 /// <summary>One end of a bridge: a mesh of this process.</summary>
 /// <param name="End">Its network and its id there.</param>
 /// <param name="Mesh">Its actor.</param>
-/// <param name="View">Where it shows what it hears.</param>
+/// <param name="View">Raises the messages that the mesh receives.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 {
-    /// <summary>The end that a mesh is, once it runs: its home network, and its id.</summary>
+    /// <summary>Creates the side for a mesh once it has started, from its home network and its id.</summary>
     public static async Task<BridgeSide> OfAsync(PeerPigeonMesh mesh)
     {
         ArgumentNullException.ThrowIfNull(mesh);
@@ -24,7 +24,10 @@ public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 /// Carries messages between two networks, each with a mesh of this process as a member (docs/networks.md, "What a bridge carries").
 /// </summary>
 /// <remarks>
-/// It decides nothing: <see cref="BridgePolicy"/> does. What it tells on, the other mesh re-originates under its own id. It ends with either mesh.
+/// <remarks>
+/// <see cref="BridgePolicy"/> makes all decisions. The other mesh republishes a forwarded message under its own id. The actor stops when either mesh
+/// stops.
+/// </remarks>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeActor : UntypedActor
@@ -39,7 +42,7 @@ public sealed class BridgeActor : UntypedActor
     private int _unanswered;
     private bool _warned;
 
-    /// <summary>Listens from its start on.</summary>
+    /// <summary>Creates the actor. It subscribes to both meshes when it starts.</summary>
     public BridgeActor(BridgeSide a, BridgeSide b, BridgeSettings settings, BridgeCounters counters)
     {
         _a = a;
@@ -66,7 +69,7 @@ public sealed class BridgeActor : UntypedActor
 
     private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the props for this actor.</summary>
     public static Props Props(BridgeSide a, BridgeSide b, BridgeSettings settings, BridgeCounters counters) =>
         ActorFactory<BridgeActor>.Props(() => new BridgeActor(a, b, settings, counters));
 

@@ -9,10 +9,10 @@ public sealed class BridgeCounters
     private readonly long[] _judged = new long[Enum.GetValues<BridgeVerdict>().Length];
     private long _failed;
 
-    /// <summary>Messages of which this became; <see cref="BridgeVerdict.Relay"/>: told on.</summary>
+    /// <summary>The number of messages with this verdict. <see cref="BridgeVerdict.Relay"/> counts forwarded messages.</summary>
     public long Of(BridgeVerdict verdict) => Interlocked.Read(ref _judged[(int)verdict]);
 
-    /// <summary>Messages told on that no link of the other network took.</summary>
+    /// <summary>Forwarded messages that no link of the destination network accepted.</summary>
     public long Failed => Interlocked.Read(ref _failed);
 
     internal void Count(BridgeVerdict verdict)

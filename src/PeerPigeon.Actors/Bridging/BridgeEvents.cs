@@ -3,26 +3,26 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a bridge did; published on the actor system's event stream.</summary>
+/// <summary>An event of a bridge, published on the actor system's event stream.</summary>
 public abstract record BridgeEvent
 {
     private BridgeEvent()
     {
     }
 
-    /// <summary>A message was told on.</summary>
-    /// <param name="From">Where it was heard.</param>
-    /// <param name="To">Where it was told.</param>
-    /// <param name="Trail">Its way.</param>
+    /// <summary>The bridge forwarded a message.</summary>
+    /// <param name="From">The source network.</param>
+    /// <param name="To">The destination network.</param>
+    /// <param name="Trail">The path that the message has taken across bridges.</param>
     public sealed record Relayed(NetworkName From, NetworkName To, BridgeTrail Trail) : BridgeEvent;
 
-    /// <summary>A message was heard and not told on.</summary>
-    /// <param name="From">Where it was heard.</param>
-    /// <param name="Reason">Why not; never <see cref="BridgeVerdict.Relay"/>.</param>
+    /// <summary>The bridge received a message and did not forward it.</summary>
+    /// <param name="From">The source network.</param>
+    /// <param name="Reason">Why it was dropped; never <see cref="BridgeVerdict.Relay"/>.</param>
     public sealed record Dropped(NetworkName From, BridgeVerdict Reason) : BridgeEvent;
 
-    /// <summary>A message was told on, and the other network did not take it.</summary>
+    /// <summary>The bridge forwarded a message, but publishing it in the destination network failed.</summary>
     /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
-    /// <param name="Message">Thing, value, bound, remedy.</param>
+    /// <param name="Message">A description of the error and how to fix it.</param>
     public sealed record Failed(string Code, string Message) : BridgeEvent;
 }

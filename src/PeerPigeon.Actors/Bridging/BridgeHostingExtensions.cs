@@ -4,15 +4,18 @@ using Akka.Hosting;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Puts bridges into a host's actor system.</summary>
+/// <summary>Extension methods that add bridges to a host's actor system.</summary>
 public static class BridgeHostingExtensions
 {
-    /// <summary>Joins two meshes of this host by a bridge, as <c>peerpigeon.bridge</c> says.</summary>
-    /// <remarks>Both must be strict, and have a key of their own (no given id), for what a bridge tells is signed.</remarks>
+    /// <summary>Connects two meshes of this host with a bridge, configured by <c>peerpigeon.bridge</c>.</summary>
+    /// <remarks>
+    /// Both meshes must have fallback to the global network disabled. Both need their own key rather than an assigned id, because a bridge signs the
+    /// messages it forwards.
+    /// </remarks>
     /// <param name="akka">The host's actor system.</param>
     /// <param name="meshA">The name under which <c>WithPeerPigeon</c> registered the mesh in network A.</param>
-    /// <param name="meshB">That of the mesh in network B.</param>
-    /// <exception cref="ConfigurationException">At start: a setting cannot be used, or a network has not granted.</exception>
+    /// <param name="meshB">The name of the mesh in network B.</param>
+    /// <exception cref="ConfigurationException">At startup: a setting is invalid, or a network has not granted the bridge.</exception>
     public static AkkaConfigurationBuilder WithPeerPigeonBridge(this AkkaConfigurationBuilder akka, string meshA, string meshB)
     {
         ArgumentNullException.ThrowIfNull(akka);

@@ -2,7 +2,9 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Makes an actor by a delegate. Akka.NET's own way takes an expression apart for each actor, which costs more than the actor.</summary>
+/// <summary>
+/// Creates actors from a delegate. Akka.NET's <c>Props.Create</c> parses an expression tree for each actor, which costs more than creating the actor.
+/// </summary>
 internal sealed class ActorFactory<TActor> : IIndirectActorProducer
     where TActor : ActorBase
 {

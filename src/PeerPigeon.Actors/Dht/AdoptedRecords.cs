@@ -3,12 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Records of legacy peers that native members hold from now on.</summary>
+/// <summary>Adopts records from legacy peers: stores them locally and replicates them to native members.</summary>
 internal sealed class AdoptedRecords(DhtCounters counters, DhtShards shards, RecordSpreading spreading)
 {
-    /// <summary>Keeps a record here and with its holders.</summary>
+    /// <summary>Stores a record locally and sends it to its holders.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="lookup">A walk to its key.</param>
+    /// <param name="lookup">A completed lookup of its key.</param>
     public void Adopt(DhtRecord record, Lookup lookup) => shards.Write(record, holder: null, written =>
     {
         if (written.Verdict != RecordVerdict.Accept)

@@ -4,26 +4,26 @@ using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Puts, gets and deletions of the application that are under way. Each has a number, and gets one answer.</summary>
+/// <summary>Tracks the application's pending put, get and delete calls. Each call has a number and gets exactly one reply.</summary>
 internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly Dictionary<long, IActorRef> _askers = [];
     private long _last;
 
-    /// <summary>Why no look-up can begin now.</summary>
+    /// <summary>The error for a call that cannot start because too many lookups are running.</summary>
     public Refused TooBusy => new(
         MeshErrors.Busy, $"{_settings.Lookups} look-ups (dht.lookup.at-once) are under way in network '{network}'; await some of them first");
 
-    /// <summary>Why nothing was found, though there may be something.</summary>
+    /// <summary>The error for a read that timed out, so the record may exist although it was not found.</summary>
     public Refused TooSlow => new(
         MeshErrors.Busy,
         $"the members of network '{network}' that would have the record did not all answer within {_settings.LookupTimeout.TotalSeconds:0.###} s "
         + "(dht.lookup.timeout); read it again later");
 
-    /// <summary>Begins a call.</summary>
-    /// <param name="asker">Who waits for the answer.</param>
-    /// <param name="start">Gets the call's number; false: there are too many look-ups.</param>
+    /// <summary>Starts a call.</summary>
+    /// <param name="asker">Receives the reply.</param>
+    /// <param name="start">Receives the call's number; returns false if too many lookups are running.</param>
     public void Begin(IActorRef asker, Func<long, bool> start)
     {
         long call = ++_last;
@@ -40,7 +40,7 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
         asker.Tell(answer);
     }
 
-    /// <summary>Nothing will be found or written any more: whoever waits is told.</summary>
+    /// <summary>Fails all pending calls, because the DHT is stopping.</summary>
     public void End()
     {
         foreach ((_, IActorRef asker) in _askers.OrderBy(pair => pair.Key))

@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Walks that no application waits for: renewals of records and of watches, and records that legacy neighbours store. Thousands may come together, so
-/// they take turns, on top of what the application may have under way.
+/// Queues lookups that no application call waits for: renewals of records and watches, and stores by legacy neighbours. Thousands may arrive at once,
+/// so their concurrency is limited, separately from the application's limit.
 /// </summary>
 internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups)
 {
@@ -12,19 +12,19 @@ internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups
 
     private readonly int _most = Math.Max(1, settings.Lookups / LookupsPerBackgroundWalk);
 
-    // At most one for each watch and each record of ours, and those that are adopted.
+    // At most one entry per watch, per own record and per record being adopted.
     private readonly Queue<(DhtKey Key, Func<bool> IsVain, Action<DhtSearch> Done)> _backlog = [];
     private int _underWay;
     private bool _isStarting;
 
-    /// <summary>Walks to a key when it is its turn, unless that is vain by then.</summary>
+    /// <summary>Queues a lookup. It is skipped if it is obsolete by the time it would start.</summary>
     public void Start(DhtKey key, Func<bool> isVain, Action<DhtSearch> done)
     {
         _backlog.Enqueue((key, isVain, done));
         StartNext();
     }
 
-    // A walk that asks nobody ends at once, and calls this again: the loop goes on instead.
+    // A lookup with no peers to query completes synchronously and re-enters this method; the outer loop continues instead.
     private void StartNext()
     {
         if (_isStarting)

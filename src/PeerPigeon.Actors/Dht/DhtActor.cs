@@ -7,11 +7,11 @@ using static PeerPigeon.Actors.DhtProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The DHT of one network on one mesh: routes keys to shards, runs look-ups, answers others (docs/records.md, "How a key is found").
+/// The DHT of one network on one mesh: routes keys to shards, runs lookups and serves other peers (docs/records.md, "How a key is found").
 /// </summary>
 /// <remarks>
-/// It lives below its network's actor and knows one network: a key of another one is never looked up, kept, answered or named. Walks and
-/// writes go on by callbacks, each run here, one at a time, when an answer comes or the time is over.
+/// It is a child of its network's actor and never looks up, stores, serves or mentions a key of another network. Lookups and writes continue through
+/// callbacks, which run on this actor when a response arrives or a timeout expires.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DhtActor : GuardedActor, IWithTimers
@@ -39,11 +39,11 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly DiskWarnings _disk;
     private LinkTable _links = LinkTable.Empty;
 
-    /// <summary>Starts knowing nobody.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="network">The one network whose records these are.</param>
-    /// <param name="router">Its router.</param>
-    /// <param name="members">Its membership; null: neighbours alone are known.</param>
+    /// <summary>Creates the actor with no known members.</summary>
+    /// <param name="mesh">The context of the local mesh.</param>
+    /// <param name="network">The network whose records it manages.</param>
+    /// <param name="router">The network's router.</param>
+    /// <param name="members">The network's membership actor; if null, only neighbours are known.</param>
     public DhtActor(MeshContext mesh, NetworkName network, IActorRef router, IActorRef? members)
     {
         (_mesh, _network, _router, _membership) = (mesh, network, router, members);
@@ -121,7 +121,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef router, IActorRef? members) =>
         ActorFactory<DhtActor>.Props(() => new DhtActor(mesh, network, router, members));
 
@@ -136,7 +136,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     }
 
     /// <inheritdoc />
-    /// <remarks>A shard that fails begins anew with what its store still has; the others go on.</remarks>
+    /// <remarks>A failed shard restarts with what its store still contains; the other shards are not affected.</remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(3, TimeSpan.FromMinutes(1), static _ => Directive.Restart);
 
     /// <inheritdoc />
@@ -144,7 +144,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     {
         _lookups.End();
         _calls.End();
-        // After a fault they are here again, and perhaps nowhere else.
+        // Keep in-memory records across a fault: they may be the only copies.
         if (_mesh.Ports.Records is MemoryRecordStorage memory && !HasFailed && !_mesh.Fault.IsSet)
             memory.Forget(_network);
     }
@@ -158,7 +158,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
 
     private IActorRef StartShard(int slice) => Context.Watch(Context.ActorOf(DhtShardActor.Props(_mesh, _network, slice), $"shard-{slice}"));
 
-    // Not before: a neighbour that says more than is handled here has to wait.
+    // Release only after handling, so that a neighbour that sends too fast gets backpressure.
     private void OnHeardOnLink(NetworkRouterProtocol.HeardOnLink heard)
     {
         try
@@ -200,7 +200,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         MeshLog.ShardLost.To(_log, slice, _network);
     }
 
-    // Whoever watches the key is told, here and elsewhere, and whoever else should hold the record gets it.
+    // Notifies local and remote watchers of the key, and schedules replication to the other holders.
     private void OnChanged(DhtShardProtocol.Changed changed)
     {
         _watched.OnChanged(changed.Record);

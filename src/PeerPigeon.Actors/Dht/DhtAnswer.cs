@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a member answered.</summary>
-/// <param name="Message">The answer.</param>
-/// <param name="Maker">Who is to blame for what is wrong in it; null: nobody that we know of.</param>
+/// <summary>A member's response to a DHT request.</summary>
+/// <param name="Message">The response.</param>
+/// <param name="Maker">The peer to penalize if the response is invalid; null if unknown.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct DhtAnswer(RecordMessage Message, PeerId? Maker);

@@ -34,7 +34,7 @@ public sealed class DhtCounters
     /// <summary>Look-ups ended.</summary>
     public long Lookups => Interlocked.Read(ref _lookups);
 
-    /// <summary>Of those, how many found something, tombstones included.</summary>
+    /// <summary>Lookups that found a record or a tombstone.</summary>
     public long Found => Interlocked.Read(ref _found);
 
     /// <summary>Hops of all look-ups together.</summary>
@@ -52,7 +52,7 @@ public sealed class DhtCounters
     /// <summary>Records that other holders took after a digest.</summary>
     public long Replicated => Interlocked.Read(ref _replicated);
 
-    /// <summary>Records let go because their holders have them.</summary>
+    /// <summary>Records dropped locally because their responsible holders have them.</summary>
     public long HandedOver => Interlocked.Read(ref _handedOver);
 
     /// <summary>Records adopted from legacy neighbours.</summary>
@@ -61,10 +61,10 @@ public sealed class DhtCounters
     /// <summary>Look-ups that found nothing with native members, so that legacy neighbours were asked.</summary>
     public long NeighboursAsked => Interlocked.Read(ref _askedTabs);
 
-    /// <summary>Requests that had to wait, as many as allowed were under way.</summary>
+    /// <summary>Requests that were queued because the concurrency limit was reached.</summary>
     public long PutOff => Interlocked.Read(ref _putOff);
 
-    /// <summary>Bytes of requests and answers that we sent, frames around them not counted.</summary>
+    /// <summary>Bytes of requests and responses sent, excluding the enclosing frames.</summary>
     public long BytesSent => Interlocked.Read(ref _bytes);
 
     /// <summary>Records refused for this reason.</summary>
@@ -102,13 +102,13 @@ public sealed class DhtCounters
     /// <summary>Gets of the application that were answered, with a value or with none.</summary>
     public long Read => Interlocked.Read(ref _read);
 
-    /// <summary>Of the gets, how many were answered with nothing.</summary>
+    /// <summary>Gets that found no value.</summary>
     public long ReadNothing => Interlocked.Read(ref _readNothing);
 
     /// <summary>Puts, gets and deletions of the application that failed.</summary>
     public long CommandsRefused => Interlocked.Read(ref _commandsRefused);
 
-    /// <summary>Questions to legacy neighbours by outcome: 0 something was found, 1 nothing was, 2 not all answered in time.</summary>
+    /// <summary>Queries to legacy neighbours by outcome: 0 found, 1 not found, 2 some neighbour timed out.</summary>
     internal long NeighbourAnswers(int outcome) => Interlocked.Read(ref _tabs[outcome]);
 
     internal void CountAnswered(object answer)

@@ -4,11 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The walk to a key: the nearest members are asked for the record and for whoever is nearer, until nobody is.</summary>
+/// <summary>
+/// Runs iterative lookups: queries the members nearest to a key for the record and for nearer members, until no nearer member is found.
+/// </summary>
 internal sealed class DhtLookups(
     MeshContext mesh, DhtMembers members, DhtShards shards, DhtRequests requests, RecordChecks checks, IActorClock clock, DhtTicks ticks) : IDhtWork
 {
-    /// <summary>Members that we name to others, and believe others to name.</summary>
+    /// <summary>The maximum number of nearer members that we send in a response or accept from one.</summary>
     public const int MostNamed = RecordMessage.MaxNearer / 2;
 
     private readonly DhtSettings _settings = mesh.Settings.Dht;
@@ -17,11 +19,11 @@ internal sealed class DhtLookups(
 
     public bool IsWaiting => _searches.Count > 0;
 
-    /// <summary>Walks to a key for the application, or for a legacy neighbour; false if too many such walks are under way.</summary>
+    /// <summary>Starts a lookup for the application or a legacy neighbour; returns false if too many are running.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="within">How long it may take.</param>
-    /// <param name="done">Gets what was found.</param>
-    /// <param name="asksEverybody">Also those who were silent a while ago.</param>
+    /// <param name="within">The timeout.</param>
+    /// <param name="done">Receives the result.</param>
+    /// <param name="asksEverybody">Whether to also query members that recently failed to respond.</param>
     public bool TryStart(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool asksEverybody = false)
     {
         if (_searches.Count - _inBackground >= _settings.Lookups)
@@ -34,7 +36,7 @@ internal sealed class DhtLookups(
         return true;
     }
 
-    /// <summary>Walks to a key for nobody who waits.</summary>
+    /// <summary>Starts a lookup that no caller is waiting for.</summary>
     public void StartInBackground(DhtKey key, Action<DhtSearch> done) =>
         Start(key, _settings.LookupTimeout, done, asksEverybody: false, isInBackground: true);
 
@@ -48,7 +50,7 @@ internal sealed class DhtLookups(
         }
     }
 
-    /// <summary>Nobody will answer any more.</summary>
+    /// <summary>Counts all running lookups as unsuccessful, because the DHT is stopping.</summary>
     public void End()
     {
         foreach (DhtSearch search in _searches)
@@ -127,7 +129,7 @@ internal sealed class DhtLookups(
         search.Done(search);
     }
 
-    // Whoever is responsible and has none, or an older one, is sent the best.
+    // Read repair: sends the best record to each responsible holder that has none or an older one.
     private void Repair(DhtSearch search, ProvenRecord best)
     {
         var near = new Holders(mesh.Self, search.Lookup.Nearest(DhtSettings.Replicas + 1));

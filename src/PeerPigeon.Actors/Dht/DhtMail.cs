@@ -4,18 +4,18 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Messages to other members about records. What one member is told within a moment goes out in one frame, if the member takes that.
+/// Sends DHT messages to other members. Messages to the same member are batched into one frame if the member supports batches.
 /// </summary>
 /// <remarks>
-/// A signature costs more than all else that a frame costs, and each frame has one. So messages wait for others while something is under way with
-/// the same member: answers until all that it asked at once are there, requests until it has answered those before (as Nagle's algorithm does for
-/// TCP, RFC 896). A message that is alone goes out at once. To a member that was asked several things at once, requests also wait for the answers of
-/// others: a record has several holders, and what is asked next depends on all of them.
+/// Each frame is signed, and the signature dominates its cost. So messages are delayed while an exchange with the same member is in progress:
+/// responses until all requests of its batch are answered, and requests until it has answered the earlier ones (like Nagle's algorithm in TCP, RFC
+/// 896). A single message is sent immediately. Requests to a member whose last batch had several requests also wait for the responses of other
+/// members, because a record has several holders and the next requests depend on all of them.
 /// </remarks>
-/// <param name="members">What each member understands.</param>
+/// <param name="members">Provides the capabilities of each member.</param>
 /// <param name="counters">Count bytes.</param>
 /// <param name="router">Sends the frames.</param>
-/// <param name="clock">Ends the waiting, and says when all that came before is handled.</param>
+/// <param name="clock">Limits the delay, and runs a callback after the messages already in the mailbox.</param>
 internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRef router, IActorClock clock)
 {
     private const int MostBytes = 64 * 1024;
@@ -24,17 +24,17 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
 
     private readonly SortedList<PeerId, Post> _posts = [];
     private bool _isSendingSoon;
-    private bool _isHoldingBack;        // requests that could go out, for the answers of others
+    private bool _isHoldingBack;        // requests that could be sent are waiting for the responses of other members
 
-    /// <summary>Asks a member something.</summary>
+    /// <summary>Sends a request to a member.</summary>
     public void Ask(PeerId to, RawJson request) => Send(to, request, isAnswer: false);
 
-    /// <summary>Answers a member, or tells it something that it does not answer.</summary>
+    /// <summary>Sends a response or a one-way notification to a member.</summary>
     public void Tell(PeerId to, RecordMessage message) => Send(to, message.Encode(), message.IsAnswer);
 
     /// <summary>Sends a member a message in a frame of its own.</summary>
     /// <param name="to">The member.</param>
-    /// <param name="message">What it is told.</param>
+    /// <param name="message">The message.</param>
     /// <param name="attempt">0: over the best next hop; greater: over another one, for a retry.</param>
     public void SendAlone(PeerId to, RawJson message, int attempt = 0)
     {
@@ -42,9 +42,9 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
         counters.CountBytes(message.Utf8.Length);
     }
 
-    /// <summary>A frame of a member came.</summary>
+    /// <summary>Handles the arrival of a frame from a member.</summary>
     /// <param name="from">The member.</param>
-    /// <param name="requests">How many answers it wants.</param>
+    /// <param name="requests">The number of requests in the frame that need a response.</param>
     public void OnFrame(PeerId from, int requests)
     {
         if (requests == 0 && !_posts.ContainsKey(from))
@@ -158,15 +158,15 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
         /// <summary>Answers that the member still waits for.</summary>
         public int Owed { get; set; }
 
-        /// <summary>Whether the member was asked something, and has said nothing since.</summary>
+        /// <summary>Whether a request was sent to the member and nothing has been received from it since.</summary>
         public bool IsAwaited { get; set; }
 
-        /// <summary>When it was asked last.</summary>
+        /// <summary>When the last request was sent.</summary>
         public DateTimeOffset AskedAt { get; private set; }
 
         public bool HasToWait => Owed > 0 || IsAwaited;
 
-        /// <summary>Whether there are requests for it, and there were several the last time.</summary>
+        /// <summary>Whether requests are queued and the previous batch had more than one.</summary>
         public bool IsAskedMuch => _requests > 0 && _lastRequests > 1;
 
         public void Add(RawJson message, bool isAnswer)
@@ -179,7 +179,7 @@ internal sealed class DhtMail(DhtMembers members, DhtCounters counters, IActorRe
                 _requests++;
         }
 
-        /// <summary>The messages were sent.</summary>
+        /// <summary>Resets the batch after it was sent.</summary>
         public void Clear(DateTimeOffset now)
         {
             if (_requests > 0)

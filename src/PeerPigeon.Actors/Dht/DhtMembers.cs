@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who is here, by the membership and by our links, and so who holds records.</summary>
-/// <param name="self">Who we are; we hold records.</param>
+/// <summary>Determines which peers hold records, from the membership and the current links.</summary>
+/// <param name="self">The local peer, which also holds records.</param>
 /// <param name="links">The current links. Neighbours hold records even if the membership has not reported them yet.</param>
 internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
 {
@@ -14,16 +14,16 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     private List<PeerId> _others = [];
     private Holders? _holders;
 
-    /// <summary>A member came, or began anew: it may hold nothing of what it held.</summary>
+    /// <summary>Raised when a member joins or restarts, so it may have lost its records.</summary>
     public event Action<PeerId>? Begun;
 
-    /// <summary>Others than before hold records.</summary>
+    /// <summary>Raised when the set of record holders changes.</summary>
     public event Action? HoldersChanged;
 
-    /// <summary>Who holds records. It is made when it is asked for: members come and go more often.</summary>
+    /// <summary>The peers that hold records. Built lazily, because membership changes more often than this is read.</summary>
     public Holders Holders => _holders ??= new(self, _others);
 
-    /// <summary>The membership says who is here.</summary>
+    /// <summary>Applies a new member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
     {
         (_known, _former) = (_former, _known);
@@ -38,7 +38,7 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
         Reckon();
     }
 
-    /// <summary>What a peer says that it understands; false if it is not known, or suspected.</summary>
+    /// <summary>Gets the capabilities that a peer advertises; false if the peer is unknown or suspected.</summary>
     public bool TryCapabilities(PeerId peer, out ImmutableArray<string> capabilities)
     {
         ImmutableArray<string>? found = links().Find(peer)?.Capabilities
@@ -47,7 +47,7 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
         return found is not null;
     }
 
-    /// <summary>Whether a peer is known to understand this.</summary>
+    /// <summary>Whether a peer is known to support a capability.</summary>
     public bool Takes(PeerId peer, string capability) =>
         TryCapabilities(peer, out ImmutableArray<string> capabilities) && capabilities.Contains(capability);
 

@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Requests to other members. A silent one is asked again over other first links, and nobody else can answer for it.</summary>
+/// <summary>Tracks requests to other members and retries unanswered ones over other next hops. Only the addressee can answer a request.</summary>
 /// <remarks>
-/// Each request has a number drawn by chance. So many are under way at once as are answered in time; the others wait, at most as many as all
-/// look-ups and transfers together may make.
+/// Each request has a random number. The concurrency window adapts to how many requests are answered in time. Further requests are queued; the limits
+/// on lookups and transfers bound that queue.
 /// </remarks>
 internal sealed class DhtRequests : IDhtWork
 {
@@ -21,17 +21,17 @@ internal sealed class DhtRequests : IDhtWork
     private readonly RequestWindow _window;
     private readonly Dictionary<long, Request> _sent = [];
     private readonly List<Request> _waiting = [];
-    private readonly List<(DateTimeOffset Due, Request Request)> _putOff = [];      // to members that are busy
+    private readonly List<(DateTimeOffset Due, Request Request)> _putOff = [];      // requests that a member answered with Busy
     private readonly Dictionary<PeerIdentity, DateTimeOffset> _unreachable = [];
-    private int _inTime;        // of those that were sent, the ones that nobody is late with
+    private int _inTime;        // sent requests that have not timed out yet
 
-    /// <summary>Nothing is asked.</summary>
-    /// <param name="mesh">Who asks.</param>
-    /// <param name="mail">Sends them.</param>
-    /// <param name="membership">Hears who does not answer; null: there is none.</param>
-    /// <param name="random">Draws their numbers.</param>
-    /// <param name="clock">The time.</param>
-    /// <param name="ticks">When somebody is late.</param>
+    /// <summary>Creates an empty request table.</summary>
+    /// <param name="mesh">The context of the local mesh.</param>
+    /// <param name="mail">Sends the requests.</param>
+    /// <param name="membership">Is notified of unresponsive members; may be null.</param>
+    /// <param name="random">Generates request numbers.</param>
+    /// <param name="clock">The clock.</param>
+    /// <param name="ticks">Triggers timeout checks.</param>
     public DhtRequests(MeshContext mesh, DhtMail mail, IActorRef? membership, Random random, IActorClock clock, DhtTicks ticks)
     {
         (_settings, _counters) = (mesh.Settings.Dht, mesh.Counters.Dht);
@@ -41,13 +41,13 @@ internal sealed class DhtRequests : IDhtWork
 
     public bool IsWaiting => _sent.Count > 0 || _putOff.Count > 0;
 
-    /// <summary>Asks a member, now or when fewer requests are under way.</summary>
+    /// <summary>Sends a request to a member, or queues it until the window has room.</summary>
     /// <param name="to">The member.</param>
-    /// <param name="request">Makes the request with its number.</param>
-    /// <param name="answered">Gets the answer.</param>
-    /// <param name="failed">There will be none.</param>
-    /// <param name="slowed">It takes longer than it should.</param>
-    /// <param name="isVain">Whether nobody wants to know any more, when its turn comes.</param>
+    /// <param name="request">Creates the request from its number.</param>
+    /// <param name="answered">Receives the response.</param>
+    /// <param name="failed">Called when no response will arrive.</param>
+    /// <param name="slowed">Called when the first attempt times out.</param>
+    /// <param name="isVain">Whether the request is no longer needed; checked just before sending.</param>
     public void Ask(
         PeerId to, Func<long, RecordMessage> request, Action<DhtAnswer> answered, Action failed, Action? slowed = null, Func<bool>? isVain = null)
     {
@@ -58,10 +58,10 @@ internal sealed class DhtRequests : IDhtWork
         _ticks.Start();
     }
 
-    /// <summary>Whether a member was asked this and has not answered yet.</summary>
+    /// <summary>Whether this response matches a pending request to that member.</summary>
     public bool Awaits(RecordMessage answer, PeerId from) => _sent.TryGetValue(answer.Request, out Request? request) && request.To.SameBytes(from);
 
-    /// <summary>An answer that is awaited came.</summary>
+    /// <summary>Handles the response to a pending request.</summary>
     public void OnAnswer(DhtAnswer answer)
     {
         if (!_sent.Remove(answer.Message.Request, out Request? request))
@@ -81,10 +81,10 @@ internal sealed class DhtRequests : IDhtWork
         SendWaiting();
     }
 
-    /// <summary>False: it left a request unanswered a while ago.</summary>
+    /// <summary>False if the peer recently left a request unanswered.</summary>
     public bool IsReachable(PeerId peer) => !_unreachable.TryGetValue(peer, out DateTimeOffset until) || until <= _clock.Now;
 
-    /// <summary>The link to a member ended, and what was under way there may be lost: the member is asked again, another way.</summary>
+    /// <summary>Resends pending requests to a member over another path, because they may have been lost with its link.</summary>
     public void OnLinkLost(PeerId peer)
     {
         foreach ((_, Request request) in Sent(request => request.Tries == 1 && request.To.SameBytes(peer)))
@@ -113,10 +113,10 @@ internal sealed class DhtRequests : IDhtWork
             _unreachable.Remove(peer);
     }
 
-    // In the order of their numbers, so that a seed decides what happens first.
+    // Ordered by request number, to keep seeded runs deterministic.
     private KeyValuePair<long, Request>[] Sent(Predicate<Request> isMeant) => [.. _sent.Where(pair => isMeant(pair.Value)).OrderBy(pair => pair.Key)];
 
-    // It is there, so it is not taken for gone; and it gets less to do.
+    // The member is busy but alive, so it is not suspected; the window shrinks instead.
     private void PutOff(Request request, RecordMessage.Busy busy)
     {
         DateTimeOffset now = _clock.Now;
@@ -172,11 +172,11 @@ internal sealed class DhtRequests : IDhtWork
         PeerId silent = request.To;
         _sent.Remove(number);
         if (IsReachable(silent))
-            _membership?.Tell(new MembersProtocol.Doubt(silent));     // once for all requests that it leaves unanswered
+            _membership?.Tell(new MembersProtocol.Doubt(silent));     // once for all of its unanswered requests
         _unreachable[silent] = now + _settings.Unreachable;
         request.Failed();
 
-        // What still waits to be sent to it would keep others waiting.
+        // Fail the requests still queued for this member, which would delay the others.
         Request[] vain = [.. _waiting.Where(waiting => waiting.To == silent)];
         _waiting.RemoveAll(waiting => waiting.To == silent);
         foreach (Request waiting in vain)
@@ -202,7 +202,7 @@ internal sealed class DhtRequests : IDhtWork
 
         public int Tries { get; set; }
 
-        /// <summary>When nobody waits for it any more, however often it was put off.</summary>
+        /// <summary>The overall deadline, however often the request is deferred.</summary>
         public DateTimeOffset Until { get; init; }
 
         public DateTimeOffset Due { get; set; }

@@ -3,13 +3,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One look-up and what it has seen.</summary>
-/// <param name="key">What is looked for.</param>
-/// <param name="lookup">Whom to ask next.</param>
-/// <param name="started">When it began.</param>
-/// <param name="until">When its time is over.</param>
-/// <param name="isInBackground">Whether no application waits for it.</param>
-/// <param name="done">Gets it when it is over.</param>
+/// <summary>The state of one lookup and the records it has found.</summary>
+/// <param name="key">The key being looked up.</param>
+/// <param name="lookup">Selects the members to query next.</param>
+/// <param name="started">The start time.</param>
+/// <param name="until">The deadline.</param>
+/// <param name="isInBackground">Whether no application call waits for it.</param>
+/// <param name="done">Called when it completes.</param>
 internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset started, DateTimeOffset until, bool isInBackground, Action<DhtSearch> done)
 {
     private RawJson _lastRead;
@@ -29,22 +29,22 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
 
     public bool IsOver { get; set; }
 
-    /// <summary>Whether time ran out before everybody who counts had answered.</summary>
+    /// <summary>Whether the deadline passed before all relevant members had responded.</summary>
     public bool IsCut { get; set; }
 
-    /// <summary>Whether members answered, and everybody who may hold the record did: so nobody near has a later one.</summary>
+    /// <summary>Whether at least one member and all possible holders responded, so no nearby member has a later record.</summary>
     public bool HasHeardEverybody => !IsCut && !lookup.MissedSomebody && lookup.LeftOut.IsEmpty && !lookup.Nearest(1).IsEmpty;
 
-    /// <summary>What we hold ourselves.</summary>
+    /// <summary>The locally stored record.</summary>
     public ProvenRecord? Own { get; private set; }
 
     /// <summary>The best so far; perhaps a tombstone.</summary>
     public ProvenRecord? Best { get; private set; }
 
-    /// <summary>What each of those who answered holds.</summary>
+    /// <summary>The mark of the record that each responding member holds.</summary>
     public Dictionary<PeerIdentity, UInt128> Seen { get; } = [];
 
-    /// <summary>This is what we hold ourselves.</summary>
+    /// <summary>Adds the locally stored record to the result.</summary>
     public void SeeOwn(ProvenRecord? held)
     {
         Own = held;
@@ -53,13 +53,13 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
         See(held);
     }
 
-    /// <summary>Somebody holds this.</summary>
+    /// <summary>Keeps a record if it is the best so far.</summary>
     public void See(ProvenRecord? record) => Best = RecordChecks.Better(Best, record);
 
-    /// <summary>A member holds this.</summary>
+    /// <summary>Adds a member's record to the result.</summary>
     /// <param name="peer">The member.</param>
     /// <param name="json">Its record.</param>
-    /// <param name="judge">Judges it, unless the last one had the same bytes: a signature that was checked once for them holds.</param>
+    /// <param name="judge">Validates the record. Skipped if the previous record had the same bytes, to avoid verifying the signature again.</param>
     public void See(PeerId peer, RawJson json, Func<RawJson, ProvenRecord?> judge)
     {
         if (_lastRead != json)

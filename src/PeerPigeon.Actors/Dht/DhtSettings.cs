@@ -3,20 +3,22 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors;
 
-/// <summary><c>peerpigeon.dht</c>.</summary>
+/// <summary>The settings under <c>peerpigeon.dht</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DhtSettings
 {
-    /// <summary>Members that hold a record beside its publisher; the same in every member, so it is no setting.</summary>
+    /// <summary>
+    /// The number of members that hold a record besides its publisher. It must be the same on every member, so it is not configurable.
+    /// </summary>
     public const int Replicas = 3;
 
-    /// <summary>How long a legacy peer may wait for our answer: it gives up after 5 s, and waits for its slowest neighbour.</summary>
+    /// <summary>The timeout of a lookup for a legacy peer, which gives up after 5 s and waits for its slowest neighbour.</summary>
     public static TimeSpan NeighbourPatience { get; } = TimeSpan.FromSeconds(3.3);
 
     /// <summary>Slices of the key space, an actor each.</summary>
     public required int Shards { get; init; }
 
-    /// <summary>How a look-up walks.</summary>
+    /// <summary>The parameters of iterative lookups.</summary>
     public required LookupRules Lookup { get; init; }
 
     /// <summary>How long a member has to answer before it is asked again over another next hop.</summary>
@@ -40,40 +42,40 @@ public sealed record DhtSettings
     /// <summary>Queries of one legacy neighbour under way at once.</summary>
     public required int NeighbourQueries { get; init; }
 
-    /// <summary>How long after a change of the members records are compared.</summary>
+    /// <summary>The delay between a membership change and the comparison of records.</summary>
     public required TimeSpan Settle { get; init; }
 
-    /// <summary>How often records are looked through without any change.</summary>
+    /// <summary>The interval between scans of all records when nothing changes.</summary>
     public required TimeSpan CheckInterval { get; init; }
 
-    /// <summary>How long it is believed that another member holds what it said it holds.</summary>
+    /// <summary>How long a member's confirmation that it holds a record stays valid.</summary>
     public required TimeSpan Believed { get; init; }
 
-    /// <summary>How often a publisher writes its records anew.</summary>
+    /// <summary>How often a publisher renews its records.</summary>
     public required TimeSpan Republish { get; init; }
 
     /// <summary>Exchanges of records under way at once.</summary>
     public required int Transfers { get; init; }
 
-    /// <summary>Bytes a second for them.</summary>
+    /// <summary>The rate limit for record transfers, in bytes per second.</summary>
     public required long TransferRate { get; init; }
 
     /// <summary>Bytes of records in one message.</summary>
     public required long BatchBytes { get; init; }
 
-    /// <summary>Requests of others taken per second and link.</summary>
+    /// <summary>Incoming requests accepted per second and link.</summary>
     public required int RequestsPerSecond { get; init; }
 
-    /// <summary>Requests of others taken at once per link.</summary>
+    /// <summary>The burst size for incoming requests per link.</summary>
     public required int RequestBurst { get; init; }
 
-    /// <summary>Keys that are watched: by this application, and in each shard by others.</summary>
+    /// <summary>The maximum number of keys watched by this application, and by other members in each shard.</summary>
     public required int Watches { get; init; }
 
-    /// <summary>Members that a holder tells of changes of one key; more learn of them when they renew their watch.</summary>
+    /// <summary>The maximum number of watchers that a holder notifies per key. Others see changes when they renew their watch.</summary>
     public required int Watchers { get; init; }
 
-    /// <summary>How long the holders of a watched key tell of changes before they are asked again.</summary>
+    /// <summary>How long holders send change notifications before a watch must be renewed.</summary>
     public required TimeSpan WatchLease { get; init; }
 
     /// <summary>Largest value.</summary>
@@ -82,7 +84,7 @@ public sealed record DhtSettings
     /// <summary>How much one shard holds.</summary>
     public required StoreBounds Store { get; init; }
 
-    /// <summary>What an acknowledged write on disk outlives.</summary>
+    /// <summary>The durability level of acknowledged writes on disk.</summary>
     public required DiskSync Sync { get; init; }
 
     /// <summary>How large the file in the state directory may become.</summary>

@@ -6,11 +6,11 @@ using static PeerPigeon.Actors.DhtShardProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The records of one slice of a network's key space.</summary>
+/// <summary>Stores the records of one slice of a network's key space.</summary>
 /// <remarks>Nothing is acknowledged before it is durable (<see cref="ShardCommits"/>).</remarks>
 internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 {
-    // Changed records that are looked at before their turn; more wait for the next look at all.
+    // The maximum number of changed records that are replicated early; the rest wait for the next full scan.
     private const int MostFresh = 4096;
 
     private readonly MeshContext _mesh;
@@ -95,7 +95,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         _commits = new(opened.Store, Self, Context.Parent);
         CountHeld();
         Become(Serving);
-        _commits.Flush();      // what had expired while nobody looked
+        _commits.Flush();      // commits the removal of records that expired while the store was closed
         Stash.UnstashAll();
     }
 
@@ -127,10 +127,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
         Context.Parent.Tell(written);
         if (verdict == RecordVerdict.Full)
-            Commits.Flush();      // it may be full of what a failing disk did not take, and the disk be well again
+            Commits.Flush();      // the store may be full of changes that a failing disk rejected, and the disk may have recovered
     }
 
-    // To check a signature is what a write costs; that of the very record that is held was checked before.
+    // Signature verification dominates the cost of a write, so skip it if the identical record is already stored.
     private ProvenRecord Prove(DhtRecord record, ProvenRecord? held) =>
         held is not null && held.Record.Fingerprint == record.Fingerprint && held.Record.Signature == record.Signature
             ? held

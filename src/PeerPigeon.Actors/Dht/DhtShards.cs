@@ -6,29 +6,29 @@ using static PeerPigeon.Actors.DhtShardProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The records that are held here. Each slice of the key space is with a shard, which starts when it is first needed.</summary>
-/// <remarks>A shard in memory that was never written to holds nothing, and needs no actor to say so.</remarks>
+/// <summary>Routes operations on local records to the shard actor for the key's slice, and starts shards on demand.</summary>
+/// <remarks>An in-memory shard that was never written to is empty, so reads do not start it.</remarks>
 /// <param name="slices">Slices of the key space.</param>
 /// <param name="start">Starts the actor of a slice.</param>
 internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
 {
     private readonly IActorRef?[] _started = new IActorRef?[slices];
 
-    /// <summary>What is enough to say of a record.</summary>
+    /// <summary>Returns the metadata that identifies a version of a record.</summary>
     public static RecordVersion VersionOf(ProvenRecord held) =>
         new(held.Record.StoredKey, held.Record.Key.Position, held.Record.Timestamp, held.Record.Publisher, held.Mark);
 
-    /// <summary>Whether nothing can be held here.</summary>
+    /// <summary>Whether no shard has started, so no records are stored here.</summary>
     public bool IsEmpty => Array.TrueForAll(_started, static shard => shard is null);
 
-    /// <summary>Starts all of them, as is needed where their records outlived an earlier process.</summary>
+    /// <summary>Starts all shards. This is needed when the store may contain records from an earlier run.</summary>
     public void StartAll()
     {
         for (var slice = 0; slice < slices; slice++)
             Of(slice);
     }
 
-    /// <summary>A shard has ended for good; the next write starts it again.</summary>
+    /// <summary>Removes a terminated shard; the next write starts it again.</summary>
     /// <returns>Its slice.</returns>
     public int Remove(IActorRef shard)
     {
@@ -69,14 +69,14 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
         }
     }
 
-    /// <summary>Has a record judged, and kept if it wins.</summary>
-    /// <param name="record">The record, nothing of it checked.</param>
-    /// <param name="holder">Who has it, and so needs not be sent it.</param>
-    /// <param name="then">Goes on once it is durable, or refused.</param>
+    /// <summary>Validates a record and stores it if it wins over the current one.</summary>
+    /// <param name="record">The unvalidated record.</param>
+    /// <param name="holder">A member that already has the record and need not be sent it.</param>
+    /// <param name="then">Called once the record is durable or rejected.</param>
     public void Write(DhtRecord record, PeerId? holder, Action<Written> then) =>
         Of(SliceOf(record.Key.Position)).Tell(new Write(record, holder, then));
 
-    /// <summary>The same, of a record that we have just signed, or not.</summary>
+    /// <summary>Writes a record that this peer has just created, without verifying its signature.</summary>
     public void WriteOwn(DhtRecord record, RecordProof proof, Action<Written> then) =>
         Of(SliceOf(record.Key.Position)).Tell(new Write(record, Holder: null, then) { Proof = proof });
 
@@ -89,28 +89,28 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
             then(new(IsHeld: false, Better: null, then));
     }
 
-    /// <summary>Has a member told of a key's changes until then.</summary>
+    /// <summary>Registers a member for change notifications on a key until the given time.</summary>
     public void Watch(PeerId peer, DhtKey key, DateTimeOffset until) => Of(SliceOf(key.Position)).Tell(new Watch(peer, key, until));
 
-    /// <summary>Has all records looked through: who lacks what, what is no longer ours, what is over.</summary>
+    /// <summary>Has each shard scan its records for missing replicas, records to hand over and expired records.</summary>
     public void LookThrough(Holders holders, bool changedOnly)
     {
         foreach (IActorRef? shard in _started)
             shard?.Tell(new LookThrough(holders, changedOnly));
     }
 
-    /// <summary>A member may hold nothing of what it held.</summary>
+    /// <summary>Forgets which records a member holds, because it may have lost them.</summary>
     public void OnBegunAnew(PeerId peer)
     {
         foreach (IActorRef? shard in _started)
             shard?.Tell(new BeginsAnew(peer));
     }
 
-    /// <summary>A member took a record of ours.</summary>
+    /// <summary>Notes that a member accepted one of our records.</summary>
     public void OnHeldBy(PeerId peer, DhtRecord record) =>
         OnHeldBy(peer, new ProvenRecord(record, record.Signature is null ? RecordProof.Unsigned : new(ProofLevel.Verified, record.Publisher)));
 
-    /// <summary>A member took a record that is held here.</summary>
+    /// <summary>Notes that a member accepted a locally stored record.</summary>
     public void OnHeldBy(PeerId peer, ProvenRecord held) => Find(held.Record.Key.Position)?.Tell(new HeldBy(peer, [VersionOf(held)]));
 
     /// <summary>A member holds these versions, or newer ones.</summary>

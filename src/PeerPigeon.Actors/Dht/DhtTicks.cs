@@ -1,25 +1,25 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>A part of the DHT that may wait for something, and goes on without it when its time is over.</summary>
+/// <summary>A DHT component with pending work that can time out.</summary>
 internal interface IDhtWork
 {
     bool IsWaiting { get; }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Handles the timeouts and other work that are due.</summary>
     void Check(DateTimeOffset now);
 }
 
-/// <summary>Five times a second each part does what is due, for as long as one of them waits for something.</summary>
+/// <summary>A shared timer that polls the DHT components five times a second while any of them has pending work.</summary>
 internal sealed class DhtTicks(IActorClock clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private IDhtWork[] _parts = [];
 
-    /// <summary>Names the parts, once. Those come first whose end may let others go on.</summary>
+    /// <summary>Registers the components; call it once. Components whose timeouts may unblock others come first.</summary>
     public void Serve(params IDhtWork[] parts) => _parts = parts;
 
-    /// <summary>A part begins to wait.</summary>
+    /// <summary>Starts the timer unless it is running.</summary>
     public void Start()
     {
         if (!clock.IsRunning("tick"))

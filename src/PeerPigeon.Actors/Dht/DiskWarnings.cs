@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Warns of a disk that fails: of the first failure at once, of those of a minute after it together.</summary>
-/// <remarks>Such a disk fails for every commit of every shard.</remarks>
+/// <summary>Logs disk failures: the first immediately, and later ones as one summary per minute.</summary>
+/// <remarks>A failing disk fails every commit of every shard, which would flood the log.</remarks>
 internal sealed class DiskWarnings(NetworkName network, IActorClock clock, ILoggingAdapter log)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);

@@ -4,15 +4,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Frames of other members about records: answers go to who asked, requests to who answers them.</summary>
-/// <remarks>What is not from whom it names ends here.</remarks>
+/// <summary>Parses, rate-limits and authenticates incoming DHT frames, then dispatches their requests and responses.</summary>
+/// <remarks>Frames with a forged sender are dropped here.</remarks>
 internal sealed class HeardFrames(
     MeshContext mesh, NetworkName network, DhtMembers members, DhtMail mail, RequestShares shares,
     RecordChecks checks, DhtRequests requests, MemberRequests served, WatchedKeys watched, IActorRef networkActor)
 {
     private const double CostWithoutRecords = 0.1;
 
-    /// <summary>A frame came, over however many links.</summary>
+    /// <summary>Handles a routed frame, which may have crossed several links.</summary>
     public void OnHeard(NetworkRouterProtocol.Heard heard)
     {
         GossipFrame frame = heard.Frame;
@@ -26,7 +26,7 @@ internal sealed class HeardFrames(
             TakeAll(wanted, frame.From, maker);
     }
 
-    /// <summary>A neighbour said something over a sealed link, so it is from the neighbour.</summary>
+    /// <summary>Handles a message from a sealed link, which authenticates the neighbour as its sender.</summary>
     public void OnHeard(NetworkRouterProtocol.HeardOnLink heard)
     {
         if (!TryRead(heard.Content, heard.From, out ImmutableArray<RecordMessage> messages))
@@ -36,7 +36,7 @@ internal sealed class HeardFrames(
             TakeAll(wanted, heard.From, heard.From);
     }
 
-    // Answers that were asked for, and requests as far as there is time for them.
+    // Keeps responses to pending requests, and requests within the rate limit.
     private ImmutableArray<RecordMessage> Wanted(
         ImmutableArray<RecordMessage> messages, PeerId from, PeerId via, bool isVerified, double costOfFrame)
     {
@@ -50,8 +50,8 @@ internal sealed class HeardFrames(
     }
 
     /// <param name="content">The content of a frame.</param>
-    /// <param name="maker">Who is to blame if it is malformed.</param>
-    /// <param name="messages">What it says; nothing of a kind that we do not know.</param>
+    /// <param name="maker">The peer to penalize if it is malformed.</param>
+    /// <param name="messages">The parsed messages, without those of unknown types.</param>
     private bool TryRead(RawJson content, PeerId? maker, out ImmutableArray<RecordMessage> messages)
     {
         messages = [];
@@ -93,7 +93,7 @@ internal sealed class HeardFrames(
         return cost;
     }
 
-    // In checks of signatures, since all else is cheap beside them: one for the frame, one for each record. What has none costs a little, too.
+    // The unit is one signature check, which dominates the cost: one per frame and one per record. Messages without records cost a fraction.
     private static double CostOf(RecordMessage message) => message switch
     {
         RecordMessage.Store store => store.Records.Length,
@@ -101,7 +101,7 @@ internal sealed class HeardFrames(
         _ => CostWithoutRecords,
     };
 
-    // Whoever is told asks again in time, instead of taking us for gone. Whom a frame names that was not checked need not have asked.
+    // A Busy reply makes the requester retry later instead of suspecting us. Unverified frames get no reply, as their sender may be forged.
     private void Refuse(ImmutableArray<RecordMessage> messages, PeerId from, bool isVerified, TimeSpan wait)
     {
         bool isTold = isVerified && members.Takes(from, Capabilities.DhtBatches);
@@ -140,8 +140,8 @@ internal sealed class HeardFrames(
             watched.OnTold(record, maker);
     }
 
-    // A frame without a signature counts only from a member that does not say that it signs: one whose id was given to it. From somebody
-    // who is not known it is no more than a question: whoever signs may be unknown, or suspected, and another speaks in its name.
+    // An unsigned frame is accepted only from a member that does not advertise signatures, that is, one with an assigned id. From an unknown
+    // sender only Find and Store are accepted: the frame may impersonate a signing member that is unknown or suspected here.
     private bool IsAuthentic(NetworkRouterProtocol.Heard heard, bool mayBeUnknown)
     {
         GossipFrame frame = heard.Frame;

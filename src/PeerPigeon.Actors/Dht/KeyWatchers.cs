@@ -3,12 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Members that watch keys of one shard, each until its lease is over.</summary>
+/// <summary>Tracks the members that watch keys of one shard, each until its lease expires.</summary>
 internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
 {
     private readonly SortedDictionary<string, SortedDictionary<PeerIdentity, DateTimeOffset>> _byKey = new(StringComparer.Ordinal);
 
-    /// <summary>A member watches a key until then; it watches no more if that has passed.</summary>
+    /// <summary>Adds or renews a member's watch on a key; an expiry time in the past removes it.</summary>
     public void Watch(string key, PeerId peer, DateTimeOffset until, DateTimeOffset now)
     {
         bool known = _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, DateTimeOffset>? watchers);
@@ -35,13 +35,13 @@ internal sealed class KeyWatchers(DhtSettings settings, MeshCounters counters)
             counters.Drop(DropReason.DhtBusy);
     }
 
-    /// <summary>Who watches a key now.</summary>
+    /// <summary>Returns the current watchers of a key.</summary>
     public ImmutableArray<PeerId> Of(string key, DateTimeOffset now) =>
         _byKey.Count > 0 && _byKey.TryGetValue(key, out SortedDictionary<PeerIdentity, DateTimeOffset>? watchers)
             ? [.. watchers.Where(watcher => watcher.Value > now).Select(watcher => watcher.Key.Id)]
             : [];
 
-    /// <summary>Forgets whose lease is over.</summary>
+    /// <summary>Removes expired watches.</summary>
     public void Sweep(DateTimeOffset now)
     {
         foreach ((string key, SortedDictionary<PeerIdentity, DateTimeOffset> watchers) in _byKey.ToArray())

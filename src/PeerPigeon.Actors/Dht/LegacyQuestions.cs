@@ -5,13 +5,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What no native member has may be with a legacy neighbour, which kept it before we came. It answers from what it holds itself.</summary>
-/// <param name="mesh">Who asks.</param>
-/// <param name="links">The current links, whose legacy peers are asked.</param>
-/// <param name="checks">Judges what they have.</param>
-/// <param name="random">Draws numbers of questions.</param>
-/// <param name="clock">The time.</param>
-/// <param name="ticks">When a neighbour has been silent for too long.</param>
+/// <summary>
+/// Queries legacy neighbours for a record that no native member has. They may have stored it before we joined, and answer only from their local
+/// store.
+/// </summary>
+/// <param name="mesh">The context of the local mesh.</param>
+/// <param name="links">The current links, whose legacy peers are queried.</param>
+/// <param name="checks">Validates the returned records.</param>
+/// <param name="random">Generates query numbers.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="ticks">Triggers timeout checks.</param>
 internal sealed class LegacyQuestions(MeshContext mesh, Func<LinkTable> links, RecordChecks checks, Random random, IActorClock clock, DhtTicks ticks)
     : IDhtWork
 {
@@ -20,8 +23,9 @@ internal sealed class LegacyQuestions(MeshContext mesh, Func<LinkTable> links, R
 
     public bool IsWaiting => _asked.Count > 0;
 
-    /// <summary>Asks all of them at once for the record of a plain key. Nothing that they say counts for a key that has an owner.</summary>
-    /// <returns>False: there is nobody to ask, or no time.</returns>
+    /// <summary>Queries all legacy neighbours in parallel. They are not trusted for keys that have an owner.</summary>
+    /// <returns>False if no query was sent: the key is owned, there are no legacy neighbours, the deadline has passed, or too many queries are
+    /// pending.</returns>
     public bool TryAsk(DhtKey key, DateTimeOffset until, Action<ProvenRecord?> done)
     {
         DateTimeOffset now = clock.Now;
@@ -47,7 +51,7 @@ internal sealed class LegacyQuestions(MeshContext mesh, Func<LinkTable> links, R
         return true;
     }
 
-    /// <summary>A neighbour says what it has.</summary>
+    /// <summary>Handles a neighbour's response.</summary>
     public void OnAnswer(DhtMessage.Response answer, PeerId from)
     {
         if (!long.TryParse(answer.Request, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
@@ -79,7 +83,7 @@ internal sealed class LegacyQuestions(MeshContext mesh, Func<LinkTable> links, R
         }
     }
 
-    // It may have the record from others, and cannot check signatures: nobody is blamed.
+    // A legacy peer may have the record from others and cannot verify signatures, so it is not penalized.
     private ProvenRecord? Judge(DhtKey key, DhtRecord record)
     {
         if (record.Key.Equals(key))

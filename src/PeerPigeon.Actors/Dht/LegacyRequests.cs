@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What legacy neighbours store is adopted, and what they look for is looked up for them.</summary>
+/// <summary>Serves DHT requests from legacy neighbours: adopts the records they store and runs lookups for their queries.</summary>
 /// <remarks>docs/records.md, "Requests of legacy peers".</remarks>
 internal sealed class LegacyRequests(
     MeshContext mesh,
@@ -17,9 +17,9 @@ internal sealed class LegacyRequests(
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly SortedDictionary<PeerId, int> _queries = [];
-    private int _adopting;      // records that wait for their walk, or are on it
+    private int _adopting;      // records whose lookup is queued or running
 
-    /// <summary>A neighbour asks to keep a record.</summary>
+    /// <summary>Handles a neighbour's request to store a record.</summary>
     public void OnStore(DhtRecord record, PeerId from)
     {
         if (!checks.IsOfThisNetwork(record.Network))
@@ -31,25 +31,25 @@ internal sealed class LegacyRequests(
         }
 
         mesh.Storage.Actor?.Tell(new StorageProtocol.StoredByTab(record), ActorRefs.NoSender);
-        // The walk first: what the network knows to be newer, or deleted, is not written over by a copy that a legacy peer had kept.
+        // Look up first, so that a legacy peer's stale copy does not overwrite a newer record or a tombstone.
         _adopting++;
         background.Start(record.Key, static () => false, search =>
         {
             _adopting--;
-            // Nobody stores by this message what another wrote.
+            // This message is never used to store another peer's record, so the sender is responsible for it.
             if (checks.Accept(record, search.Best, maker: from) is not null)
                 adopted.Adopt(record, search.Lookup);
         });
     }
 
-    /// <summary>A neighbour looks for a record. It is answered in any case.</summary>
+    /// <summary>Handles a neighbour's query. It always gets a response.</summary>
     public void OnQuery(DhtMessage.Query query, PeerId from, IActorRef link)
     {
         if (!checks.IsOfThisNetwork(query.Key.Network) || !TryLookUp(query, from, link))
             Answer(link, query, found: null);
     }
 
-    /// <summary>Tells legacy neighbours what is under a key now. They keep what is later.</summary>
+    /// <summary>Sends the current record of a key to legacy neighbours. They keep whichever record is later.</summary>
     public void Tell(DhtRecord record, IEnumerable<IActorRef> links)
     {
         byte[] frame = new DhtMessage.Store(record).Encode(mesh.Self, mesh.Stamp(clock.Now));
@@ -74,7 +74,7 @@ internal sealed class LegacyRequests(
         return true;
     }
 
-    // Documents and records have the same names for a tab: the later one is meant.
+    // For a legacy peer, documents and records share one namespace; return the later of the two.
     private void LookUp(DhtMessage.Query query, PeerId from, IActorRef link, DhtRecord? document)
     {
         bool isStarted = lookups.TryStart(query.Key, DhtSettings.NeighbourPatience, search => OnFound(

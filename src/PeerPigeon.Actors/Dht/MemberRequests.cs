@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What other members ask for: to find a record, to keep some, to compare, to be told of changes.</summary>
+/// <summary>Serves DHT requests from native members: find, store, compare (digest) and watch.</summary>
 internal sealed class MemberRequests(
     DhtSettings settings,
     DhtMembers members,
@@ -17,9 +17,9 @@ internal sealed class MemberRequests(
     IActorClock clock)
 {
     /// <summary>Answers a request.</summary>
-    /// <param name="request">What is asked for.</param>
-    /// <param name="from">Who asks.</param>
-    /// <param name="maker">Who is to blame for what is wrong in it.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="from">The requester.</param>
+    /// <param name="maker">The peer to penalize if the request is invalid.</param>
     public void Serve(RecordMessage request, PeerId from, PeerId? maker)
     {
         switch (request)
@@ -43,7 +43,7 @@ internal sealed class MemberRequests(
         }
     }
 
-    /// <summary>Tells members of a key that they watch.</summary>
+    /// <summary>Notifies the watchers of a key of its new record.</summary>
     public void TellWatchers(ImmutableArray<PeerId> watchers, DhtRecord record)
     {
         if (watchers.IsEmpty)
@@ -53,7 +53,7 @@ internal sealed class MemberRequests(
             mail.Tell(watcher, told);
     }
 
-    // Bounded before it is a time: a TimeSpan has not room for every number of milliseconds that a frame may name.
+    // Clamp before converting: the number of milliseconds in a frame may overflow a TimeSpan.
     private TimeSpan LeaseOf(RecordMessage.Watch watch) =>
         TimeSpan.FromMilliseconds(Math.Min(watch.Lease, 2 * settings.WatchLease.TotalMilliseconds));
 
@@ -100,7 +100,7 @@ internal sealed class MemberRequests(
             int index = i;
             RecordEntry entry = digest.Entries[i];
             if (!checks.TryKey(entry.Key, out DhtKey? key))
-                Done(index, isHeld: true, instead: null);     // of another network: nothing that we would take
+                Done(index, isHeld: true, instead: null);     // a key of another network: do not request the record
             else
             {
                 shards.Compare(key, entry, from, compared =>
@@ -121,7 +121,7 @@ internal sealed class MemberRequests(
         }
     }
 
-    // A renewal may be of an older write than its timestamp says. Where an entry does not tell which of two is later, the whole record is wanted.
+    // A renewal may stem from an older write than its timestamp suggests. If the digest entry cannot decide the order, request the whole record.
     private static bool IsLater(DhtRecord held, RecordEntry entry) =>
         (held.Written, held.Publisher).CompareTo((entry.Timestamp, entry.Publisher)) > 0;
 }

@@ -4,18 +4,18 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Records that this peer publishes.</summary>
+/// <summary>Signs and locally stores the records that this peer publishes.</summary>
 internal sealed class OwnRecords(MeshContext mesh, DhtShards shards)
 {
-    /// <summary>Whether the record is ours and to live on. Whoever gave it less than the full lifetime wants it to end.</summary>
-    /// <remarks>What names us and lacks our signature was said by somebody else.</remarks>
+    /// <summary>Whether this peer published the record and should renew it. A record with less than the full lifetime is meant to expire.</summary>
+    /// <remarks>A record that names this peer as publisher but lacks its signature was created by another peer.</remarks>
     public static bool IsKeptAlive(MeshContext mesh, ProvenRecord held) =>
         held.Record.Publisher.SameBytes(mesh.Self) && (mesh.Ports.Key is null || held.Proof.Level == ProofLevel.Verified)
         && held.Record.Expires - held.Record.Timestamp == DhtRecord.LifetimeMs;
 
-    /// <summary>Signs a record, if there is a key, and has it kept here.</summary>
+    /// <summary>Signs a record, if this peer has a key, and stores it locally.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="then">Goes on with the record as it was signed, and with what became of it.</param>
+    /// <param name="then">Receives the signed record and the result of the write.</param>
     public void Write(DhtRecord record, Action<DhtRecord, DhtShardProtocol.Written> then)
     {
         if (mesh.Ports.Key is not { } key)

@@ -4,15 +4,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Takes records that members send, in requests and in answers.</summary>
+/// <summary>Validates and stores the records that members send in requests and responses.</summary>
 internal sealed class ReceivedRecords(RecordChecks checks, DhtShards shards)
 {
-    /// <summary>Has a record judged and kept.</summary>
-    /// <param name="json">What should be one.</param>
-    /// <param name="from">Who sent it, and so holds it.</param>
-    /// <param name="maker">Who is to blame if it is forged.</param>
-    /// <param name="then">Goes on with what became of it.</param>
-    /// <returns>False: it is no record of this network, and nothing will go on.</returns>
+    /// <summary>Validates a record and writes it to its shard.</summary>
+    /// <param name="json">The encoded record.</param>
+    /// <param name="from">The sender, which therefore holds the record.</param>
+    /// <param name="maker">The peer to penalize if it is forged.</param>
+    /// <param name="then">Receives the result of the write.</param>
+    /// <returns>False if the record is malformed or of another network; the callback is then not called.</returns>
     public bool TryTake(RawJson json, PeerId from, PeerId? maker, Action<DhtRecord, DhtShardProtocol.Written> then)
     {
         if (!checks.TryRecord(json, maker, out DhtRecord? record))
@@ -25,11 +25,11 @@ internal sealed class ReceivedRecords(RecordChecks checks, DhtShards shards)
         return true;
     }
 
-    /// <summary>Takes what a member holds instead of what it was sent or told of: it beats ours.</summary>
-    /// <param name="records">Its records.</param>
+    /// <summary>Stores the records that a member returned as newer than the ones we sent or offered.</summary>
+    /// <param name="records">The member's records.</param>
     /// <param name="from">The member.</param>
-    /// <param name="maker">Who is to blame if one is forged.</param>
-    /// <param name="beaten">Hears of each that does not beat ours after all, and of ours.</param>
+    /// <param name="maker">The peer to penalize if one is forged.</param>
+    /// <param name="beaten">Called for each record that turns out to lose, together with our record.</param>
     public void TakeBetter(ImmutableArray<RawJson> records, PeerId from, PeerId? maker, Action<DhtRecord, ProvenRecord?>? beaten = null)
     {
         foreach (RawJson json in records)

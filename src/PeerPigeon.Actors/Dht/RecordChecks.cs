@@ -6,16 +6,16 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Whether keys and records that others send are taken. What is not is counted, and its maker is told of.</summary>
+/// <summary>Validates keys and records from other peers. Rejections are counted, and the responsible neighbour is reported to peer scoring.</summary>
 /// <remarks>
-/// Frames are relayed, so a neighbour is the maker of those alone that it signed itself; whoever relays one cannot tell. Who keeps to the rules
-/// checks form and signature of a record before it holds one, so whoever sends a wrong one made it up.
+/// A neighbour is responsible only for frames that it signed itself, because it cannot validate the frames it forwards. A correct peer checks the
+/// format and signature of a record before storing it, so a peer that sends an invalid record has fabricated it.
 /// </remarks>
 internal sealed class RecordChecks(MeshContext mesh, NetworkName network, IActorClock clock, IActorRef scoring)
 {
     private readonly RecordRules _rules = new(network) { MaxValueBytes = (int)mesh.Settings.Dht.ValueBytes };
 
-    /// <summary>The one that wins over the other.</summary>
+    /// <summary>Returns the record that wins.</summary>
     public static ProvenRecord? Better(ProvenRecord? left, ProvenRecord? right) =>
         left is null ? right : right is null || RecordOrder.Compare(left, right) >= 0 ? left : right;
 
@@ -30,7 +30,7 @@ internal sealed class RecordChecks(MeshContext mesh, NetworkName network, IActor
         return false;
     }
 
-    /// <summary>Reads a record that another member sends; its signature is not looked at.</summary>
+    /// <summary>Parses a record from another member without verifying its signature.</summary>
     public bool TryRecord(RawJson json, PeerId? maker, [NotNullWhen(true)] out DhtRecord? record)
     {
         if (!DhtRecord.TryRead(json, out record, out _))
@@ -50,11 +50,11 @@ internal sealed class RecordChecks(MeshContext mesh, NetworkName network, IActor
         return false;
     }
 
-    /// <summary>Proves and judges a record.</summary>
+    /// <summary>Verifies a record's signature and applies the record rules.</summary>
     /// <param name="record">The record.</param>
-    /// <param name="held">What it has to win over.</param>
-    /// <param name="maker">Who made it, if that is known.</param>
-    /// <returns>The record; null: it is refused.</returns>
+    /// <param name="held">The current record, which it must win over.</param>
+    /// <param name="maker">The peer responsible for it, if known.</param>
+    /// <returns>The record, or null if it is rejected.</returns>
     public ProvenRecord? Accept(DhtRecord record, ProvenRecord? held, PeerId? maker)
     {
         ProvenRecord proven = Prove(record);
@@ -66,17 +66,17 @@ internal sealed class RecordChecks(MeshContext mesh, NetworkName network, IActor
         return null;
     }
 
-    /// <summary>What becomes of one record where the other is held. Nothing is counted.</summary>
+    /// <summary>Returns the verdict for an incoming record against a stored one, without counting it.</summary>
     public RecordVerdict Compare(DhtRecord incoming, DhtRecord held) => _rules.Judge(Prove(incoming), Prove(held), clock.Now);
 
-    /// <summary>Something is no record, or not the one that it has to be.</summary>
+    /// <summary>Counts and reports a record that is malformed or has the wrong key.</summary>
     public void OnMalformed(PeerId? maker)
     {
         mesh.Counters.Drop(DropReason.DhtMalformed);
         Blame(maker, Misbehaviour.Malformed);
     }
 
-    /// <summary>A record was judged.</summary>
+    /// <summary>Reports the responsible peer if the verdict is a forged signature.</summary>
     public void OnVerdict(RecordVerdict verdict, PeerId? maker)
     {
         if (verdict == RecordVerdict.Forged)

@@ -5,12 +5,12 @@ using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Which key the application means by a name and its options.</summary>
-/// <param name="key">Our own key; null: our id was given, and owns nothing.</param>
+/// <summary>Resolves the name and options of an application call to a DHT key.</summary>
+/// <param name="key">This peer's key; null if its id was assigned, in which case it cannot own keys.</param>
 /// <param name="network">The network of all keys.</param>
 internal sealed class RecordKeys(IPeerKey? key, NetworkName network)
 {
-    /// <summary>The key that is read, deleted or watched.</summary>
+    /// <summary>Resolves the key to read, delete or watch.</summary>
     public bool TryFind(string name, DhtGetOptions options, [NotNullWhen(true)] out DhtKey? found, [NotNullWhen(false)] out Refused? refused)
     {
         string spelled = options.Owner is { } owner && name.Length > 0
@@ -23,7 +23,7 @@ internal sealed class RecordKeys(IPeerKey? key, NetworkName network)
         return false;
     }
 
-    /// <summary>The key that is written.</summary>
+    /// <summary>Resolves the key to write.</summary>
     public bool TryFind(string name, DhtPutOptions options, [NotNullWhen(true)] out DhtKey? found, [NotNullWhen(false)] out Refused? refused)
     {
         bool frozen = options.Space == RecordSpace.Frozen;

@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.DhtProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Reads for the application: native members are asked first, then legacy neighbours, then again those who may know more.</summary>
+/// <summary>Runs the application's reads: queries native members, then legacy neighbours, and retries if possible holders did not respond.</summary>
 internal sealed class RecordReads(
     DhtSettings settings,
     ApplicationCalls calls,
@@ -56,8 +56,8 @@ internal sealed class RecordReads(
             End(reading, search, best);
     }
 
-    // What nobody who answered has may be with somebody who did not: then it is worth another walk, as members notice who is gone. Or with
-    // somebody who was left out for having been silent a while ago: then everybody is asked, once.
+    // If nothing was found and a member did not respond, retry after a pause, during which members detect failed peers. If members were
+    // skipped for being recently unresponsive, retry once and include them.
     private void End(Reading reading, DhtSearch search, ProvenRecord? best)
     {
         if (best is null && search.Lookup.MissedSomebody && clock.Now + RepeatPause < reading.Until)
@@ -72,7 +72,7 @@ internal sealed class RecordReads(
         Answer(reading, search, best);
     }
 
-    // Nobody may say that there is nothing who has not heard those who would have it.
+    // A lookup that timed out before the holders responded must not report "not found".
     private void Answer(Reading reading, DhtSearch search, ProvenRecord? best) => calls.Answer(
         reading.Call, best is null && search.IsCut ? calls.TooSlow : new Got(reading.Key, best is { Record.IsTombstone: false } ? best : null));
 

@@ -4,13 +4,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Sends a record to its holders. Some of them may have a later one, which neither the walk nor our clock had shown.</summary>
+/// <summary>
+/// Sends a newly written record to its holders, and detects holders with a later record that the lookup and our clock did not reveal.
+/// </summary>
 internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, RecordChecks checks, ReceivedRecords received)
 {
-    /// <summary>Sends it to the nearest of those who answered a look-up, and to the next ones where those do not take it.</summary>
+    /// <summary>Sends the record to the nearest members that answered a lookup, moving on to the next ones if they reject it.</summary>
     public void Spread(DhtRecord record, Lookup lookup, Action<SpreadResult> done) => Spread(record, lookup.Nearest(2 * DhtSettings.Replicas), done);
 
-    /// <summary>Sends it to these, until enough of them hold it, or nobody is left, or somebody else's later one is known.</summary>
+    /// <summary>Sends the record to these members until enough hold it, none are left, or another publisher's later record is found.</summary>
     public void Spread(DhtRecord record, ImmutableArray<PeerId> nearest, Action<SpreadResult> done) =>
         Go(new(record, record.Encode(), nearest, done));
 
@@ -70,7 +72,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
             received.TakeBetter(stored.Records, peer, answer.Maker);
     }
 
-    // What a member holds instead counts by the same rules as ours. Of our own later write, the application knows.
+    // A member's competing record is judged by the same rules as ours. Our own later write is no conflict: the application knows of it.
     private void OnInstead(Round round, RawJson instead)
     {
         DhtRecord record = round.Record;
@@ -85,7 +87,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
 
     private sealed record Round(DhtRecord Record, RawJson Json, ImmutableArray<PeerId> Nearest, Action<SpreadResult> Done)
     {
-        /// <summary>The first of <see cref="Nearest"/> that was not sent it.</summary>
+        /// <summary>The index of the next member in <see cref="Nearest"/> to send to.</summary>
         public int Next { get; set; }
 
         public int Asked { get; set; }

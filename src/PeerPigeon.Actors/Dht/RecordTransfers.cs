@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Gives members the records that they should hold: they are offered by a digest, and what is wanted is sent.</summary>
-/// <remarks>So many at once, so many bytes a second.</remarks>
+/// <summary>Replicates records to members that should hold them: offers them in a digest, then sends the requested ones.</summary>
+/// <remarks>The number of concurrent transfers and the bytes per second are limited.</remarks>
 internal sealed class RecordTransfers(
     MeshContext mesh,
     DhtShards shards,
@@ -25,7 +25,7 @@ internal sealed class RecordTransfers(
 
     public bool IsWaiting => !_queue.IsEmpty;
 
-    /// <summary>A shard says who lacks what.</summary>
+    /// <summary>Queues the records that a shard reports as missing on other members.</summary>
     public void OnLacking(ImmutableSortedDictionary<PeerId, ImmutableArray<RecordVersion>> byMember)
     {
         foreach ((PeerId peer, ImmutableArray<RecordVersion> versions) in byMember)
@@ -63,7 +63,7 @@ internal sealed class RecordTransfers(
         },
         failed: End);
 
-    // Sends as much as one message may have, and the rest after the answer.
+    // Sends one batch, and the rest after the response.
     private void Send(PeerId peer, List<ProvenRecord> records)
     {
         if (records.Count == 0)
@@ -122,7 +122,7 @@ internal sealed class RecordTransfers(
         _nextAt = (_nextAt > now ? _nextAt : now) + TimeSpan.FromSeconds((double)bytes / _settings.TransferRate);
     }
 
-    // An answer names what it is about by positions in the request, and may name some that are none.
+    // A response refers to items by their index in the request; indexes out of range are ignored.
     private static IEnumerable<T> At<T>(ImmutableArray<T> list, ImmutableArray<int> positions) =>
         positions.Where(position => position < list.Length).Select(position => list[position]);
 }

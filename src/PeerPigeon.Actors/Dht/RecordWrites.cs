@@ -6,7 +6,9 @@ using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Writes and deletions of the application: a walk to see what is there, a record that wins over it, and its way to its holders.</summary>
+/// <summary>
+/// Runs the application's puts and deletes: looks up the current record, creates one that supersedes it, and sends that to its holders.
+/// </summary>
 internal sealed class RecordWrites(
     MeshContext mesh, ApplicationCalls calls, RecordKeys keys, DhtLookups lookups, OwnRecords own, RecordSpreading spreading, IActorClock clock)
 {
@@ -50,7 +52,7 @@ internal sealed class RecordWrites(
             new(call, search.Lookup, (timestamp, version) => DhtRecord.Tombstone(key, mesh.Self, timestamp, version)), search.Best?.Record)));
     }
 
-    // Why a value can never be written, whatever is there.
+    // Checks that do not depend on the current record; returns null if the value may be written.
     private Refused? Refuse(Put put, DhtKey key)
     {
         int bytes = put.Value.Utf8.Length;
@@ -77,14 +79,14 @@ internal sealed class RecordWrites(
         return DhtRecord.Create(key, put.Value, mesh.Self, timestamp, version, lifetime, put.Options.Space, created);
     }
 
-    // Later than whatever the walk saw, so that a write that follows a read wins over it whatever the clocks say.
+    // The timestamp is later than any the lookup found, so a write that follows a read wins despite clock skew.
     private void Publish(Writing writing, DhtRecord? best)
     {
         long now = mesh.Stamp(clock.Now);
         (long timestamp, long version) = best?.Next(now) ?? (now, 1);
         own.Write(writing.Make(timestamp, version), (record, written) =>
         {
-            // The application wrote twice within a millisecond: this is the later one, so it gets a later time.
+            // The application wrote twice within a millisecond. This is the later write, so retry with a later timestamp.
             if (!record.Key.IsFrozen && written.Verdict.IsBeaten() && written.Held is { Record: var held } && held.Publisher.SameBytes(mesh.Self))
                 Publish(writing, held);
             else if (written.Verdict.IsHeld())
@@ -94,7 +96,7 @@ internal sealed class RecordWrites(
         });
     }
 
-    // Where too few hold it, those are given it too who were left out for having been silent a while ago.
+    // With too few replicas, also try the members that were skipped for being recently unresponsive.
     private void OnSpread(Writing writing, DhtRecord record, SpreadResult first)
     {
         if (first.Later is null && first.Held < DhtSettings.Replicas && !writing.Lookup.LeftOut.IsEmpty)

@@ -3,17 +3,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Writes our records anew before they end, 24 hours after their timestamp.</summary>
-/// <remarks>That must not pass for a write: others may have written later, or deleted the key.</remarks>
+/// <summary>Renews this peer's records before they expire, 24 hours after their timestamp.</summary>
+/// <remarks>A renewal must not count as a new write, because other peers may have overwritten or deleted the key since.</remarks>
 internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLookups lookups, RecordSpreading spreading, IActorClock clock)
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly HashSet<string> _underWay = new(StringComparer.Ordinal);
 
-    /// <summary>A record of ours is due.</summary>
+    /// <summary>Renews one of this peer's records that is due.</summary>
     /// <remarks>
-    /// Whoever was cut off cannot know what others did, so it waits for those who can. It renews without them only when the record would be lost
-    /// otherwise.
+    /// A partitioned peer cannot know about later writes, so it waits until the holders respond. It renews without them only if the record is about
+    /// to expire.
     /// </remarks>
     public void OnDue(ProvenRecord due)
     {
@@ -28,15 +28,15 @@ internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLooku
         });
     }
 
-    /// <summary>A member holds an older record for the later one. If ours was written last, it is renewed, and wins there too.</summary>
-    /// <remarks>Members of 0.1.0 go by timestamps alone, and take a renewal of something older for a later write.</remarks>
+    /// <summary>Handles a member that prefers an older write to ours: renews our record so that it wins there too.</summary>
+    /// <remarks>Members of version 0.1.0 compare only timestamps, so they mistake the renewal of an older write for a later write.</remarks>
     public void StandAgainst(DhtRecord older, ProvenRecord? held)
     {
         if (held is { Record: { Key.IsFrozen: false } ours } && older.Timestamp > ours.Timestamp && OwnRecords.IsKeptAlive(mesh, held))
-            Renew(ours, older.Timestamp, static _ => { });      // the next look at the records tells its holders
+            Renew(ours, older.Timestamp, static _ => { });      // the next scan replicates it to its holders
     }
 
-    // Two looks at the records fall into this time, and a walk.
+    // The margin covers two scans and one lookup.
     private bool IsEnding(DhtRecord record) =>
         record.Expires - clock.Now.ToUnixTimeMilliseconds() <= ((2 * _settings.CheckInterval) + _settings.LookupTimeout).TotalMilliseconds;
 

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>When the shards look who lacks what: after the holders have changed, after records have, and from time to time.</summary>
+/// <summary>Schedules the shards' scans for missing replicas: after holders change, after records change, and periodically.</summary>
 internal sealed class ReplicationRounds
 {
     private readonly MeshContext _mesh;
@@ -14,13 +14,13 @@ internal sealed class ReplicationRounds
     private readonly TimeSpan _settle;
     private bool _mayHaveLostRecords;
 
-    /// <summary>Looks when the holders change.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="members">Who should hold what.</param>
-    /// <param name="shards">Who looks.</param>
-    /// <param name="mail">Tells others that we begin anew.</param>
-    /// <param name="random">Spreads the looks of all members.</param>
-    /// <param name="clock">When it is time.</param>
+    /// <summary>Subscribes to changes of the holders.</summary>
+    /// <param name="mesh">The context of the local mesh.</param>
+    /// <param name="members">Provides the holders.</param>
+    /// <param name="shards">Run the scans.</param>
+    /// <param name="mail">Notifies other members when we may have lost records.</param>
+    /// <param name="random">Adds jitter, so that members do not scan at the same time.</param>
+    /// <param name="clock">Runs the timers.</param>
     public ReplicationRounds(MeshContext mesh, DhtMembers members, DhtShards shards, DhtMail mail, Random random, IActorClock clock)
     {
         (_mesh, _members, _shards, _mail, _random, _clock, _settle) = (mesh, members, shards, mail, random, clock, mesh.Settings.Dht.Settle);
@@ -28,7 +28,7 @@ internal sealed class ReplicationRounds
         members.Begun += OnMemberBegun;
     }
 
-    /// <summary>Looks from time to time, even if nothing changes.</summary>
+    /// <summary>Starts the periodic scan.</summary>
     public void Begin()
     {
         TimeSpan interval = _mesh.Settings.Dht.CheckInterval;
@@ -39,7 +39,7 @@ internal sealed class ReplicationRounds
         });
     }
 
-    /// <summary>A record changed. It may be lacking elsewhere; who wrote it usually sees to that, so there is no hurry.</summary>
+    /// <summary>Schedules a scan of changed records. The delay is long, because the writer usually replicates a record itself.</summary>
     public void OnRecordChanged()
     {
         if (!_clock.IsRunning("look-through-later"))
@@ -47,17 +47,17 @@ internal sealed class ReplicationRounds
                 "look-through-later", _settle * (5 + (5 * _random.NextDouble())), () => _shards.LookThrough(_members.Holders, changedOnly: true));
     }
 
-    /// <summary>A member says that it begins anew: it may hold nothing of what it held.</summary>
+    /// <summary>Handles a member that restarted and may have lost its records.</summary>
     public void OnBegunAnew(PeerId peer)
     {
         _shards.OnBegunAnew(peer);
         LookSoon();
     }
 
-    /// <summary>A fault of ours may have lost records. Who believes that we hold them is told once somebody is known.</summary>
+    /// <summary>Notes that a local fault may have lost records. Other holders are notified as soon as any are known.</summary>
     public void OnFault() => _mayHaveLostRecords = true;
 
-    /// <summary>The membership has said who is here.</summary>
+    /// <summary>Sends a pending loss notification once the membership reports other holders.</summary>
     public void OnMembers()
     {
         if (!_mayHaveLostRecords || _members.Holders.Count == 0)
@@ -66,7 +66,7 @@ internal sealed class ReplicationRounds
         TellOfLoss();
     }
 
-    /// <summary>Tells those around that we may hold nothing of what we held. Of who comes, everybody hears; a fault of ours nobody sees.</summary>
+    /// <summary>Notifies nearby members that we may have lost our records. They notice a join by themselves, but not a local fault.</summary>
     public void TellOfLoss()
     {
         foreach (PeerId peer in _members.Holders.NearestOthers(RingPosition.OfPeer(_mesh.Self), 2 * DhtSettings.Replicas, _mesh.Self))

@@ -3,18 +3,18 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What each link may ask for. Every request costs the check of a signature, and so does every record in it.</summary>
+/// <summary>Rate-limits incoming DHT requests per link. Each request and each record in it costs one signature check.</summary>
 internal sealed class RequestShares(DhtSettings settings, IActorClock clock)
 {
     private const int Links = 256;
 
     private readonly SortedDictionary<PeerId, RateLimit> _shares = [];
 
-    /// <summary>Takes the cost of a request, or none of it.</summary>
+    /// <summary>Charges the full cost of a request, or nothing if it exceeds the limit.</summary>
     /// <param name="via">The neighbour at the other end of the link.</param>
-    /// <param name="cost">In checks of signatures.</param>
-    /// <param name="wait">How long until the link may have so much.</param>
-    /// <returns>False: it is more than the link may have now.</returns>
+    /// <param name="cost">The cost, in signature checks.</param>
+    /// <param name="wait">How long until the link's budget covers the cost.</param>
+    /// <returns>False if the cost exceeds the link's current budget.</returns>
     public bool TryTake(PeerId via, double cost, out TimeSpan wait)
     {
         if (!_shares.TryGetValue(via, out RateLimit? share))

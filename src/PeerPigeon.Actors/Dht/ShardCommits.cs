@@ -4,9 +4,9 @@ using static PeerPigeon.Actors.DhtShardProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Makes the changes of one store durable. Answers to writes wait for the commit that covers them, and one commit covers many.</summary>
+/// <summary>Group commit for one shard's store. Replies to writes wait for the commit that covers them, and one commit covers many writes.</summary>
 /// <param name="store">The store.</param>
-/// <param name="shard">Gets <see cref="Committed"/> when a commit took its time.</param>
+/// <param name="shard">Receives <see cref="Committed"/> when a commit completes asynchronously.</param>
 /// <param name="dht">Gets the answers.</param>
 internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRef dht)
 {
@@ -20,7 +20,7 @@ internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRe
         Flush();
     }
 
-    /// <summary>Lets the disk have what it has not: changes that nobody waits for, and those of commits that failed.</summary>
+    /// <summary>Commits outstanding changes, including those that no caller waits for and those of failed commits.</summary>
     public void Flush()
     {
         if (!_isCommitting)
@@ -55,8 +55,8 @@ internal sealed class ShardCommits(IRecordStore store, IActorRef shard, IActorRe
             shard, useConfigureAwait: true, success: error => new Committed(error, covered), failure: error => new Committed(error.Message, covered));
     }
 
-    /// <summary>What became of a commit.</summary>
-    /// <param name="Error">Why it failed; null: it did not.</param>
+    /// <summary>The result of a commit.</summary>
+    /// <param name="Error">The error, or null on success.</param>
     /// <param name="Covered">The writes that waited for it.</param>
     internal sealed record Committed(string? Error, List<Written> Covered);
 }

@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Why members that were asked to hold a record do not.</summary>
+/// <summary>Counts, by cause, the members that did not store a record they were sent.</summary>
 internal sealed class StoreShortfall
 {
     private const string Ahead = "ahead";
@@ -15,7 +15,7 @@ internal sealed class StoreShortfall
 
     private readonly SortedDictionary<string, int> _members = new(StringComparer.Ordinal);
 
-    /// <summary>A refusal as one word that goes over the wire.</summary>
+    /// <summary>Returns the wire name of a rejection's cause.</summary>
     public static string CauseOf(RecordVerdict verdict) => verdict switch
     {
         RecordVerdict.TooFarAhead => Ahead,
@@ -27,13 +27,13 @@ internal sealed class StoreShortfall
     };
 
     /// <summary>A member refused.</summary>
-    /// <param name="cause">Its word; empty if it gave none. One that we do not know counts as none.</param>
+    /// <param name="cause">The wire name of the cause; empty if none was given. An unknown name is treated as none.</param>
     public void Refused(string cause) => Add(cause is Ahead or Expired or Full or TooLarge or Forged ? cause : Other);
 
     /// <summary>A member did not answer.</summary>
     public void Unanswered() => Add(Silent);
 
-    /// <summary>Takes over what another one counted.</summary>
+    /// <summary>Adds the counts of another instance to this one.</summary>
     public StoreShortfall Plus(StoreShortfall more)
     {
         foreach ((string cause, int members) in more._members)
@@ -41,7 +41,7 @@ internal sealed class StoreShortfall
         return this;
     }
 
-    /// <summary>In a sentence, with what to do.</summary>
+    /// <summary>Describes the causes and their remedies in a sentence.</summary>
     public string Describe() => _members.Count == 0
         ? "no other member is known that could hold it"
         : string.Join("; ", _members.Select(counted => $"{counted.Value} {(counted.Value == 1 ? "member" : "members")} {Say(counted.Key)}"));

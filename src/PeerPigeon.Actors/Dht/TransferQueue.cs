@@ -4,7 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Records that members are to be offered. They take turns: one that has much to get, or never answers, keeps nobody else waiting.</summary>
+/// <summary>
+/// Queues the records to offer to each member. Members are served round-robin, so a large backlog or an unresponsive member does not delay the
+/// others.
+/// </summary>
 internal sealed class TransferQueue
 {
     private readonly SortedDictionary<PeerId, List<RecordVersion>> _waiting = [];
@@ -12,7 +15,7 @@ internal sealed class TransferQueue
 
     public bool IsEmpty => _waiting.Count == 0;
 
-    /// <summary>A member should hold these. What was said of the same keys before is forgotten.</summary>
+    /// <summary>Queues records for a member, replacing earlier entries for the same keys.</summary>
     public void Add(PeerId peer, ImmutableArray<RecordVersion> versions)
     {
         if (!_waiting.TryGetValue(peer, out List<RecordVersion>? waiting))
@@ -22,8 +25,8 @@ internal sealed class TransferQueue
         waiting.AddRange(versions);
     }
 
-    /// <summary>Takes what the next member is to be offered.</summary>
-    /// <param name="most">Records at most.</param>
+    /// <summary>Dequeues a batch for the next member.</summary>
+    /// <param name="most">The maximum number of records.</param>
     public (PeerId Peer, ImmutableArray<RecordVersion> Versions) Take(int most)
     {
         (PeerId peer, List<RecordVersion> waiting) = Next();

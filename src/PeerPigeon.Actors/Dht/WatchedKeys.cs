@@ -6,8 +6,8 @@ using static PeerPigeon.Actors.DhtProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Keys that the application watches.</summary>
-/// <remarks>Their holders tell of changes for the time of a lease, which is renewed. What was missed in between comes with the renewal.</remarks>
+/// <summary>Manages the application's subscriptions to DHT keys.</summary>
+/// <remarks>Holders send change notifications for the duration of a lease, which is renewed. Each renewal also fetches missed changes.</remarks>
 internal sealed class WatchedKeys(
     DhtSettings settings,
     RecordKeys keys,
@@ -19,7 +19,7 @@ internal sealed class WatchedKeys(
 {
     private readonly SortedDictionary<long, Watched> _watched = [];
 
-    /// <summary>Begins to tell of a key's changes; the asker gets <see cref="MeshProtocol.Done"/>.</summary>
+    /// <summary>Subscribes to a key's changes; the asker gets <see cref="MeshProtocol.Done"/>.</summary>
     public void Subscribe(Subscribe subscribe, IActorRef asker)
     {
         if (!keys.TryFind(subscribe.Name, subscribe.Options, out DhtKey? key, out MeshProtocol.Refused? refused))
@@ -30,7 +30,7 @@ internal sealed class WatchedKeys(
 
         if (_watched.ContainsKey(subscribe.Watch))
         {
-            asker.Tell(new MeshProtocol.Done());       // the mesh told us when we began, and the application's own word comes after
+            asker.Tell(new MeshProtocol.Done());       // the mesh registered this watch when we started, before the application's own request arrived
             return;
         }
 
@@ -50,7 +50,7 @@ internal sealed class WatchedKeys(
             clock.Every("watches", settings.WatchLease / 2, RenewAll);
     }
 
-    /// <summary>Tells no more.</summary>
+    /// <summary>Ends a subscription.</summary>
     public void Unsubscribe(long watch)
     {
         if (_watched.Remove(watch, out Watched? watched))
@@ -59,9 +59,9 @@ internal sealed class WatchedKeys(
             clock.Cancel("watches");
     }
 
-    /// <summary>A member tells of a change.</summary>
+    /// <summary>Handles a change notification from a member.</summary>
     /// <param name="json">The new record.</param>
-    /// <param name="maker">Who is to blame if it is none.</param>
+    /// <param name="maker">The peer to penalize if the record is invalid.</param>
     public void OnTold(RawJson json, PeerId? maker)
     {
         if (checks.TryRecord(json, maker, out DhtRecord? record) && _watched.Values.Any(watched => watched.Key.Equals(record.Key))

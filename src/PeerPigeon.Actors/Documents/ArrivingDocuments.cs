@@ -1,33 +1,34 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Large documents of others whose parts are not all here. What is here stays until one of them is whole: its writer may be gone by then.
+/// Tracks versions of large documents whose parts are still arriving. The stored version is kept until a new one is complete, because its writer may
+/// leave before that.
 /// </summary>
 internal sealed class ArrivingDocuments
 {
-    // If a large document is written faster than it travels, the last versions are awaited, and the first: somebody may have that whole.
+    // If versions are written faster than they transfer, keep the latest ones and the first, which some member may have complete.
     private const int MostVersions = 64;
 
-    // As long as a comparison with another member may take to come round.
+    // The longest expected wait for the next comparison with another member.
     private static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<ulong, Versions> _documents = [];      // by place
 
-    /// <summary>What the entries take, without their parts.</summary>
+    /// <summary>The size of the entries, excluding their parts.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The versions that are on their way, the last one first.</summary>
+    /// <summary>The incomplete versions of a document, latest first.</summary>
     public IReadOnlyList<EntryHead> At(ulong place) => _documents.GetValueOrDefault(place)?.Heads ?? (IReadOnlyList<EntryHead>)[];
 
-    /// <summary>The places that have any.</summary>
+    /// <summary>The places that have incomplete versions.</summary>
     public IReadOnlyList<ulong> Places => [.. _documents.Keys];
 
-    /// <summary>Whether a version is on its way, and something of it came a short while ago.</summary>
+    /// <summary>Whether a document has an incomplete version that recently made progress.</summary>
     public bool IsComing(ulong place, DateTimeOffset now) =>
         _documents.GetValueOrDefault(place) is { } versions && now - versions.LastCame < StalledAfter;
 
-    /// <summary>A version begins to arrive.</summary>
-    /// <returns>False: there are too many already, and others are more likely to come.</returns>
+    /// <summary>Starts tracking an incomplete version.</summary>
+    /// <returns>False if the limit is reached and the other versions are more likely to complete.</returns>
     public bool Add(EntryHead head, DateTimeOffset now)
     {
         if (!_documents.TryGetValue(head.Place, out Versions? versions))
@@ -47,7 +48,7 @@ internal sealed class ArrivingDocuments
         return true;
     }
 
-    /// <summary>A part of a document came.</summary>
+    /// <summary>Records the arrival of a part.</summary>
     public void OnPart(ulong place, DateTimeOffset now)
     {
         if (_documents.TryGetValue(place, out Versions? versions))

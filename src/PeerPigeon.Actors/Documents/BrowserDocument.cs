@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>A document as <c>mesh.distributedStorage</c> of PeerPigeon 1.1.3 has it: the value beside what it says about itself.</summary>
+/// <summary>A document in the format of <c>mesh.distributedStorage</c> in PeerPigeon 1.1.3: a value and its metadata.</summary>
 /// <remarks><c>{"value":…,"metadata":{"key":…,"owner":…,"type":"storage",…},"encrypted":false}</c></remarks>
 internal sealed class BrowserDocument
 {
@@ -20,13 +20,13 @@ internal sealed class BrowserDocument
     /// <summary>The value; encrypted if <see cref="IsEncrypted"/>.</summary>
     public JToken Value => _json["value"]!;
 
-    /// <summary>What the tab says about it: owner, times, version.</summary>
+    /// <summary>The metadata written by the legacy peer: owner, times and version.</summary>
     public JObject Metadata => (JObject)_json["metadata"]!;
 
-    /// <summary>Whether only the tab that wrote it can read it.</summary>
+    /// <summary>Whether only the legacy peer that wrote it can read it.</summary>
     public bool IsEncrypted => _json["encrypted"] is JValue { Value: true };
 
-    /// <summary>Reads such a document. Values of others do not look so by chance.</summary>
+    /// <summary>Parses a legacy document. The format is specific enough that other values do not match by accident.</summary>
     public static bool TryRead(RawJson json, [NotNullWhen(true)] out BrowserDocument? document)
     {
         document = null;
@@ -38,7 +38,7 @@ internal sealed class BrowserDocument
         return document is not null;
     }
 
-    /// <summary>A document of ours, as tabs read it.</summary>
+    /// <summary>Converts a native document to the legacy format.</summary>
     /// <param name="label">Its name without owner.</param>
     /// <param name="document">The document.</param>
     public static RawJson From(string label, Document document) => RawJson.From(new JObject
@@ -65,7 +65,7 @@ internal sealed class BrowserDocument
         ["encrypted"] = false,
     });
 
-    /// <summary>The same document with another value, as a tab would write it anew.</summary>
+    /// <summary>Returns this document with a new value, with the metadata updated as a legacy peer would.</summary>
     /// <param name="value">The value.</param>
     /// <param name="time">Milliseconds since 1970.</param>
     public RawJson With(RawJson value, long time)

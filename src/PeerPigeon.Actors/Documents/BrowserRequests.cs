@@ -3,23 +3,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Documents that tabs of PeerPigeon 1.1.3 write and look for.</summary>
+/// <summary>Maps the stores and lookups of legacy peers (PeerPigeon 1.1.3) to documents.</summary>
 /// <remarks>
-/// A tab knows one name for each document, and no owner that anybody could check. So what it stores is a shared document, and what it looks for is
-/// the shared one of that name, or the last one that a member made public under it.
+/// A legacy peer has one name per document and no verifiable owner. So its stores become shared documents, and its lookups return the shared document
+/// of that name or the latest public one with that name.
 /// </remarks>
 /// <param name="book">The documents.</param>
-/// <param name="catalogue">The same, as they are read.</param>
-/// <param name="rules">What may be written.</param>
+/// <param name="catalogue">Reads the documents.</param>
+/// <param name="rules">Validates writes.</param>
 /// <param name="self">This peer.</param>
-/// <param name="publish">Tells the other members.</param>
-/// <param name="tabs">Tells tabs of changes.</param>
-/// <param name="clock">The time.</param>
+/// <param name="publish">Publishes entries to the other members.</param>
+/// <param name="tabs">Notifies legacy peers of changes.</param>
+/// <param name="clock">The clock.</param>
 internal sealed class BrowserRequests(
     DocumentBook book, DocumentCatalogue catalogue, DocumentRules rules, PeerId self, Action<IReadOnlyList<EntryHead>> publish, TabFeed tabs,
     IActorClock clock)
 {
-    /// <summary>A tab stores something.</summary>
+    /// <summary>Handles a store by a legacy peer.</summary>
     public void OnStore(DhtRecord record)
     {
         if (record.IsTombstone || record.IsOwned || !BrowserDocument.TryRead(record.Value, out _))
@@ -30,7 +30,7 @@ internal sealed class BrowserRequests(
         EntryHead? held = VersionRules.LegacyWinner([.. book.Table.At(place), .. book.Arriving(place)]);
         if (held?.Time >= record.Timestamp || tabs.DeletedAt(record.Key.Name) >= record.Timestamp)
             return;
-        // It gets no causality: each member that is linked with the tab makes the same entry of it.
+        // The entry has no causal metadata, so every member linked to the legacy peer creates an identical entry.
         DocumentEntry? replaced = book.Shown(place) is { } shown ? book.Cache.Find(shown)?.Entry : null;
         DocumentEntry entry;
         try
@@ -41,7 +41,7 @@ internal sealed class BrowserRequests(
         }
         catch (ArgumentException)
         {
-            return;      // a name or a value that no document has
+            return;      // the name or value is not valid for a document
         }
 
         EntryHead head = EntryHead.Of(new(entry, RecordProof.Unsigned));
@@ -49,7 +49,7 @@ internal sealed class BrowserRequests(
             publish([head]);
     }
 
-    /// <summary>A tab looks for something.</summary>
+    /// <summary>Handles a lookup by a legacy peer.</summary>
     public DhtRecord? OnLookUp(DhtKey asked)
     {
         DhtRecord? found = Find(asked);
@@ -58,7 +58,7 @@ internal sealed class BrowserRequests(
         return found;
     }
 
-    /// <summary>What a tab gets under a key: a document, or the mark that it was deleted. Null: there was none.</summary>
+    /// <summary>Returns the document or tombstone that a legacy peer gets for a key, or null if there never was one.</summary>
     public DhtRecord? Find(DhtKey asked)
     {
         EntryHead? head = book.Current(asked, clock.Now);

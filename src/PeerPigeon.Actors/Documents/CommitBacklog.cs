@@ -3,7 +3,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Rows that differ from the book, oldest first. The rows of one document stay together, so that the disk always has a whole version.
+/// Queues the rows that must be written to disk or erased, oldest first. The rows of one document stay together, so that the disk always has a
+/// complete version.
 /// </summary>
 /// <param name="network">The network.</param>
 internal sealed class CommitBacklog(NetworkName network)
@@ -14,7 +15,7 @@ internal sealed class CommitBacklog(NetworkName network)
     /// <summary>Places with changes.</summary>
     public int Count => _groups.Count;
 
-    /// <summary>Of the entries that wait in memory to be written.</summary>
+    /// <summary>The size of the entries that wait in memory to be written.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>The row of a version is to be written, or erased.</summary>
@@ -29,7 +30,7 @@ internal sealed class CommitBacklog(NetworkName network)
         node.Value.Rows[slot] = row;
     }
 
-    /// <summary>The row of a version is as it should be.</summary>
+    /// <summary>Removes the pending change of a version's row.</summary>
     public void Remove(EntryHead head)
     {
         if (_groups.Count == 0 || !_groups.TryGetValue(head.DocumentPlaceIn(network), out LinkedListNode<Group>? node)
@@ -40,11 +41,11 @@ internal sealed class CommitBacklog(NetworkName network)
             Remove(node);
     }
 
-    /// <summary>Takes out the changes of some places.</summary>
-    /// <param name="places">How many at most.</param>
-    /// <param name="bytes">No place is added beyond so many bytes.</param>
-    /// <param name="except">Places that stay.</param>
-    /// <param name="deletionsFirst">Whether to take only changes that make room, if there are any.</param>
+    /// <summary>Dequeues the changes of several places.</summary>
+    /// <param name="places">The maximum number of places.</param>
+    /// <param name="bytes">No further place is added once this size is reached.</param>
+    /// <param name="except">Places to leave in the queue.</param>
+    /// <param name="deletionsFirst">Whether to take only changes that free space, if there are any.</param>
     public List<(EntryHead Head, bool IsKept)> Take(int places, long bytes, HashSet<ulong> except, bool deletionsFirst)
     {
         bool onlyDeletions = deletionsFirst && _order.Any(group => group.IsDeletion);

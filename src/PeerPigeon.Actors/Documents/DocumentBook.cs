@@ -3,26 +3,26 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of one network as this peer reads them: by name, with their parts put together and their values decrypted.</summary>
+/// <summary>The local table of one network's documents: gives access by name, reassembles parts and decrypts values.</summary>
 internal sealed class DocumentBook
 {
-    /// <summary>Longest name of a document with an owner, who stands before it.</summary>
+    /// <summary>The maximum name length of an owned document, whose key is prefixed with the owner's id.</summary>
     public const int MaxOwnedLabel = DhtKey.MaxNameLength - PeerId.TextLength - 2;
 
     private readonly ArrivingDocuments _arriving = new();
     private readonly UnwantedParts _unwanted = new();
     private bool _isRestoring;
 
-    /// <param name="mesh">Who we are.</param>
+    /// <param name="mesh">The context of the local mesh.</param>
     /// <param name="network">The network.</param>
-    /// <param name="cache">Has the values.</param>
+    /// <param name="cache">Provides the values.</param>
     public DocumentBook(MeshContext mesh, NetworkName network, EntryCache cache)
     {
         (Network, Cache, Secrecy, Replica) = (network, cache, new(mesh, network), new(mesh.Settings.Documents.Store));
         Replica.Changed += OnChanged;
     }
 
-    /// <summary>Raised when a document is read in another version than before: the one before, and the one now. Null: none.</summary>
+    /// <summary>Raised when the visible version of a document changes, with the old and the new version. Either may be null.</summary>
     public event Action<EntryHead?, EntryHead?>? DocumentChanged;
 
     public NetworkName Network { get; }
@@ -36,10 +36,10 @@ internal sealed class DocumentBook
     /// <summary>The names under which documents are listed.</summary>
     public DocumentIndex Index { get; } = new();
 
-    /// <summary>Makes the value of an entry.</summary>
+    /// <summary>Encrypts and decrypts the values of entries.</summary>
     public DocumentSecrecy Secrecy { get; }
 
-    /// <summary>The key under which others know a name.</summary>
+    /// <summary>Returns the key under which a name is replicated.</summary>
     /// <exception cref="MeshException">With its owner the name is too long.</exception>
     public DhtKey KeyOf(string label, PeerId? owner, bool isFrozen)
     {
@@ -52,26 +52,26 @@ internal sealed class DocumentBook
                 MeshErrors.BadKey, $"name of {label.Length} characters exceeds the {MaxOwnedLabel} that a document with an owner may have; shorten it");
     }
 
-    /// <summary>What a version says; null: nothing of it can be read here.</summary>
+    /// <summary>Decrypts and reassembles a version; null if none of it is readable here.</summary>
     /// <exception cref="MeshException">It cannot be read from the disk.</exception>
     public OpenedEntry? Open(EntryHead head) => Secrecy.Open(Cache.Load(head).Entry, Join);
 
-    /// <summary>Notes what lists show of a version. Its parts may still be missing.</summary>
+    /// <summary>Caches the listing metadata of a version. Its parts may still be missing.</summary>
     public void Describe(EntryHead head)
     {
         if (head is { IsDeleted: false, Kind: not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note) } && Cache.Find(head) is { } found)
             head.Description = Secrecy.Describe(found.Entry, Join);
     }
 
-    /// <summary>The version of a document that is read, or the last one on its way if there is none; null: there is neither.</summary>
+    /// <summary>The visible version of a document, or else its latest incomplete version, or null.</summary>
     public EntryHead? Shown(ulong place) => ShownOf(Table.At(place), _arriving.At(place));
 
-    /// <summary>The versions of a document whose parts are on their way, the last one first.</summary>
+    /// <summary>The versions of a document whose parts are still arriving, latest first.</summary>
     public IReadOnlyList<EntryHead> Arriving(ulong place) => _arriving.At(place);
 
     /// <summary>
-    /// The version that a writer has to know: the last one, unless its parts have stopped coming; its writer may be gone for good by then. If there
-    /// is none, a tombstone, or null.
+    /// The version that a new write must supersede: the latest one, unless its parts have stopped arriving, in which case its writer may have left.
+    /// If there is none, a tombstone or null.
     /// </summary>
     public EntryHead? Current(DhtKey key, DateTimeOffset now)
     {
@@ -87,12 +87,12 @@ internal sealed class DocumentBook
         ? []
         : Table.PlacesOf(document.Name, DocumentKind.Part).SelectMany(Table.At).Where(part => DocumentParts.Belongs(part, document));
 
-    /// <summary>The document without which nobody takes a part, if it is on its way; null: it is here.</summary>
+    /// <summary>The incomplete version that a part belongs to, without which no peer accepts the part; null if there is none.</summary>
     public EntryHead? ArrivingWith(EntryHead part) => part.Kind == DocumentKind.Part
         ? _arriving.At(part.DocumentPlaceIn(Network)).FirstOrDefault(document => DocumentParts.Belongs(part, document))
         : null;
 
-    /// <summary>Whether an entry of somebody else may be kept: a part only while a version of its document names it.</summary>
+    /// <summary>Whether another member's entry may be stored. A part is accepted only while a version of its document refers to it.</summary>
     public bool Wants(EntryHead head)
     {
         if (head.Kind != DocumentKind.Part)
@@ -104,10 +104,12 @@ internal sealed class DocumentBook
         return isWanted;
     }
 
-    /// <summary>Whether another member is to send an entry that is not here.</summary>
+    /// <summary>Whether to request a missing entry from another member.</summary>
     public bool Wants(ulong number) => !_unwanted.Contains(number);
 
-    /// <summary>Takes a version that an earlier run left. Parts stay until <see cref="EndRestore"/>: another version may name them.</summary>
+    /// <summary>
+    /// Loads a version from an earlier run. Parts are kept until <see cref="EndRestore"/>, because another version may refer to them.
+    /// </summary>
     /// <returns>Whether it is kept.</returns>
     public bool Restore(EntryHead head)
     {
@@ -123,7 +125,7 @@ internal sealed class DocumentBook
             DropParts(name);
     }
 
-    /// <summary>Keeps a version of another member if it is news and there is room. A large document waits for its parts.</summary>
+    /// <summary>Stores another member's version if it is new and there is room. A large document waits for its parts.</summary>
     public RecordVerdict Take(EntryHead head, DateTimeOffset now)
     {
         if (Replica.Replaces(head) is not { } replaced)
@@ -147,7 +149,7 @@ internal sealed class DocumentBook
         Relist(before, Shown(head.Place));
     }
 
-    /// <summary>Lets the parts go that no version names.</summary>
+    /// <summary>Drops the parts that no version refers to.</summary>
     public void DropParts(string name)
     {
         foreach (EntryHead part in Table.PlacesOf(name, DocumentKind.Part).SelectMany(Table.At).Where(part => !Wants(part)).ToArray())
@@ -180,7 +182,7 @@ internal sealed class DocumentBook
         foreach (ulong part in DocumentParts.PlacesOf(head.Entry!.Entry.Key, head.Time, head.Writer, head.Parts))
             _unwanted.Remove(part);
         DropParts(head.Name);
-        Index.Replace(before, Shown(head.Place));      // so that people see that it comes
+        Index.Replace(before, Shown(head.Place));      // list it, so that users see that it is arriving
         return true;
     }
 
@@ -190,7 +192,7 @@ internal sealed class DocumentBook
         _arriving.OnPart(place, now);
         if (ArrivingWith(part) is { } document)
         {
-            // A version that does not fit together is none: what is here stays.
+            // Ignore a version whose parts are missing or do not reassemble; the stored version stays.
             if (PartsOf(document).Count() < document.Parts || Open(document) is { IsArriving: true })
                 return;
             Describe(document);

@@ -2,11 +2,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents as the application reads them: one, or a page of the list.</summary>
+/// <summary>Reads single documents and pages of the document list for the application.</summary>
 internal sealed class DocumentCatalogue(DocumentBook book)
 {
-    /// <summary>A document; null: there is none.</summary>
-    /// <exception cref="MeshException">It is for others, or still arriving.</exception>
+    /// <summary>Reads a document; null if it does not exist.</summary>
+    /// <exception cref="MeshException">This peer cannot decrypt it, or it is still arriving.</exception>
     public Document? Read(DhtKey key)
     {
         if (book.Shown(EntryHead.PlaceOf(key)) is not { } head)
@@ -28,7 +28,7 @@ internal sealed class DocumentCatalogue(DocumentBook book)
                     : $"document '{DocumentSecrecy.Show(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant it to this peer");
     }
 
-    /// <summary>The document of which this version is read; null if it cannot be read here.</summary>
+    /// <summary>The document whose visible version this is; null if it is not readable here.</summary>
     public Document? Find(EntryHead head) => VersionOf(head) is { } document ? WithConflicts(document, head) : null;
 
     /// <summary>The documents with a label, of any owner, as far as they can be read here.</summary>
@@ -58,7 +58,7 @@ internal sealed class DocumentCatalogue(DocumentBook book)
         return conflicts.Length == 0 ? document : document with { Conflicts = [.. conflicts] };
     }
 
-    // As when two members have re-encrypted it.
+    // True, for example, when two members have re-encrypted the same document.
     private bool HaveSameValue(EntryHead one, EntryHead other) => book.Cache.Find(one) is not null && book.Cache.Find(other) is not null
         && (book.Open(one), book.Open(other)) is ({ Value.IsAbsent: false } left, { Value.IsAbsent: false } right)
         && CanonicalJson.AreEqual(left.Value, right.Value);

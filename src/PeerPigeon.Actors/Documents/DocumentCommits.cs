@@ -10,19 +10,19 @@ namespace PeerPigeon.Actors;
 /// once it is durable, and is refused if its commit fails. After a failure each write is committed separately, so that a deletion does not fail
 /// because other entries do not fit.
 /// </remarks>
-/// <param name="storage">Where they are kept.</param>
-/// <param name="book">Has the entries.</param>
-/// <param name="index">Makes what a start reads of them.</param>
+/// <param name="storage">The persistent storage.</param>
+/// <param name="book">Provides the entries.</param>
+/// <param name="index">Encodes the index that is read at startup.</param>
 /// <param name="isPending">Whether no other member is known to have an entry.</param>
-/// <param name="clock">The time.</param>
+/// <param name="clock">The clock.</param>
 /// <param name="self">Gets <see cref="Committed"/>.</param>
 internal sealed class DocumentCommits(
     IDocumentStorage storage, DocumentBook book, EntryIndex index, Func<EntryHead, bool> isPending, IActorClock clock, IActorRef self)
 {
-    // Of entries that one commit loads: those of the backlog, and those that a write replaces.
+    // The maximum size of the entries that one commit loads: those of the backlog, and those that a write replaces.
     private const long BytesPerCommit = 4 << 20;
 
-    // After a failure the backlog is written in pieces of so many places. They double with each success, until commits are as before.
+    // After a failure the backlog is written in batches of this many places. The size doubles with each success, until commits are back to normal.
     private const int FirstPiece = 16, LastPiece = 4096;
 
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(10), ReportEvery = TimeSpan.FromMinutes(1);
@@ -30,18 +30,18 @@ internal sealed class DocumentCommits(
     private readonly CommitBacklog _backlog = new(book.Network);
     private readonly LinkedList<OwnWrite> _writes = [];
     private Committed? _underWay;
-    private Committed? _ended;     // its writers are being told; what they change goes into one commit
+    private Committed? _ended;     // the commit whose callbacks are running; their changes share the next commit
     private DateTimeOffset _reportedAt = DateTimeOffset.MinValue;
     private int _piece = FirstPiece;
     private bool _isFailing, _isPaused, _isOver, _isBacklogsTurn;
 
-    /// <summary>Raised when the storage has refused a commit, with why; once a minute at most.</summary>
+    /// <summary>Raised with the error when a commit fails, at most once a minute.</summary>
     public event Action<string>? Failed;
 
-    /// <summary>Whether so much waits for the disk that no more should be taken from others.</summary>
+    /// <summary>Whether the backlog is so large that no more entries should be accepted from other members.</summary>
     public bool IsBehind => _backlog.Bytes > 4 * BytesPerCommit;
 
-    /// <summary>A version has come into the book.</summary>
+    /// <summary>Handles a version that was added to the table.</summary>
     public void OnAdded(EntryHead head)
     {
         if (head.IsOnDisk)
@@ -50,7 +50,7 @@ internal sealed class DocumentCommits(
             Rewrite(head);
     }
 
-    /// <summary>A version has left the book.</summary>
+    /// <summary>Handles a version that was removed from the table.</summary>
     public void OnDropped(EntryHead head)
     {
         if (_ended?.Erased.Remove(head) == true && _ended.Error is null)
@@ -59,20 +59,20 @@ internal sealed class DocumentCommits(
             Change(head, isKept: false);
     }
 
-    /// <summary>The row of a version that is in the book has to be written again.</summary>
+    /// <summary>Queues the row of a version in the table to be written again.</summary>
     public void Rewrite(EntryHead head) => Change(head, isKept: true);
 
-    /// <summary>Writes entries that are in the book only once they are durable.</summary>
-    /// <param name="entries">All or none.</param>
-    /// <param name="replaced">What will leave the book for them. The same commit erases it.</param>
-    /// <param name="then">Called then, with null, or with why they are not.</param>
+    /// <summary>Writes entries that are added to the table only once they are durable.</summary>
+    /// <param name="entries">The entries, written atomically.</param>
+    /// <param name="replaced">The versions they replace, which the same commit erases.</param>
+    /// <param name="then">Called with null on success, or with the error.</param>
     public void Write(IReadOnlyList<EntryHead> entries, IReadOnlyList<EntryHead> replaced, Action<MeshProtocol.Refused?> then)
     {
         _writes.AddLast(new OwnWrite(entries, replaced, then));
         Begin();
     }
 
-    /// <summary>Nothing is written any more: the writers that wait are told.</summary>
+    /// <summary>Stops committing and fails all pending writes.</summary>
     public void End(string reason)
     {
         OwnWrite[] waiting = [.. _ended?.Writes ?? [], .. _underWay?.Writes ?? [], .. _writes];
@@ -86,7 +86,7 @@ internal sealed class DocumentCommits(
     public void OnCommitted(Committed commit)
     {
         if (commit != _underWay)
-            return;      // of an incarnation that has ended, or of another home
+            return;      // a stale result from before a restart, or from another home network
         Finish(commit);
         Begin();
     }
@@ -101,7 +101,7 @@ internal sealed class DocumentCommits(
         _ended = null;
     }
 
-    // After the message that is being handled, so that all its changes share a commit.
+    // The commit starts after the current message, so that all of its changes share one commit.
     private void Change(EntryHead head, bool isKept)
     {
         _backlog.Set(head, isKept);
@@ -167,7 +167,7 @@ internal sealed class DocumentCommits(
 
     private void Begin()
     {
-        // A storage that answers at once is served in this loop, which needs no stack.
+        // Synchronous completions are handled in this loop rather than by recursion.
         while (_underWay is null && _ended is null && !_isOver && (_writes.Count > 0 || (_backlog.Count > 0 && !_isPaused)))
         {
             Committed commit = _underWay = new(this);
@@ -187,13 +187,13 @@ internal sealed class DocumentCommits(
         Dictionary<DocumentSlot, StoredEntry> rows = [];
         HashSet<ulong> places = [];
         long loaded = 0;
-        // While commits are apart, the backlog and the writes take turns.
+        // While recovering from a failure, commits alternate between the backlog and local writes.
         _isBacklogsTurn = _isFailing && !_isBacklogsTurn && !_isPaused && _backlog.Count > 0;
         while (_writes.First?.Value is { } write && !_isBacklogsTurn && !(_isFailing && commit.Writes.Count > 0))
         {
             _writes.RemoveFirst();
             commit.Writes.Enqueue(write);
-            // What is erased is still read until the commit has ended, so it has to be in memory. The backlog erases the rest.
+            // Erased versions stay readable until the commit completes, so they must be in memory. The backlog erases the rest.
             foreach (EntryHead head in write.Entries.Select(OccupantOf).OfType<EntryHead>()
                 .Concat(write.Replaced.Where(head => head.IsHeld && (loaded += head.Size) <= BytesPerCommit)))
             {
@@ -231,11 +231,11 @@ internal sealed class DocumentCommits(
     private StoredEntry RowOf(EntryHead head, ProvenEntry entry, bool isPending) =>
         new(head.SlotIn(book.Network), entry, isPending) { Index = storage is IIndexedDocumentStorage ? index.Encode(head) : [] };
 
-    // The version in the book that has the same row. Only those without causality share one.
+    // The version in the table that uses the same row. Only versions without causality share a row.
     private EntryHead? OccupantOf(EntryHead head) =>
         head.Causality is null ? book.Table.At(head.Place).FirstOrDefault(held => held.Causality is null) : null;
 
-    /// <summary>A commit, and what became of it.</summary>
+    /// <summary>A commit and its result.</summary>
     internal sealed class Committed(DocumentCommits owner)
     {
         public DocumentCommits Owner => owner;
@@ -244,7 +244,7 @@ internal sealed class DocumentCommits(
 
         public List<(EntryHead Head, bool IsKept)> Backlog { get; } = [];
 
-        /// <summary>Versions in the book whose rows it erases.</summary>
+        /// <summary>Versions in the table whose rows it erases.</summary>
         public HashSet<EntryHead> Erased { get; } = [];
 
         public List<EntryHead> WereOnDisk { get; } = [];

@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the documents of a mesh come to.</summary>
+/// <summary>Counters for the documents of one mesh.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentCounters
 {
@@ -11,16 +11,16 @@ public sealed class DocumentCounters
     private long _pending;
     private long _bytes;
 
-    /// <summary>Entries held now: documents, their parts, items of what merges, and marks of deletions.</summary>
+    /// <summary>Entries currently stored: documents, their parts, entries of maps, sets and counters, and tombstones.</summary>
     public long Held => Interlocked.Read(ref _held);
 
-    /// <summary>What they count for in <c>storage.bytes</c>.</summary>
+    /// <summary>Their size, as counted against <c>storage.bytes</c>.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>Changes made here that no other member is known to have.</summary>
     public long Pending => Interlocked.Read(ref _pending);
 
-    /// <summary>Entries of others that were not taken for this reason.</summary>
+    /// <summary>Entries from other members that were rejected for this reason.</summary>
     public long Refused(RecordVerdict verdict) => Interlocked.Read(ref _refused[(int)verdict]);
 
     internal void Note(int held, int pending, long bytes)

@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What an entry of a document means to the application.</summary>
+/// <summary>Converts stored entries to the public <see cref="Document"/> model.</summary>
 internal static class DocumentFacts
 {
-    /// <summary>The document, with what of it can be read here.</summary>
+    /// <summary>Creates a document from an entry and its decrypted content.</summary>
     public static Document Of(NetworkName network, ProvenEntry held, OpenedEntry opened)
     {
         DocumentEntry entry = held.Entry;
@@ -25,7 +25,7 @@ internal static class DocumentFacts
         };
     }
 
-    /// <summary>Who reads and writes an entry.</summary>
+    /// <summary>Returns the space of an entry, which determines who may read and write it.</summary>
     public static DocumentSpace SpaceOf(EntryHead head) => SpaceOf(head.IsFrozen, head.IsPrivate, head.Traits.HasFlag(EntryTraits.Owned));
 
     private static DocumentSpace SpaceOf(bool isFrozen, bool isPrivate, bool isOwned) =>

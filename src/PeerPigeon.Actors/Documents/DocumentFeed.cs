@@ -3,8 +3,10 @@ using System.Threading.Channels;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Changes for one subscriber. Of each document the last one waits, so a slow subscriber needs no more room than they have.</summary>
-/// <param name="prefix">What the names begin with, owners left out.</param>
+/// <summary>
+/// Buffers document changes for one subscriber. Only the latest change of each document is kept, which bounds the memory a slow subscriber needs.
+/// </summary>
+/// <param name="prefix">The name prefix to match, without the owner.</param>
 internal sealed class DocumentFeed(string prefix) : IDocumentFeed
 {
     private readonly Lock _gate = new();

@@ -3,20 +3,21 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who hears of changes of documents. Safe for use from any thread; it outlives the actors.</summary>
+/// <summary>The registry of subscribers to document changes. It is thread-safe and outlives the actors.</summary>
 /// <remarks>
-/// Whoever lets a subscription go without reading it keeps nothing here. Whoever reads one may wait in a task that nothing else holds.
+/// Feeds are weakly referenced, so a subscription that is never read does not leak. A feed that is being read is strongly referenced, because nothing
+/// else may keep its reader's task alive.
 /// </remarks>
 internal sealed class DocumentFeeds : IEnumerable<IDocumentFeed>
 {
     private ImmutableArray<WeakReference<IDocumentFeed>> _feeds = [];
     private ImmutableHashSet<IDocumentFeed> _held = [];
 
-    /// <summary>The feed hears of changes from now on.</summary>
+    /// <summary>Registers a feed by weak reference.</summary>
     public void Add(IDocumentFeed feed) => ImmutableInterlocked.Update(
         ref _feeds, static (feeds, feed) => feeds.RemoveAll(static known => !known.TryGetTarget(out _)).Add(new(feed)), feed);
 
-    /// <summary>Somebody reads the feed, maybe not for the first time, until it is removed.</summary>
+    /// <summary>Keeps a feed alive until it is removed, and registers it again if necessary. Called when reading starts.</summary>
     public void Hold(IDocumentFeed feed)
     {
         ImmutableInterlocked.Update(ref _held, static (held, feed) => held.Add(feed), feed);
@@ -24,7 +25,7 @@ internal sealed class DocumentFeeds : IEnumerable<IDocumentFeed>
             Add(feed);
     }
 
-    /// <summary>The feed hears nothing any more.</summary>
+    /// <summary>Unregisters a feed.</summary>
     public void Remove(IDocumentFeed feed)
     {
         ImmutableInterlocked.Update(ref _held, static (held, feed) => held.Remove(feed), feed);

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>The names of the documents that are there, in order.</summary>
+/// <summary>The sorted index of the names of existing documents, used for listing.</summary>
 internal sealed class DocumentIndex
 {
     private readonly SortedSet<ListedName> _names = new(Comparer<ListedName>.Create(static (left, right) =>
@@ -11,7 +11,7 @@ internal sealed class DocumentIndex
     /// <summary>Documents whose names are encrypted with a network key that this peer lacks.</summary>
     public int Unreadable => _unreadable.Count;
 
-    /// <summary>Lists a document by one version instead of another; null: by none.</summary>
+    /// <summary>Replaces the version by which a document is listed. Either version may be null.</summary>
     public void Replace(EntryHead? before, EntryHead? after)
     {
         if (before?.Description.Label is { } former)
@@ -24,7 +24,7 @@ internal sealed class DocumentIndex
             _unreadable.Add(after.Place);
     }
 
-    /// <summary>The names that begin with a prefix, in order, from behind another one on.</summary>
+    /// <summary>Returns the names with a prefix in order, starting after a given name.</summary>
     public IEnumerable<ListedName> From(string prefix, ListedName? after)
     {
         if (_names.Count == 0)
@@ -37,8 +37,8 @@ internal sealed class DocumentIndex
     }
 }
 
-/// <summary>A name in a list.</summary>
-/// <param name="Label">Without owner: lists go by this.</param>
-/// <param name="Name">In full.</param>
-/// <param name="Place">Where its versions are.</param>
+/// <summary>An entry of the document index.</summary>
+/// <param name="Label">The name without the owner, which is the sort key.</param>
+/// <param name="Name">The full name.</param>
+/// <param name="Place">The place of the document's versions.</param>
 internal readonly record struct ListedName(string Label, string Name, ulong Place);

@@ -6,10 +6,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Values that are too large for one entry: cut into parts, and checked as a whole when they are put together.</summary>
+/// <summary>Splits values that are too large for one entry into parts, and verifies their hash on reassembly.</summary>
 /// <remarks>
-/// The document's own entry has <c>{"bytes":…,"sha256":…}</c>. The item of a part is the time and the writer of that entry, and the
-/// part's number, so it says to which version it belongs.
+/// The document's own entry has <c>{"bytes":…,"sha256":…}</c>. A part's item consists of that entry's time and writer and the part number, so it
+/// identifies the version it belongs to.
 /// </remarks>
 internal static class DocumentParts
 {
@@ -17,7 +17,7 @@ internal static class DocumentParts
 
     /// <summary>The parts of a value, as base64url.</summary>
     /// <param name="value">The value.</param>
-    /// <param name="most">Bytes of one part.</param>
+    /// <param name="most">The maximum size of a part in bytes.</param>
     public static IReadOnlyList<RawJson> Cut(RawJson value, int most)
     {
         List<RawJson> parts = [];
@@ -26,17 +26,17 @@ internal static class DocumentParts
         return parts;
     }
 
-    /// <summary>What the document's own entry has in place of the value.</summary>
+    /// <summary>Creates the descriptor (length and hash) that the document's entry holds in place of the value.</summary>
     public static RawJson Describe(RawJson value) => RawJson.From(new JObject
     {
         ["bytes"] = value.Utf8.Length,
         ["sha256"] = Convert.ToHexStringLower(SHA256.HashData(value.Utf8.Span)),
     });
 
-    /// <summary>The item of a part.</summary>
-    /// <param name="time">When its document was written.</param>
-    /// <param name="writer">By whom: two may write at the same time.</param>
-    /// <param name="number">From 0.</param>
+    /// <summary>Returns the item name of a part.</summary>
+    /// <param name="time">The timestamp of its document.</param>
+    /// <param name="writer">The document's writer, which distinguishes writes with the same timestamp.</param>
+    /// <param name="number">The zero-based part number.</param>
     public static string ItemOf(long time, PeerId writer, int number) =>
         string.Create(CultureInfo.InvariantCulture, $"{PrefixOf(time, writer)}{number:0000}");
 
@@ -51,11 +51,11 @@ internal static class DocumentParts
 
     private static string PrefixOf(long time, PeerId writer) => string.Create(CultureInfo.InvariantCulture, $"{time}.{writer}.");
 
-    /// <summary>Puts a value together.</summary>
+    /// <summary>Reassembles a value from its parts.</summary>
     /// <param name="description">What <see cref="Describe"/> made.</param>
     /// <param name="parts">All parts, in order.</param>
     /// <param name="value">The value.</param>
-    /// <returns>False: they are not what was cut.</returns>
+    /// <returns>False if the parts do not match the descriptor.</returns>
     public static bool TryJoin(RawJson description, IEnumerable<RawJson> parts, out RawJson value)
     {
         value = default;
@@ -73,7 +73,7 @@ internal static class DocumentParts
             && RawJson.TryParse(all, Unlimited, out value, out _);
     }
 
-    /// <summary>How long a value is.</summary>
+    /// <summary>Returns the value's length from its descriptor.</summary>
     public static long LengthOf(RawJson description) =>
         description.TryGetMember("bytes", out RawJson bytes)
         && long.TryParse(bytes.ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out long length) ? length : 0;

@@ -9,24 +9,24 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Values that only some peers can read: encrypted once, and the key for it once for each of them.</summary>
+/// <summary>Envelope encryption for private documents: the value is encrypted once, and its key is wrapped for each reader.</summary>
 /// <remarks>
-/// <c>{"salt":…,"readers":{ID:{"key":…,"secret":…}},"value":…}</c>. Each reader's part is encrypted with what the keys behind the two ids agree on.
-/// Both find that as long as they have their keys: a document may be read years later, when the other is gone.
+/// <c>{"salt":…,"readers":{ID:{"key":…,"secret":…}},"value":…}</c>. Each wrapping key is derived by key agreement between the identity keys of writer
+/// and reader. Either can derive it alone, so a document stays readable when the other peer is gone.
 /// </remarks>
-/// <param name="key">Ours.</param>
-/// <param name="random">Draws keys and salts.</param>
+/// <param name="key">This peer's identity key.</param>
+/// <param name="random">Generates keys and salts.</param>
 internal sealed class DocumentReaders(IPeerKey key, Random random)
 {
     private static readonly ProtocolLimits Unlimited = new() { MaxMessageBytes = int.MaxValue };      // a setting bounds documents
 
     private const int KeyBytes = 32, SaltBytes = 16, NonceBytes = 12, TagBytes = 16;
 
-    /// <summary>Encrypts a value for peers, this one among them.</summary>
-    /// <param name="name">The document's stored key; the value opens under it alone.</param>
+    /// <summary>Encrypts a value for a set of readers that includes this peer.</summary>
+    /// <param name="name">The document's stored key, to which the ciphertext is bound.</param>
     /// <param name="value">The value.</param>
-    /// <param name="grants">The peers.</param>
-    /// <exception cref="MeshException">One of the keys is none.</exception>
+    /// <param name="grants">The readers.</param>
+    /// <exception cref="MeshException">A reader's public key is invalid.</exception>
     public RawJson Seal(string name, RawJson value, Grants grants)
     {
         byte[] secret = new byte[KeyBytes], salt = new byte[SaltBytes];
@@ -37,7 +37,7 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
         {
             byte[] wrapping = Agree(publicKey, salt, name, key.Id, reader.Id)
                 ?? throw new MeshException(MeshErrors.NotEncrypted, $"the key of peer {reader} cannot be used to encrypt");
-            // The key stays with the document, so that it can be written anew for a reader who is not here.
+            // The public key is stored with the document, so that it can be re-encrypted for a reader that is offline.
             parts[reader.ToString()] = new JObject { ["key"] = publicKey, ["secret"] = Base64Url.EncodeToString(Encrypt(wrapping, secret)) };
         }
 
@@ -52,12 +52,12 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
         return RawJson.From(encrypted);
     }
 
-    /// <summary>Opens a value.</summary>
+    /// <summary>Decrypts a value.</summary>
     /// <param name="name">The document's stored key.</param>
     /// <param name="encrypted">What <see cref="Seal"/> made.</param>
-    /// <param name="writer">Who made it, and with which public key.</param>
-    /// <param name="value">What it says.</param>
-    /// <returns>False: it is not for this peer, or was changed.</returns>
+    /// <param name="writer">The writer's id and public key.</param>
+    /// <param name="value">The decrypted value.</param>
+    /// <returns>False if this peer is not a reader or the data was tampered with.</returns>
     public bool TryOpen(string name, RawJson encrypted, (PeerId Id, string Key) writer, out RawJson value)
     {
         value = default;
@@ -69,7 +69,7 @@ internal sealed class DocumentReaders(IPeerKey key, Random random)
             && RawJson.TryParse(opened, Unlimited, out value, out _);
     }
 
-    /// <summary>For whom a value is encrypted, and their public keys.</summary>
+    /// <summary>Returns the readers of an encrypted value and their public keys.</summary>
     public static Grants GrantsOf(RawJson encrypted)
     {
         ImmutableSortedDictionary<PeerIdentity, string>.Builder found = ImmutableSortedDictionary.CreateBuilder<PeerIdentity, string>();

@@ -9,7 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What others, and the disk, see of documents: in a private network neither names nor values, and of private documents no value.</summary>
+/// <summary>Encrypts documents for the wire and the disk: names and values in a private network, and the values of private documents.</summary>
 internal sealed class DocumentSecrecy
 {
     private const int RoomForNames = 4096;
@@ -19,7 +19,7 @@ internal sealed class DocumentSecrecy
     private readonly DocumentReaders? _readers;
     private readonly PeerId? _self;
 
-    /// <param name="mesh">Whose keys are used.</param>
+    /// <param name="mesh">Provides the keys.</param>
     /// <param name="network">The network of the documents.</param>
     public DocumentSecrecy(MeshContext mesh, NetworkName network)
     {
@@ -39,14 +39,14 @@ internal sealed class DocumentSecrecy
     /// <summary>Whether an entry is encrypted with an earlier network key than the one that would be used now.</summary>
     public bool UsesOldKey(DocumentEntry entry) => _cipher is { NewestKeyDue: null } && !_cipher.UsesNewestKey(entry.Value);
 
-    /// <summary>What lists show of an entry, as the disk may see it.</summary>
+    /// <summary>Encrypts an entry's listing metadata for the index on disk.</summary>
     public byte[] SealIndex(byte[] description) => _cipher?.Seal(description, Bound("index")) ?? description;
 
     /// <returns>Null if it was encrypted with another key.</returns>
     public byte[]? OpenIndex(byte[] encrypted) =>
         _cipher is null ? encrypted : _cipher.TryOpen(encrypted, Bound("index"), out byte[]? opened) ? opened : null;
 
-    /// <summary>What lists show of an entry. A private value is not decrypted for it.</summary>
+    /// <summary>Extracts an entry's listing metadata, without decrypting a private value.</summary>
     /// <inheritdoc cref="Open" path="/param" />
     public EntryDescription Describe(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)
     {
@@ -69,19 +69,19 @@ internal sealed class DocumentSecrecy
             opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1);
     }
 
-    /// <summary>The label as others see it.</summary>
+    /// <summary>Returns the label as it is stored and sent; in a private network, an opaque name derived from it.</summary>
     public string Hide(string label) => _cipher is null ? label : Base64Url.EncodeToString(_cipher.NameOf(Bound(label)));
 
-    /// <summary>An item as others see it.</summary>
+    /// <summary>Returns the item name as it is stored and sent.</summary>
     public string HideItem(string item) => _cipher is null ? item : Base64Url.EncodeToString(_cipher.NameOf(Bound($"item\n{item}")));
 
-    /// <summary>Bytes of a value that fits into an entry of so many.</summary>
+    /// <summary>The largest value size that fits into an entry of the given size after encryption.</summary>
     public int Room(long bytes) => (int)(_cipher is null ? bytes : (bytes / 4 * 3) - RoomForNames);
 
-    /// <summary>A value that only some can read.</summary>
-    /// <param name="key">The document, its label hidden.</param>
-    /// <param name="value">What is to be read.</param>
-    /// <param name="readers">By whom; null: by every member.</param>
+    /// <summary>Encrypts a value for specific readers.</summary>
+    /// <param name="key">The document's key, with its label hidden.</param>
+    /// <param name="value">The plaintext.</param>
+    /// <param name="readers">The readers; null leaves the value readable by every member.</param>
     /// <exception cref="MeshException">This peer has no key.</exception>
     public RawJson SealFor(DhtKey key, RawJson value, Grants? readers) =>
         readers is null ? value
@@ -90,15 +90,15 @@ internal sealed class DocumentSecrecy
             "this peer has no key, because its id was given (PeerId, --peer-id), so it can keep nothing private; leave the id out")
         : _readers.Seal(key.Stored, value, readers);
 
-    /// <summary>The value as strangers see it.</summary>
-    /// <param name="key">The document, its label hidden.</param>
-    /// <param name="opened">What members see.</param>
+    /// <summary>Encrypts an entry's content with the network key, if the network has one.</summary>
+    /// <param name="key">The document's key, with its label hidden.</param>
+    /// <param name="opened">The content as members see it.</param>
     public RawJson Seal(DhtKey key, OpenedEntry opened) => _cipher is null ? opened.Value : _cipher.Seal(
         RawJson.From(new JObject { ["name"] = opened.Label, ["item"] = opened.Item, ["value"] = opened.Value.ToToken() }), Bound(key.Stored));
 
-    /// <summary>What an entry says.</summary>
+    /// <summary>Decrypts an entry.</summary>
     /// <param name="entry">The entry.</param>
-    /// <param name="join">Puts together what is in parts; gives nothing while some are missing.</param>
+    /// <param name="join">Reassembles a value from its parts; returns an absent value while parts are missing.</param>
     /// <returns>Null: nothing of it can be read.</returns>
     public OpenedEntry? Open(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)
     {
@@ -120,7 +120,7 @@ internal sealed class DocumentSecrecy
         return opened with { Value = isForUs ? value : default, Grants = grants };
     }
 
-    /// <summary>What an entry says to every member: of a private document, and of one in parts, not yet the value.</summary>
+    /// <summary>Removes only the network key's encryption. A private value stays encrypted, and parts are not reassembled.</summary>
     /// <returns>Null: nothing of it can be read.</returns>
     public OpenedEntry? OpenForMembers(DocumentEntry entry)
     {
@@ -132,21 +132,21 @@ internal sealed class DocumentSecrecy
                 : null;
     }
 
-    /// <summary>The name in full, as people know it.</summary>
+    /// <summary>Returns the full display name: the owner prefix and the plaintext label.</summary>
     public static string Show(DhtKey key, string label) => key.Name[..^key.Label.Length] + label;
 
     private string Bound(string text) => $"document\n{_network.WireName}\n{text}";
 }
 
-/// <summary>What an entry says to who can read it.</summary>
+/// <summary>The decrypted content of an entry.</summary>
 /// <param name="Label">The name of the document without owner.</param>
-/// <param name="Item">Which item of it.</param>
-/// <param name="Value">The value; absent: it was deleted, is for others, or not here yet.</param>
+/// <param name="Item">The item within the document.</param>
+/// <param name="Value">The value; absent if it is deleted, encrypted for other readers, or still arriving.</param>
 internal sealed record OpenedEntry(string Label, string Item, RawJson Value)
 {
     /// <summary>Whether parts of the value are still missing.</summary>
     public bool IsArriving { get; init; }
 
-    /// <summary>Who can read a private value.</summary>
+    /// <summary>The readers of a private value.</summary>
     public Grants? Grants { get; init; }
 }

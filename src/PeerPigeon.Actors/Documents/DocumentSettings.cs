@@ -4,11 +4,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary><c>peerpigeon.storage</c>.</summary>
+/// <summary>The settings under <c>peerpigeon.storage</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentSettings
 {
-    /// <summary>What <c>reference.conf</c> says.</summary>
+    /// <summary>The defaults from <c>reference.conf</c>.</summary>
     public static DocumentSettings Default { get; } = Read(SettingsReader.Of(HoconConfig.Parse("")));
 
     /// <summary>Largest value.</summary>
@@ -17,13 +17,13 @@ public sealed record DocumentSettings
     /// <summary>Largest document, in parts.</summary>
     public required long DocumentBytes { get; init; }
 
-    /// <summary>How much there may be of one network.</summary>
+    /// <summary>The storage limits per network.</summary>
     public required StoreBounds Store { get; init; }
 
     /// <summary>How often documents are compared with another member while nothing happens.</summary>
     public required TimeSpan CompareEvery { get; init; }
 
-    /// <summary>How long after a change or an arrival they are compared.</summary>
+    /// <summary>The delay between a change or a member's arrival and the next comparison.</summary>
     public required TimeSpan CompareAfter { get; init; }
 
     /// <summary>How long tombstones for members of version 0.2.0 are written and kept at least.</summary>
@@ -32,7 +32,7 @@ public sealed record DocumentSettings
     /// <summary>Bytes of entries that stay in memory when there is a state directory.</summary>
     public long CacheBytes { get; init; } = 8 << 20;
 
-    /// <summary>How long a peer waits to catch up while nothing comes.</summary>
+    /// <summary>How long a peer waits to catch up without receiving any entries.</summary>
     public TimeSpan CatchUpTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     internal static DocumentSettings Read(SettingsReader read)

@@ -3,9 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who may read a private document. The lists of concurrent versions merge, so a restored backup cannot undo a revocation.</summary>
+/// <summary>The readers of a private document. The lists of concurrent versions merge, so a restored backup cannot undo a revocation.</summary>
 /// <param name="Keys">The readers, and their public keys.</param>
-/// <param name="Changes">For each peer that was ever revoked a number that only grows: even while it is revoked. A reader without one has 1.</param>
+/// <param name="Changes">An increasing counter for each peer that was ever revoked: an even number while it is revoked, odd otherwise. The default is
+/// 1.</param>
 internal sealed record Grants(ImmutableSortedDictionary<PeerIdentity, string> Keys, ImmutableSortedDictionary<PeerIdentity, long> Changes)
 {
     public static Grants None { get; } = new(
@@ -14,8 +15,8 @@ internal sealed record Grants(ImmutableSortedDictionary<PeerIdentity, string> Ke
     public Grants Grant(PeerIdentity reader, string key) =>
         new(Keys.SetItem(reader, key), Changes.TryGetValue(reader, out long number) ? Changes.SetItem(reader, number | 1) : Changes);
 
-    /// <param name="reader">Who is revoked.</param>
-    /// <param name="now">The time, by which this also outnumbers the changes that a restored backup lacks.</param>
+    /// <param name="reader">The reader to revoke.</param>
+    /// <param name="now">The current time, used as the counter's minimum so that it exceeds changes missing from a restored backup.</param>
     public Grants Revoke(PeerIdentity reader, long now) =>
         new(Keys.Remove(reader), Changes.SetItem(reader, (Math.Max(Changes.GetValueOrDefault(reader, 1), now) | 1) + 1));
 

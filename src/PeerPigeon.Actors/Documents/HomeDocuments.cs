@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of one home network: it puts their parts together, and carries out the application's calls.</summary>
+/// <summary>The document store of one home network: wires up its components and executes the application's calls.</summary>
 internal sealed class HomeDocuments
 {
     private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
@@ -26,7 +26,7 @@ internal sealed class HomeDocuments
     private readonly BlockedOwners _blocked;
     private readonly DocumentExpiry _expiry;
     private readonly TabFeed _tabFeed;
-    private bool _isQuiet = true;      // subscribers hear nothing of what is loaded, or lost from the disk
+    private bool _isQuiet = true;      // suppresses change events for entries that are loaded, or lost from the disk
     private bool _isOver;
 
     public HomeDocuments(StorageContext context, NetworkName network)
@@ -72,7 +72,7 @@ internal sealed class HomeDocuments
 
     public BrowserRequests Tabs { get; }
 
-    /// <summary>Takes what an earlier run left.</summary>
+    /// <summary>Restores the rows stored by an earlier run.</summary>
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public void Restore(IReadOnlyList<object> rows)
     {
@@ -100,15 +100,15 @@ internal sealed class HomeDocuments
         _ => throw new InvalidOperationException($"{command.GetType().Name} is no call about documents"),
     };
 
-    /// <summary>Carries out a write in its turn. With and without its owner a name means the same document.</summary>
+    /// <summary>Queues a write behind earlier writes to the same name, with or without an owner prefix.</summary>
     public void Write(IWrite write, Action<object> reply) => _turns.Add(
         DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name,
         write is SetItem set ? set with { After = _run.Writes } : write, reply);
 
-    /// <summary>A tab is linked.</summary>
+    /// <summary>Handles a new link to a legacy peer.</summary>
     public void OnTabCame() => _tabFeed.TellAll();
 
-    /// <summary>Looks for what is not needed any more, and for damage.</summary>
+    /// <summary>Runs periodic maintenance: removes obsolete entries and checks for damaged rows.</summary>
     public void LookThrough()
     {
         _expiry.ForgetTombstones(_pending);
@@ -116,7 +116,7 @@ internal sealed class HomeDocuments
         CheckRows();
     }
 
-    /// <summary>Shows how many there are.</summary>
+    /// <summary>Publishes the current counts to the mesh view and the counters.</summary>
     public void Count()
     {
         _context.View.PendingDocuments = _pending.Count;
@@ -124,7 +124,7 @@ internal sealed class HomeDocuments
         _context.Mesh.Counters.Documents.Note(_book.Table.Count, _pending.Count, _book.Table.Bytes);
     }
 
-    /// <summary>Home is elsewhere now, or the actor ends: the callers that wait are told.</summary>
+    /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
     public void End(string reason)
     {
         (_isOver, _isQuiet) = (true, true);
@@ -182,7 +182,7 @@ internal sealed class HomeDocuments
     private bool IsUnwanted(EntryHead head) => _blocked.Blocks(head) || _expiry.IsOutdated(head) || (_commits.IsBehind && !head.IsDeletion)
         || (head.Kind == DocumentKind.Note && !LegacyMembers.IsNote(head));
 
-    // Not at once: the book may be in the middle of something.
+    // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>
     {
         if (_isOver || !head.IsHeld)
@@ -193,7 +193,7 @@ internal sealed class HomeDocuments
         Sync.OnLost();
     });
 
-    // A damaged row that nobody reads would otherwise count as a copy. One that is still cached is written again; any other is found lost.
+    // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
     private void CheckRows()
     {
         if (_isOver || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
@@ -231,14 +231,14 @@ internal sealed class HomeDocuments
     }
 }
 
-/// <summary>What the actor of the documents gives its parts.</summary>
-/// <param name="Mesh">Who we are.</param>
-/// <param name="View">Shows the state, and knows who hears of changes.</param>
-/// <param name="Networks">Has the home network's router.</param>
+/// <summary>The dependencies that the storage actor passes to its components.</summary>
+/// <param name="Mesh">The context of the local mesh.</param>
+/// <param name="View">Exposes the state, and holds the change subscribers.</param>
+/// <param name="Networks">The actor that forwards messages to the home network's router.</param>
 /// <param name="Memory">Links and members.</param>
-/// <param name="Clock">The time.</param>
-/// <param name="Random">Names replicas, and chooses members.</param>
-/// <param name="Self">Hears when the storage has answered.</param>
+/// <param name="Clock">The clock.</param>
+/// <param name="Random">Generates replica ids and selects members.</param>
+/// <param name="Self">The storage actor, which receives the results of storage operations.</param>
 /// <param name="Log">The log.</param>
 internal sealed record StorageContext(
     MeshContext Mesh, MeshView View, IActorRef Networks, StorageMemory Memory, IActorClock Clock, Random Random, IActorRef Self, ILoggingAdapter Log);

@@ -2,20 +2,20 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who hears of changes. Called by the actor, and never waits.</summary>
+/// <summary>A subscriber to document changes. It is called on the storage actor and must not block.</summary>
 internal interface IDocumentFeed
 {
     /// <summary>A document has changed.</summary>
     /// <param name="label">Its name without owner.</param>
-    /// <param name="change">What it is now. Its value is read only if somebody asks.</param>
+    /// <param name="change">The new state, loaded only on demand.</param>
     void Tell(string label, Lazy<DocumentChange> change)
     {
     }
 
-    /// <summary>An item of something that merges has changed.</summary>
-    /// <param name="kind">What it is.</param>
-    /// <param name="isNamed">Whether a name is its name.</param>
-    /// <param name="place">Which item.</param>
+    /// <summary>An entry of a map, set or counter has changed.</summary>
+    /// <param name="kind">The kind of collection.</param>
+    /// <param name="isNamed">Tests whether the collection has a given name.</param>
+    /// <param name="place">The place of the entry.</param>
     void Tell(DocumentKind kind, Func<string, bool> isNamed, ulong place)
     {
     }

@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What was written here: which versions no other member is known to have, and in which order the places were written.</summary>
+/// <summary>Tracks local writes: the versions that no other member is known to have, and the order in which places were written.</summary>
 internal sealed class PendingEntries
 {
     // By branch of the hash tree, each with the number of its write.
@@ -25,7 +25,7 @@ internal sealed class PendingEntries
         BranchOf(head)[head] = _written[head.Place] = ++LastWrite;
     }
 
-    /// <summary>Those of a branch that were written up to a write.</summary>
+    /// <summary>The pending versions in a branch, up to a write number.</summary>
     public IEnumerable<EntryHead> In(int branch, long upTo) => _pending[branch].Where(entry => entry.Value <= upTo).Select(entry => entry.Key);
 
     /// <summary>The places that were last written after a write, and still have any version.</summary>

@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Says which items of something that merges have changed since it was last read.</summary>
-/// <param name="kind">What it is.</param>
+/// <summary>Collects the entries of a map, set or counter that have changed since its subscriber last read.</summary>
+/// <param name="kind">The kind of collection.</param>
 /// <param name="name">Its name.</param>
 internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
 {

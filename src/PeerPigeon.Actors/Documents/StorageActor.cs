@@ -6,10 +6,10 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of a mesh's home network (docs/documents.md).</summary>
+/// <summary>Stores and replicates the documents of a mesh's home network (docs/documents.md).</summary>
 /// <remarks>
-/// It lives beside the networks, so documents can be read and written while the mesh is in none, or away. Every member has all of them. What is
-/// written here is flooded; what somebody missed is found by comparing with another member, now and then and whenever one comes.
+/// It is a sibling of the network actors, so documents stay readable and writable while the mesh is disconnected or in fallback. Every member has all
+/// documents. Local writes are flooded; missed writes are found by comparing with another member, periodically and whenever a member joins.
 /// </remarks>
 internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedStash
 {
@@ -35,7 +35,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     /// <inheritdoc />
     public IStash Stash { get; set; } = null!;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the props for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, IActorRef networks)
     {
         StorageMemory memory = new();
@@ -83,7 +83,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case Said m when m.Network == _home.Network: IfLoaded(() => _home.Sync.OnSaid(m)); break;
             case StoredByTab m when m.Record.Network == _home.Network: IfLoaded(() => _home.Tabs.OnStore(m.Record)); break;
             case TabCame m when m.Network == _home.Network: IfLoaded(_home.OnTabCame); break;
-            case Said or StoredByTab or TabCame: break;      // of a network that was home
+            case Said or StoredByTab or TabCame: break;      // from a former home network
             case FindForTab m: OnFindForTab(m); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -92,7 +92,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         _home.Count();
     }
 
-    // What others say before is found by comparing afterwards.
+    // Messages that arrive before loading completes are ignored; a later comparison recovers their entries.
     private void IfLoaded(Action then)
     {
         if (_isLoaded)
@@ -138,7 +138,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         RefuseStashed(new(MeshErrors.StoreFull, $"the documents cannot be used: {_fault}"));
     }
 
-    // The rows are read before the first one is taken, so a failure leaves the book empty for the next try.
+    // All rows are read before the first is added, so a failure leaves the table empty for the next attempt.
     private string? TryRestore(IReadOnlyList<object> rows)
     {
         try
@@ -165,7 +165,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         Load();
     }
 
-    // Until the network's actors are there nobody hears it; they say when they begin.
+    // The registration is lost if the network's actors have not started; they request it again when they start.
     private void OnServe()
     {
         _context.Networks.Tell(

@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the actor of the documents was told, and cannot find out by itself. It outlives a fault.</summary>
+/// <summary>
+/// The links and members that were reported to the storage actor. The actor cannot rediscover them, so this object outlives its restarts.
+/// </summary>
 internal sealed class StorageMemory
 {
     private ImmutableArray<(PeerId Id, ImmutableArray<string> Capabilities)> _members = [];
@@ -11,8 +13,8 @@ internal sealed class StorageMemory
     /// <summary>The latest snapshot of the home network.</summary>
     public LinkTable Links { get; private set; } = LinkTable.Empty;
 
-    /// <summary>Known members of home that have its documents, and whether each knows causality.</summary>
-    /// <remarks>Neighbours count too: a peer whose clock is far ahead takes every member's announcement for an old one.</remarks>
+    /// <summary>The known members of the home network that store documents, and whether each supports causality.</summary>
+    /// <remarks>Neighbours are included, because a peer whose clock is far ahead discards every member announcement as stale.</remarks>
     public ImmutableSortedDictionary<PeerId, bool> Holders { get; private set; } = ImmutableSortedDictionary<PeerId, bool>.Empty;
 
     /// <summary>Whether one of them is of version 0.2.0.</summary>

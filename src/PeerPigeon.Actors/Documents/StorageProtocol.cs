@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the actor of a mesh's documents is told, and what it answers.</summary>
+/// <summary>The messages and replies of the storage actor.</summary>
 internal static class StorageProtocol
 {
     /// <summary>A call of the application; answered, or <see cref="MeshProtocol.Refused"/>.</summary>
@@ -25,7 +25,7 @@ internal static class StorageProtocol
     /// <summary>Delete a document; answered with <see cref="Changed"/>.</summary>
     public sealed record Delete(string Name, DocumentOptions Options) : IWrite;
 
-    /// <summary>Let a peer read a private document, or no more; answered with <see cref="Found"/>.</summary>
+    /// <summary>Grant or revoke a peer's access to a private document; answered with <see cref="Found"/>.</summary>
     public sealed record SetReader(string Name, PeerId Reader, bool MayRead) : IWrite;
 
     /// <summary>List documents; answered with <see cref="DocumentPage"/>.</summary>
@@ -49,7 +49,7 @@ internal static class StorageProtocol
     /// <summary>Write a version again with the same value; answered with <see cref="Done"/>.</summary>
     public sealed record Rewrite(string Name, ulong Place, ulong Id) : IWrite;
 
-    /// <summary>Keep no documents of an owner, or keep them again; answered with <see cref="Total"/>: how many were dropped.</summary>
+    /// <summary>Block or unblock an owner; answered with <see cref="Total"/>: the number of dropped documents.</summary>
     public sealed record Block(PeerId Owner, bool IsBlocked) : IWrite
     {
         public string Name => Owner.ToLowerCase().ToString();
@@ -61,10 +61,10 @@ internal static class StorageProtocol
     /// <summary>Wait until so many other members have this peer's writes on their disks; answered with <see cref="Done"/>.</summary>
     public sealed record AwaitCopies(int Members, TimeSpan Within) : ICommand;
 
-    /// <summary>Write an item of what merges; answered with <see cref="Changed"/>.</summary>
-    /// <param name="Kind">Of what.</param>
-    /// <param name="Name">Its name.</param>
-    /// <param name="Item">Which.</param>
+    /// <summary>Write an entry of a map or set; answered with <see cref="Changed"/>.</summary>
+    /// <param name="Kind">The kind of collection.</param>
+    /// <param name="Name">The collection's name.</param>
+    /// <param name="Item">The field or element.</param>
     /// <param name="Value">Its value; absent: remove it.</param>
     public sealed record SetItem(DocumentKind Kind, string Name, string Item, RawJson Value) : IWrite
     {
@@ -78,7 +78,7 @@ internal static class StorageProtocol
     /// <summary>Remove every item; answered with <see cref="Changed"/>.</summary>
     public sealed record Clear(DocumentKind Kind, string Name) : IWrite;
 
-    /// <summary>The items that are there.</summary>
+    /// <summary>Reply with the current items of a map or set.</summary>
     public sealed record Items(ImmutableArray<Item> All);
 
     /// <summary>A field or an element.</summary>
@@ -93,34 +93,34 @@ internal static class StorageProtocol
     /// <summary>Entries, each with the call that re-encrypts it if this peer may.</summary>
     public sealed record Stale(ImmutableArray<(StaleEntry Entry, Rewrite? Call)> All);
 
-    /// <summary>Whether the hub reports no other member of home.</summary>
+    /// <summary>Reports whether this peer is the only member of the home network, according to the hub.</summary>
     public sealed record HomeCounted(bool IsAlone)
     {
         public static HomeCounted Of(FallbackProtocol.Assessed assessed) =>
             new(assessed.HubCount is { } count ? count <= 1 : assessed.Status is { HomePeers: 0, UnreachableHomePeers: 0 });
     }
 
-    /// <summary>Whether something was there before.</summary>
+    /// <summary>Reply to a write: whether the entry existed before.</summary>
     public sealed record Changed(bool WasThere);
 
     /// <summary>The document; null: there is none.</summary>
     public sealed record Found(Document? Document);
 
-    /// <summary>The home network is another now.</summary>
+    /// <summary>The home network has changed.</summary>
     public sealed record MoveHome(NetworkName Network);
 
-    /// <summary>The home network's actors began, or began anew: its router knows nothing of documents.</summary>
+    /// <summary>The home network's actors started or restarted, so the storage actor must register with the router.</summary>
     public sealed record Serve;
 
-    /// <summary>A tab stores a record, which may be a document.</summary>
+    /// <summary>A legacy peer stored a record, which may be a document.</summary>
     public sealed record StoredByTab(DhtRecord Record);
 
-    /// <summary>A tab is linked.</summary>
+    /// <summary>A link to a legacy peer opened.</summary>
     public sealed record TabCame(NetworkName Network);
 
-    /// <summary>A tab looks for a key; <paramref name="Then"/> is called by the sender, as an <see cref="ActorClock.Due"/>.</summary>
+    /// <summary>A legacy peer looks up a key; <paramref name="Then"/> runs on the sender, as an <see cref="ActorClock.Due"/>.</summary>
     public sealed record FindForTab(DhtKey Key, Action<DhtRecord?> Then);
 
-    /// <summary>Another member says something about documents.</summary>
+    /// <summary>A document message received from another member.</summary>
     public sealed record Said(NetworkName Network, PeerId From, RawJson Content);
 }

@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Owners whose documents this peer does not keep. Each is a note in the store that no other member gets.</summary>
+/// <summary>The owners whose documents this peer refuses to store. Each is persisted as a local note entry that is not replicated.</summary>
 internal sealed class BlockedOwners
 {
     private const string Label = "blocked";
@@ -31,7 +31,7 @@ internal sealed class BlockedOwners
 
     public bool Blocks(EntryHead head) => _notes.Count > 0 && head.Owner is { } owner && _notes.ContainsKey(owner);
 
-    /// <summary>Blocks an owner and drops what it owns, or ends that. Ends with <see cref="Total"/>: the documents that were dropped.</summary>
+    /// <summary>Blocks an owner and drops its documents, or unblocks it. Replies with <see cref="Total"/>: the number of dropped documents.</summary>
     /// <exception cref="MeshException">It is this peer, or there are too many.</exception>
     public void Set(Block block, Action<object> end)
     {
@@ -48,7 +48,7 @@ internal sealed class BlockedOwners
             throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is this one; delete its documents instead");
         if (_notes.Count >= Most)
             throw new MeshException(MeshErrors.StoreFull, $"{Most} owners are blocked, which is the most; unblock those that no member keeps any more");
-        // First, because the note may not fit before.
+        // Drop first, because the note may not fit otherwise.
         int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
         note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
             DhtKey.Plain(_book.Network, Label), RawJson.From(1), _mesh.Self, time: 0, kind: DocumentKind.Note, item: block.Name));

@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Ends documents whose time to live is over, and forgets old tombstones.</summary>
+/// <summary>Expires documents whose time to live has passed, and purges old tombstones.</summary>
 /// <remarks>
-/// Every member hides an expired document by its own clock, and lets it go a day later. Only its writer deletes it for all, so a member whose clock
-/// is far ahead harms nobody else.
+/// Every member hides an expired document by its own clock and drops it a day later. Only the writer deletes it network-wide, so a member whose clock
+/// is far ahead affects no other member.
 /// </remarks>
 internal sealed class DocumentExpiry
 {
@@ -25,13 +25,15 @@ internal sealed class DocumentExpiry
         book.Replica.Dropped += OnDropped;
     }
 
-    /// <summary>Whether this peer has let an entry go for its age, or would. Others may do so later, and still offer it.</summary>
+    /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
     public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires }
         ? _writers.Run.Now >= expires + KeptMilliseconds
         : IsForgettable(head) && _book.Table.At(head.Place).Count == 0;
 
-    /// <summary>Forgets old tombstones, if they take the room of documents.</summary>
-    /// <remarks>A member of version 0.2.0 that was away for longer brings back what was deleted. That is better than losing what was not.</remarks>
+    /// <summary>Purges old tombstones if the store is more than half full.</summary>
+    /// <remarks>
+    /// A member of version 0.2.0 that was offline for longer then restores the deleted documents. That is better than losing live ones.
+    /// </remarks>
     public void ForgetTombstones(PendingEntries pending)
     {
         if (!_book.Replica.IsHalfFull)
@@ -42,7 +44,7 @@ internal sealed class DocumentExpiry
 
     public void End() => _isOver = true;
 
-    // Of a frozen document the first value wins, so only its tombstone keeps another from taking its name.
+    // The first value of a frozen document wins, so only its tombstone prevents reuse of the name.
     private bool IsForgettable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } && _book.Replica.IsHalfFull
         && head.Time < (_clock.Now - _mesh.Settings.Documents.DeletionsKept).ToUnixTimeMilliseconds();
 
@@ -64,7 +66,7 @@ internal sealed class DocumentExpiry
         _due.Remove((expires + KeptMilliseconds, head.Place, head.Id));
     }
 
-    // Not for long, because the wall clock may be set meanwhile.
+    // The delay is capped, because the wall clock may be adjusted meanwhile.
     private void Schedule() => _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(_due.Min.Due - _writers.Run.Now, 0, LongestPause)), ExpireAll);
 
     private void ExpireAll()
@@ -97,7 +99,7 @@ internal sealed class DocumentExpiry
         }
         catch (MeshException)
         {
-            // It is hidden, and every member lets it go in a day.
+            // It is already hidden, and every member drops it within a day.
         }
     }
 }

@@ -4,21 +4,21 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Reads what an earlier run left into the book.</summary>
+/// <summary>Loads the rows stored by an earlier run into the document table.</summary>
 /// <param name="mesh">Has the storage, and checks signatures.</param>
 /// <param name="book">The documents.</param>
-/// <param name="index">Reads heads.</param>
+/// <param name="index">Decodes entry heads.</param>
 internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryIndex index)
 {
     /// <param name="rows">Each an <see cref="IndexedRow"/> or a <see cref="StoredEntry"/>.</param>
-    /// <param name="onPending">Hears of each version that no other member is known to have.</param>
+    /// <param name="onPending">Called for each version that no other member is known to have.</param>
     /// <param name="commits">Write the indexes that are missing, and erase what is not needed.</param>
     /// <returns>How many entries were dropped because their signatures no longer fit.</returns>
     /// <exception cref="IOException">The storage cannot be read.</exception>
     public int Restore(IReadOnlyList<object> rows, Action<EntryHead> onPending, DocumentCommits commits)
     {
         Row[] read = [.. rows.Select(Read).OfType<Row>()];
-        // Parts before their documents, which are described by them. Nothing is judged again: lowered bounds must not lose anything.
+        // Load parts before their documents, whose metadata depends on them. Entries are not validated again, so lowered limits lose nothing.
         foreach (Row row in read.OrderBy(row => row.Head.Kind != DocumentKind.Part))
         {
             if (row is { IsIndexed: false, Head.Parts: > 0 })
@@ -50,7 +50,7 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryI
         EntryHead head = EntryHead.Of(entry);
         book.Describe(head);
         book.Cache.OnDisk(head);
-        // Layout 1 had no checksums, so a changed byte shows by the signature alone.
+        // Layout 1 had no checksums, so only the signature reveals corruption.
         bool isForged = row is IndexedRow { Index.Length: 0 } && mesh.Ports.Verifier.Prove(entry.Entry).Level == ProofLevel.Forged;
         return new(head, stored.IsPending, IsIndexed: false, isForged || !DocumentReplica.IsWellFormed(head, entry.Entry.Key));
     }

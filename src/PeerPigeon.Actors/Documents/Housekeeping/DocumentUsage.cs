@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What fills the store.</summary>
+/// <summary>Reports how the document store's capacity is used.</summary>
 internal static class DocumentUsage
 {
     public static StorageUsage Of(DocumentReplica replica, ImmutableArray<PeerId> blocked)
@@ -17,7 +17,7 @@ internal static class DocumentUsage
             [.. shares.OrderByDescending(share => share.Bytes)], blocked);
     }
 
-    /// <summary>What health says of a store that is nearly full; null: it is not.</summary>
+    /// <summary>The health warning for a nearly full store; null if it is not nearly full.</summary>
     public static string? Shortage(DocumentReplica replica) => replica.IsNearlyFull
         ? $"documents take {replica.Table.Bytes} of {replica.Bounds.MaxBytes} bytes and {replica.Table.Count - replica.Table.Deletions} of "
             + $"{replica.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store"

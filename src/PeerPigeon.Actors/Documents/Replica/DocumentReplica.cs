@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>The replicated state of one network's documents: it merges versions and removals, in whatever order they come.</summary>
-/// <param name="bounds">How much there may be.</param>
+/// <param name="bounds">The storage limits.</param>
 internal sealed class DocumentReplica(StoreBounds bounds)
 {
     /// <summary>The label of the key under which removals are stored.</summary>
@@ -13,10 +13,10 @@ internal sealed class DocumentReplica(StoreBounds bounds)
 
     private const double NearlyFull = 0.8;
 
-    // Places that their owner's removals may empty without naming them.
+    // Places with versions stripped of causality, which their owner's removals may delete without naming them.
     private readonly SortedSet<(PeerIdentity Owner, ulong Place)> _stripped = [];
 
-    /// <summary>Raised for each version that goes, before <see cref="Added"/> for the one that replaces it.</summary>
+    /// <summary>Raised for each removed version, before <see cref="Added"/> for the one that replaces it.</summary>
     public event Action<EntryHead>? Dropped;
 
     public event Action<EntryHead>? Added;
@@ -50,12 +50,12 @@ internal sealed class DocumentReplica(StoreBounds bounds)
     /// <summary>The values of a place, the winner first.</summary>
     public IReadOnlyList<EntryHead> Visible(ulong place) => VersionRules.Visible(Table.At(place));
 
-    /// <summary>What would go if a version came. Nothing changes.</summary>
+    /// <summary>Returns the versions that an incoming version would replace, without changing anything.</summary>
     /// <returns>Null if it would not be kept.</returns>
     public IReadOnlyList<EntryHead>? Replaces(EntryHead incoming)
     {
         IReadOnlyList<EntryHead> held = Table.At(incoming.Place);
-        // Two names with one number are as unlikely as two versions with one id.
+        // A collision of two names on one place is as unlikely as one of two versions on one id.
         if (held.Any(version => version.Id == incoming.Id || version.Name != incoming.Name || version.Kind != incoming.Kind))
             return null;
         IReadOnlyList<EntryHead> kept = VersionRules.Keep([.. held, incoming], Origins);
@@ -84,22 +84,22 @@ internal sealed class DocumentReplica(StoreBounds bounds)
         return true;
     }
 
-    /// <summary>Lets a version go. It is no deletion: others still have it.</summary>
+    /// <summary>Drops a version locally. This is not a deletion: other members keep it.</summary>
     public void Drop(EntryHead head)
     {
         if (head.IsHeld)
             Change(head.Place, [head], added: null);
     }
 
-    /// <summary>Whether entries fit. What takes no more room than what goes for it always does.</summary>
-    /// <param name="coming">What comes.</param>
-    /// <param name="leaving">What goes for it.</param>
-    /// <param name="reserved">Bytes that are taken elsewhere.</param>
+    /// <summary>Whether entries fit. They always do if they are no larger than the entries they replace.</summary>
+    /// <param name="coming">The entries to add.</param>
+    /// <param name="leaving">The entries they replace.</param>
+    /// <param name="reserved">Bytes reserved elsewhere.</param>
     public bool HasRoom(IReadOnlyCollection<EntryHead> coming, IReadOnlyCollection<EntryHead> leaving, long reserved = 0)
     {
         int more = coming.Count(head => !head.IsDeletion) - leaving.Count(head => !head.IsDeletion);
         long bytes = coming.Sum(head => (long)head.Size) - leaving.Sum(head => (long)head.Size);
-        // Deletions may exceed the bound, but not without end: anybody can make up removals.
+        // Deletions may exceed the limit, but only by a factor of two, because any peer can fabricate removals.
         long most = coming.All(head => head.IsDeletion) ? 2 * bounds.MaxBytes : bounds.MaxBytes;
         return (more <= 0 || Table.Count - Table.Deletions + more <= bounds.MaxRecords) && (bytes <= 0 || Table.Bytes + reserved + bytes <= most);
     }

@@ -3,11 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Gives heads their entries. Those that were last read or written stay in memory, up to a bound.</summary>
-/// <param name="storage">Where the others are; null: it cannot return single entries, so all stay in memory.</param>
+/// <summary>Loads the full entry of a head from disk, and keeps recently loaded or written entries in memory up to a size limit.</summary>
+/// <param name="storage">The disk storage; null if it cannot read single entries, so all stay in memory.</param>
 /// <param name="network">The network.</param>
-/// <param name="maxBytes">The bound.</param>
-/// <param name="onLost">Hears of an entry that is damaged, or missing from the storage.</param>
+/// <param name="maxBytes">The size limit.</param>
+/// <param name="onLost">Called for an entry that is damaged or missing from the storage.</param>
 internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName network, long maxBytes, Action<EntryHead> onLost)
 {
     private readonly Queue<EntryHead> _cached = new();
@@ -22,7 +22,7 @@ internal sealed class EntryCache(IIndexedDocumentStorage? storage, NetworkName n
     /// <summary>The entry of a head; null if it cannot be read.</summary>
     public ProvenEntry? Find(EntryHead head) => TryLoad(head, out _);
 
-    /// <summary>The entry is on the disk, so it may leave the memory.</summary>
+    /// <summary>Marks an entry as persisted, so it may be evicted from memory.</summary>
     public void OnDisk(EntryHead head)
     {
         head.IsOnDisk = true;

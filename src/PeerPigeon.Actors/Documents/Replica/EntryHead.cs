@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What stays in memory of one version of an entry: enough to order, compare and list it. Its value may be on the disk alone.</summary>
+/// <summary>The in-memory metadata of one version of an entry: enough to order, compare and list it. Its value may be only on disk.</summary>
 internal sealed class EntryHead
 {
     /// <summary>The least life of an owned document with causality, which marks its copies without causality.</summary>
@@ -41,20 +41,20 @@ internal sealed class EntryHead
     /// <summary>Identifies the version before it; 0: it names none.</summary>
     public required ulong Parent { get; init; }
 
-    /// <summary>What it counts for in <c>storage.bytes</c>.</summary>
+    /// <summary>Its size, as counted against <c>storage.bytes</c>.</summary>
     public required int Size { get; init; }
 
     public required int Parts { get; init; }
 
     public required EntryTraits Traits { get; init; }
 
-    /// <summary>Without its signature; null in the format of version 0.2.0.</summary>
+    /// <summary>The causal metadata without its signature; null in the format of version 0.2.0.</summary>
     public required Causality? Causality { get; init; }
 
-    /// <summary>Of a removal: the origins that it ends.</summary>
+    /// <summary>For a removal, the origins that it deletes.</summary>
     public required RangeSet? Ended { get; init; }
 
-    /// <summary>What this peer's keys reveal of it.</summary>
+    /// <summary>The listing metadata that this peer can decrypt.</summary>
     public EntryDescription Description { get; set; }
 
     /// <summary>The whole entry, while it is cached or not on the disk.</summary>
@@ -79,17 +79,17 @@ internal sealed class EntryHead
     /// <summary>Whether version 0.2.0 knows its kind.</summary>
     public bool IsLegacyKind => Kind <= DocumentKind.Part;
 
-    /// <summary>Whether it is an owned document that had causality, until a peer of version 0.2.0 or a liar took that away.</summary>
+    /// <summary>Whether it is an owned document whose causality was stripped by a peer of version 0.2.0 or a malicious peer.</summary>
     public bool IsStripped => Causality is null && Kind == DocumentKind.Document && !IsDeleted && Life >= CausalLife && Owner is not null;
 
     public PeerId? Owner => Traits.HasFlag(EntryTraits.Owned) ? PeerId.Parse(Name.Substring(1, PeerId.TextLength)) : null;
 
-    /// <summary>The name in full, as people know it; null if it cannot be read here.</summary>
+    /// <summary>The full display name; null if it cannot be decrypted here.</summary>
     public string? ShownName => Description.Label is not { } label ? null
         : Traits.HasFlag(EntryTraits.Owned) ? string.Concat(Name.AsSpan(0, PeerId.TextLength + 2), label)
         : label;
 
-    /// <summary>Names it in a comparison of causal entries. It is in the leaf of its place.</summary>
+    /// <summary>Identifies it in a comparison of causal entries. The number lies in the same hash tree leaf as its place.</summary>
     public ulong Number => Causality is null ? Place : InLeafOf(Place, Id);
 
     /// <summary>The hybrid logical clock. An entry without causality has its time.</summary>
@@ -129,14 +129,14 @@ internal sealed class EntryHead
         return (BinaryPrimitives.ReadUInt64BigEndian(writer) + unchecked((ulong)version.Time * 0x9E3779B97F4A7C15)) | (1UL << 63);
     }
 
-    /// <summary>Whether a member of a version vector is a <see cref="Lineage"/>, and no replica.</summary>
+    /// <summary>Whether an id in a version vector is a <see cref="Lineage"/> rather than a replica id.</summary>
     public static bool IsLineage(ulong replica) => replica >> 63 == 1;
 
     /// <summary>Its row in the storage.</summary>
     public DocumentSlot SlotIn(NetworkName network) =>
         new(Causality is null ? $"{network.WireName}:{Name}" : DocumentEntry.VersionedKey($"{network.WireName}:{Name}", Id), Kind, Item);
 
-    /// <summary>The place of the document that a part belongs to; of anything else its own.</summary>
+    /// <summary>For a part, the place of its document; otherwise its own place.</summary>
     public ulong DocumentPlaceIn(NetworkName network) =>
         Kind == DocumentKind.Part ? DocumentStore.NumberOf(new($"{network.WireName}:{Name}", DocumentKind.Document, "")) : Place;
 }
@@ -151,9 +151,9 @@ internal enum EntryTraits : byte
     Frozen = 8,
 }
 
-/// <summary>What lists need of an entry's value.</summary>
+/// <summary>The metadata of an entry's value that listings need.</summary>
 /// <param name="Label">The name without its owner; null if it is encrypted with a network key that this peer lacks.</param>
-/// <param name="Number">Of a document the length of its value; of a sum, and of what was cleared of one, the amount.</param>
+/// <param name="Number">For a document, the length of its value; for a counter's sum or its cleared marker, the amount.</param>
 /// <param name="IsReadable">Whether this peer can read the value.</param>
 /// <param name="HasOtherReaders">Whether a private document is granted to any peer.</param>
 [StructLayout(LayoutKind.Auto)]

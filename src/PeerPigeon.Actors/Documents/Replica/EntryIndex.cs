@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The binary form of a head, which is stored beside its entry so that a start reads no value.</summary>
-/// <remarks>It is derived data: one of another format, or made with other keys, is made again from the entry.</remarks>
+/// <summary>Encodes and decodes the binary form of an entry head, which is stored beside the entry so that startup reads no values.</summary>
+/// <remarks>It is derived data: an index in another format, or created with other keys, is rebuilt from the entry.</remarks>
 /// <param name="secrecy">Encrypts names and amounts in a private network.</param>
 internal sealed class EntryIndex(DocumentSecrecy secrecy)
 {

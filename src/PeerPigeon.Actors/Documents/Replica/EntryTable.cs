@@ -19,7 +19,7 @@ internal sealed class EntryTable
     /// <summary>Entries that record deletions. They take bytes, and do not count against <c>storage.documents</c>.</summary>
     public int Deletions { get; private set; }
 
-    /// <summary>What all entries count for in <c>storage.bytes</c>.</summary>
+    /// <summary>The size of all entries, as counted against <c>storage.bytes</c>.</summary>
     public long Bytes { get; private set; }
 
     public IEnumerable<EntryHead> All => _leaves.SelectMany(leaf => leaf ?? []);

@@ -2,17 +2,19 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Which creations have been ended by removals, and where those are that have not.</summary>
+/// <summary>
+/// Tracks origins (the dots of the writes that created entries): which ones removals have deleted, and the places of the live ones.
+/// </summary>
 /// <remarks>
-/// A replica numbers its creations without gaps, so the ended ones make few ranges: one more than there are live ones. Origins of shared entries
-/// and those of each owner are apart, because only an owner may end its own.
+/// A replica numbers its origins without gaps, so the deleted ones form few ranges: at most one more than there are live ones. Origins of shared
+/// entries and of each owner are tracked separately, because only an owner may delete its own.
 /// </remarks>
 internal sealed class Origins
 {
     private readonly Dictionary<(PeerIdentity? Owner, ulong Replica), Run> _runs = [];
     private readonly Dictionary<PeerIdentity, long> _lastRemovals = [];
 
-    /// <summary>What has ended of a replica's creations. Not to be changed.</summary>
+    /// <summary>The deleted origins of a replica. The caller must not modify the result.</summary>
     public RangeSet EndedOf(PeerId? owner, ulong replica) => _runs.GetValueOrDefault(KeyOf(owner, replica))?.Ended ?? new();
 
     public bool HasEnded(PeerId? owner, Dot origin) => _runs.GetValueOrDefault(KeyOf(owner, origin.Replica))?.Ended.Contains(origin.Number) == true;
@@ -27,7 +29,7 @@ internal sealed class Origins
     /// <summary>Whether an owner has deleted anything that was written at this time or later.</summary>
     public bool HasRemovalSince(PeerId owner, long time) => _lastRemovals.TryGetValue(owner, out long last) && last >= time;
 
-    /// <summary>Notes the origins of all versions that are in a place now, instead of those before.</summary>
+    /// <summary>Updates the index of live origins after the versions of a place have changed.</summary>
     public void Move(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
         foreach (EntryHead head in before)
@@ -48,7 +50,7 @@ internal sealed class Origins
         }
     }
 
-    /// <summary>Takes a removal.</summary>
+    /// <summary>Applies a removal.</summary>
     /// <returns>The places that have a version with one of its origins.</returns>
     public IReadOnlyList<ulong> End(EntryHead removal, ulong replica)
     {

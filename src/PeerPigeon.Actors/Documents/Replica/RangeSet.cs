@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>A set of numbers as sorted ranges that do not touch.</summary>
 internal sealed class RangeSet
 {
-    /// <summary>Ranges in one removal at most. So many fit the least <c>storage.value-bytes</c>.</summary>
+    /// <summary>The maximum number of ranges in one removal, chosen to fit the smallest <c>storage.value-bytes</c>.</summary>
     public const int MaxInRemoval = 224;
 
     private readonly List<NumberRange> _ranges = [];

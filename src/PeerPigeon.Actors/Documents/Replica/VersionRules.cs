@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Which versions of one entry are kept, and which of those count (docs/protocol.md, "Causal order").</summary>
+/// <summary>The merge rules that decide which versions of an entry are kept and which are visible (docs/protocol.md, "Causal order").</summary>
 /// <remarks>
-/// A version goes only when one that replaces it is here, or when it was deleted. So a writer that vanishes in the middle of a transfer takes
-/// nothing with it. Of versions without causality, which are called legacy versions here, a place has one at most.
+/// A version is dropped only when its replacement is stored or it was deleted, so a writer that leaves during a transfer causes no data loss. A place
+/// has at most one version without causality, called its legacy version.
 /// </remarks>
 internal static class VersionRules
 {
@@ -58,7 +58,7 @@ internal static class VersionRules
         (bool isLeftProvisional, bool isRightProvisional) = (left!.Causality?.IsProvisional == true, right!.Causality?.IsProvisional == true);
         if (isLeftProvisional != isRightProvisional)
             return isLeftProvisional ? -1 : 1;
-        // Both were created on condition that there is none, so the first one is the one that exists.
+        // Both were conditional creates, so the earlier one wins.
         int order = isLeftProvisional ? right.Clock.CompareTo(left.Clock) : left.Clock.CompareTo(right.Clock);
         return order != 0 ? order : CompareAsLegacy(left, right);
     }
@@ -68,14 +68,14 @@ internal static class VersionRules
 
     private static int CompareAsLegacy(EntryHead? left, EntryHead? right)
     {
-        // A mark that is encrypted again keeps the time of the sum that it is about.
+        // A re-encrypted cleared marker keeps the time of the sum it refers to.
         int order = left!.Kind == DocumentKind.Cleared
             ? (left.Time, left.Clock).CompareTo((right!.Time, right.Clock))
             : DocumentOrder.Compare(left.Position, right!.Position, left.IsFrozen);
         return order != 0 ? order : (left.Causality is not null, left.Id).CompareTo((right.Causality is not null, right.Id));
     }
 
-    // The clock rules out cycles, which a liar could make of version vectors alone.
+    // The clock rules out cycles, which a malicious peer could build from version vectors alone.
     private static bool Replaces(EntryHead later, EntryHead earlier) =>
         later.Causality is { } causality && later.Clock > earlier.Clock && causality.HasSeen(earlier.Causality!.Dot);
 
@@ -92,15 +92,15 @@ internal static class VersionRules
 
     private static bool IsNeeded(EntryHead legacy, List<EntryHead> causal, Origins origins)
     {
-        // Without its causality it cannot be told from a replay of a deleted document. If it is alive, the original comes with the removals.
+        // Without causality it is indistinguishable from a replay of a deleted document. If it is live, the original arrives with the removals.
         if (legacy.IsStripped && origins.HasRemovalSince(legacy.Owner!.Value, legacy.Time)
             && !causal.Exists(other => other.Lineage == legacy.Lineage))
             return false;
-        // What outranks all others is what peers of version 0.2.0 hold; the next write has to outrank it.
+        // Peers of version 0.2.0 hold the highest-ranking version, so keep it: the next write must outrank it.
         return legacy.IsDeleted || !causal.Exists(other => Covers(other, legacy)) || causal.TrueForAll(other => CompareAsLegacy(legacy, other) > 0);
     }
 
-    // A removal goes when later ones together end all that it ends.
+    // A removal is dropped when later removals together cover all of its origins.
     private static List<EntryHead> KeepRemovals(IReadOnlyList<EntryHead> removals)
     {
         List<EntryHead> kept = [];

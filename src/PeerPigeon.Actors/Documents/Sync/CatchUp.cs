@@ -3,14 +3,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Whether this peer has what the network has, and who waits for that.</summary>
-/// <param name="memory">Knows the members.</param>
-/// <param name="view">Shows the state.</param>
-/// <param name="timeout">How long a peer waits while nothing comes.</param>
-/// <param name="clock">The time.</param>
+/// <summary>Tracks whether this peer has caught up with the network's documents, and the callers that wait for it.</summary>
+/// <param name="memory">Provides the members.</param>
+/// <param name="view">Exposes the state.</param>
+/// <param name="timeout">How long to wait without progress.</param>
+/// <param name="clock">The clock.</param>
 internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan timeout, IActorClock clock)
 {
-    // Members that have all just started cannot vouch for each other; so many of them together do.
+    // One member that has not caught up itself proves nothing; comparing with this many of them is enough.
     private const int EnoughNewcomers = 3;
 
     private readonly HashSet<PeerIdentity> _compared = [];
@@ -18,12 +18,12 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
 
     public CatchUpState State => view.DocumentCatchUp;
 
-    /// <summary>Whether this run has compared with a member that had compared itself, or with several that had not.</summary>
+    /// <summary>Whether this run has compared with a member that had caught up itself, or with several that had not.</summary>
     public bool HasCompared { get; private set; }
 
     public bool HasComparedWith(PeerId member) => _compared.Contains(member);
 
-    /// <summary>The documents are loaded, or the peer has entered its network: the time to wait begins.</summary>
+    /// <summary>Starts the timeout, after the documents are loaded or the peer has joined its network.</summary>
     public void Begin()
     {
         if (State == CatchUpState.TimedOut)
@@ -33,7 +33,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
             OnAlone();
     }
 
-    /// <summary>Entries have come, so more may follow.</summary>
+    /// <summary>Restarts the timeout, because entries arrived and more may follow.</summary>
     public void OnProgress()
     {
         if (State == CatchUpState.Pending)

@@ -6,11 +6,11 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Logs members whose clocks are far from this peer's, each once an hour.</summary>
 /// <param name="mesh">Has this peer's clock.</param>
-/// <param name="log">Where to.</param>
+/// <param name="log">The log.</param>
 /// <param name="clock">The time.</param>
 internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActorClock clock)
 {
-    // If this peer's clock is the wrong one, a few lines say so.
+    // Limits the output when this peer's own clock is wrong and every member differs.
     private const int MostPerHour = 16;
 
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(2), Every = TimeSpan.FromHours(1);
@@ -18,8 +18,8 @@ internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActo
     private readonly HashSet<PeerIdentity> _warned = [];
     private DateTimeOffset _since = DateTimeOffset.MinValue;
 
-    /// <param name="member">Whose clock.</param>
-    /// <param name="time">What it showed a moment ago, in milliseconds since 1970.</param>
+    /// <param name="member">The member.</param>
+    /// <param name="time">Its recent clock reading, in Unix milliseconds.</param>
     public void Compare(PeerId member, long time)
     {
         double seconds = (time - (double)mesh.Stamp(clock.Now)) / 1000;

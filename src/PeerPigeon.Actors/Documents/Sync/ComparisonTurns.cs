@@ -2,17 +2,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>When documents are compared, and with whom.</summary>
+/// <summary>Schedules document comparisons (anti-entropy) and selects the member to compare with.</summary>
 /// <remarks>
-/// Mostly with a neighbour, over one link: first with those that may lack what came from another one. Now and then with any member, since a neighbour
-/// may keep things back, and news travel farther so. A peer that has not caught up yet compares sooner, and with members that it has not tried.
+/// It prefers neighbours, first those that may lack entries received from another member. Occasionally it picks any member, because a neighbour may
+/// withhold entries and updates spread faster that way. A peer that has not caught up compares sooner, and with members it has not tried.
 /// </remarks>
 /// <param name="memory">Knows the members.</param>
-/// <param name="comparison">Compares.</param>
+/// <param name="comparison">Runs the comparisons.</param>
 /// <param name="catchUp">Knows whether this peer has compared, and with whom.</param>
-/// <param name="after">How long after a change or an arrival.</param>
-/// <param name="clock">The time.</param>
-/// <param name="random">Chooses.</param>
+/// <param name="after">The delay after a change or a member's arrival.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="random">Selects members and adds jitter.</param>
 internal sealed class ComparisonTurns(
     StorageMemory memory, DocumentComparison comparison, CatchUp catchUp, TimeSpan after, IActorClock clock, Random random)
 {
@@ -22,28 +22,28 @@ internal sealed class ComparisonTurns(
 
     private bool _isOver;
 
-    /// <summary>Something is different from before: there, or here.</summary>
+    /// <summary>Schedules a comparison after a local or remote change.</summary>
     public void Soon()
     {
         if (!clock.IsRunning(this))
             clock.Once(this, after * (0.5 + random.NextDouble()) / (catchUp.HasCompared ? 1 : SoonerWhileBehind), Begin);
     }
 
-    /// <summary>Entries came from a member. What was missed here, others behind this peer may have missed too.</summary>
+    /// <summary>Schedules comparisons with the other neighbours, which may also lack the entries just received from a member.</summary>
     public void OnTaken(PeerId from)
     {
         _behind.UnionWith(memory.Links.Entries.Keys.Where(link => link != from));
         Soon();
     }
 
-    /// <summary>A member lacks something that is awaited to be there.</summary>
+    /// <summary>Schedules a comparison with a member that lacks writes it was asked to confirm.</summary>
     public void SoonWith(PeerId member)
     {
         _behind.Add(member);
         Soon();
     }
 
-    /// <summary>Compares with the next one.</summary>
+    /// <summary>Starts a comparison with the next member.</summary>
     public void Begin()
     {
         if (_isOver || memory.Holders.IsEmpty)
@@ -62,7 +62,7 @@ internal sealed class ComparisonTurns(
             Soon();
     }
 
-    /// <summary>The members are those of another network from now on.</summary>
+    /// <summary>Stops scheduling, because the members now belong to another network.</summary>
     public void End() => _isOver = true;
 
     private PeerId Choose()

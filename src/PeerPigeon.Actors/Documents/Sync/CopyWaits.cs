@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Callers that wait until this peer's writes are on the disks of other members, and the answers to members that wait.</summary>
+/// <summary>Waits until other members confirm that this peer's writes are on their disks, and answers their confirmation requests.</summary>
 /// <remarks>
 /// A member is asked for the versions that are in the written places now: a write that has been replaced is safe with its successor.
 /// </remarks>
@@ -13,15 +13,15 @@ namespace PeerPigeon.Actors;
 /// <param name="pending">Knows what was written here.</param>
 /// <param name="memory">Knows the members.</param>
 /// <param name="isDurable">Whether this peer has a disk.</param>
-/// <param name="say">Tells a member something.</param>
-/// <param name="onLacking">Hears of a member that gossip has not served.</param>
-/// <param name="clock">The time.</param>
+/// <param name="say">Sends a message to a member.</param>
+/// <param name="onLacking">Called for a member that gossip has not delivered the writes to.</param>
+/// <param name="clock">The clock.</param>
 /// <param name="random">Chooses members.</param>
 internal sealed class CopyWaits(
     DocumentBook book, PendingEntries pending, StorageMemory memory, bool isDurable, Action<PeerId, DocumentMessage> say, Action<PeerId> onLacking,
     IActorClock clock, Random random)
 {
-    // Members that are asked beyond the number that is needed, and rounds for which gossip is trusted to bring the writes.
+    // Extra members to ask beyond the required number, and rounds to wait for gossip to deliver the writes.
     private const int Spare = 3, RoundsOfGossip = 4;
 
     // Keeps a request near 6 kB, which a slow line carries before it is repeated.
@@ -31,7 +31,7 @@ internal sealed class CopyWaits(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<int, Wait> _waits = [];
-    private readonly Dictionary<int, long> _confirmed = [];      // for a number of members, the last write that so many have
+    private readonly Dictionary<int, long> _confirmed = [];      // by number of members: the last write that this many have confirmed
     private int _nextId = random.Next(1 << 20);
 
     /// <summary>Answers with <see cref="StorageProtocol.Done"/>, or refuses after a time.</summary>
@@ -53,7 +53,7 @@ internal sealed class CopyWaits(
         AskAll(wait);
     }
 
-    /// <summary>Another member asks, or answers.</summary>
+    /// <summary>Handles a confirmation request or response from another member.</summary>
     public void On(PeerId from, DocumentMessage message)
     {
         if (message.Step == DocumentStep.Confirm)
@@ -77,7 +77,7 @@ internal sealed class CopyWaits(
 
     private void AskAll(Wait wait)
     {
-        // Neighbours come first; later all take turns.
+        // Neighbours come first; later rounds pick among all members.
         IEnumerable<PeerId> members = memory.Holders.Where(member => member.Value && !wait.WithoutDisk.Contains(member.Key))
             .Select(member => member.Key).Where(member => wait.Remaining.GetValueOrDefault(member) is not { Count: 0 })
             .OrderBy(member => wait.Round < RoundsOfGossip && !memory.Links.Contains(member)).ThenBy(_ => random.Next());

@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Packs entries for messages that every link carries.</summary>
+/// <summary>Splits entries into batches that are small enough for any link.</summary>
 internal static class DocumentBatches
 {
-    // Beyond them nothing is added. With one more entry, and encrypted, a message is still half as long as a frame may be.
+    // A batch is closed at this size. Even with one more entry and encryption, a message stays within half the frame limit.
     private const int EnoughBytes = 48 * 1024;
 
     /// <summary>The entries of each message, in order.</summary>

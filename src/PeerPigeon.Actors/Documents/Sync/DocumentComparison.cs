@@ -4,18 +4,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Compares the documents with another member, and exchanges what differs.</summary>
+/// <summary>Anti-entropy for documents: compares hash trees with another member and exchanges the entries that differ.</summary>
 /// <remarks>
-/// The peer that begins drives it, step by step (<see cref="DocumentMessage"/>), and begins again until nothing differs. The other side only
-/// answers, and remembers nothing but whom it asked for entries. So a lost message costs a while, and nobody makes this peer take what it did not
-/// ask for.
+/// The initiator drives the exchange step by step (<see cref="DocumentMessage"/>) and repeats it until nothing differs. The responder keeps no state
+/// except which peers it requested entries from. So a lost message causes only a delay, and unsolicited entries are ignored.
 /// </remarks>
 /// <param name="book">The documents.</param>
-/// <param name="views">The same, as they are compared.</param>
-/// <param name="pending">Hears what the other member has.</param>
-/// <param name="host">Carries the messages, and takes the entries.</param>
-/// <param name="clock">The time.</param>
-/// <param name="random">Where to begin.</param>
+/// <param name="views">Provides the hash trees to compare.</param>
+/// <param name="pending">Is notified of the versions that the other member has.</param>
+/// <param name="host">Sends messages and stores received entries.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="random">Selects the starting position in the tree.</param>
 internal sealed class DocumentComparison(
     DocumentBook book, DocumentViews views, PendingEntries pending, IComparisonHost host, IActorClock clock, Random random)
 {
@@ -33,10 +32,10 @@ internal sealed class DocumentComparison(
     /// <summary>Whether a comparison that we began is under way.</summary>
     public bool IsUnderWay => _round is not null && clock.Now < _round.Until;
 
-    /// <summary>Begins to compare with a member. Elsewhere each time: what one side refuses must not hide what comes behind it.</summary>
+    /// <summary>Starts a comparison at a random position in the tree, so that entries one side rejects do not hide later ones.</summary>
     public void Begin(PeerId other, bool isCausal) => GoOn(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
 
-    /// <summary>Another member said something.</summary>
+    /// <summary>Handles a comparison message from another member.</summary>
     public void On(PeerId from, DocumentMessage message)
     {
         // Version 0.2.0 does not echo the request number, so any of its answers counts as current.
@@ -80,7 +79,7 @@ internal sealed class DocumentComparison(
         DocumentView view = ViewFor(message);
         if (!view.Without.SequenceEqual(round.Without) && round.Restarts++ == 0)
         {
-            round.Without = view.Without;      // the other blocks more owners, so the hashes that it got say nothing
+            round.Without = view.Without;      // the other member blocks more owners, so the hashes we sent are not comparable
             GoOn(round);
             return;
         }
@@ -155,7 +154,7 @@ internal sealed class DocumentComparison(
         ImmutableArray<RawJson> entries = Pack(view, message.Numbers);
         if (!entries.IsEmpty)
             Say(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
-        // What one side refuses, for lack of room, would be exchanged for ever.
+        // Without this check, entries that one side rejects for lack of space would be exchanged forever.
         bool isNews = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
         round.LastWanted = message.Numbers;
         // A round also brings nothing if another member has sent the same meanwhile, so catching up needs several such rounds.
@@ -184,7 +183,7 @@ internal sealed class DocumentComparison(
 
     private static IEnumerable<int> From(int first) => Enumerable.Range(0, Width).Select(step => (int)(((uint)first + (uint)step) % Width));
 
-    // What fits into one message. A document comes before its parts, which nobody takes without it.
+    // Returns as many entries as fit into one message. A document precedes its parts, which are rejected without it.
     private ImmutableArray<RawJson> Pack(DocumentView view, IEnumerable<ulong> numbers)
     {
         EntryHead[] heads = [.. view.Find(numbers).OrderBy(head => head.Kind == DocumentKind.Part).ThenBy(_ => random.Next())];
@@ -203,7 +202,7 @@ internal sealed class DocumentComparison(
         _asked[peer] = clock.Now + MaxTimeout;
     }
 
-    // A comparison that this peer drives. Start says where it looks first.
+    // A comparison that this peer initiated. Start is the position in the tree to examine first.
     private sealed class Round(PeerId other, bool isCausal, int start)
     {
         public PeerId Other => other;
@@ -230,7 +229,7 @@ internal sealed class DocumentComparison(
     }
 }
 
-/// <summary>What a <see cref="DocumentComparison"/> needs of its peer.</summary>
+/// <summary>The services that a <see cref="DocumentComparison"/> needs from the local peer.</summary>
 internal interface IComparisonHost
 {
     /// <summary>The owners that this peer blocks, as <see cref="DocumentViews.PrefixOf"/> has them, sorted.</summary>
@@ -241,11 +240,11 @@ internal interface IComparisonHost
 
     void Say(PeerId to, DocumentMessage message);
 
-    /// <returns>How many of the message's entries were news.</returns>
+    /// <returns>The number of entries in the message that were new.</returns>
     int Take(PeerId from, DocumentMessage message);
 
     /// <summary>A comparison that this peer began has found nothing more to exchange.</summary>
-    /// <param name="other">With whom.</param>
-    /// <param name="isOtherSettled">Whether that member had compared itself.</param>
+    /// <param name="other">The other member.</param>
+    /// <param name="isOtherSettled">Whether that member had caught up itself.</param>
     void OnCompared(PeerId other, bool isOtherSettled);
 }

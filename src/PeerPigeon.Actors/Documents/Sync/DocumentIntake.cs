@@ -5,14 +5,14 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Judges what other members have written, and takes it.</summary>
+/// <summary>Validates and stores entries received from other members.</summary>
 /// <param name="mesh">Checks signatures, and counts.</param>
 /// <param name="book">The documents.</param>
-/// <param name="pending">Hears what others have.</param>
-/// <param name="isUnwanted">Whether an entry is one that this peer lets go anyway.</param>
-/// <param name="clocks">Hears of entries from the future.</param>
-/// <param name="log">Hears that something does not fit; once an hour.</param>
-/// <param name="clock">The time.</param>
+/// <param name="pending">Is notified of the versions that other members have.</param>
+/// <param name="isUnwanted">Whether this peer would drop an entry anyway.</param>
+/// <param name="clocks">Is notified of entries with future timestamps.</param>
+/// <param name="log">Gets a warning, at most once an hour, when the store is full.</param>
+/// <param name="clock">The clock.</param>
 internal sealed class DocumentIntake(
     MeshContext mesh, DocumentBook book, PendingEntries pending, Func<EntryHead, bool> isUnwanted, ClockWarnings clocks, ILoggingAdapter log,
     IActorClock clock)
@@ -21,15 +21,15 @@ internal sealed class DocumentIntake(
 
     private DateTimeOffset _saidFull = DateTimeOffset.MinValue;
 
-    /// <summary>Who may write what.</summary>
+    /// <summary>The rules that validate entries.</summary>
     public DocumentRules Rules { get; } = new(book.Network) { MaxValueBytes = (int)mesh.Settings.Documents.ValueBytes };
 
-    /// <summary>Takes those entries of a message that are news.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Stores the new entries of a message.</summary>
+    /// <returns>The number of entries stored.</returns>
     public int Take(DocumentMessage message)
     {
         var taken = 0;
-        // Version 0.2.0 orders by time alone, so what it refuses for its time is refused from it too.
+        // Version 0.2.0 orders only by time, so apply its limit on future timestamps to its messages.
         DocumentRules rules = message.IsCausal ? Rules with { MaxAhead = TimeSpan.MaxValue } : Rules;
         foreach (RawJson json in message.Entries.Concat(message.More))
         {
@@ -45,7 +45,7 @@ internal sealed class DocumentIntake(
         return taken;
     }
 
-    // A signature is not checked for what is known, or loses anyway.
+    // Avoids verifying the signature of an entry that is already stored or would lose.
     private bool IsNews(EntryHead head)
     {
         pending.OnShared(book.Table.At(head.Place).Where(held => held.Id == head.Id));

@@ -4,16 +4,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Tells all members what is written here. What is written within a moment goes out together.</summary>
+/// <summary>Floods local writes to all members, batching those that are made close together.</summary>
 /// <param name="network">The network.</param>
-/// <param name="networks">Has its router.</param>
-/// <param name="clock">The time.</param>
-/// <param name="onTold">Called after each time: somebody may have missed it.</param>
+/// <param name="networks">Forwards to the network's router.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="onTold">Called after each flood, since a member may have missed it.</param>
 internal sealed class DocumentNews(NetworkName network, IActorRef networks, IActorClock clock, Action onTold)
 {
     private readonly List<DocumentEntry> _untold = [];
 
-    /// <summary>Tells of an entry, in a moment.</summary>
+    /// <summary>Queues an entry for the next flood.</summary>
     public void Add(DocumentEntry entry)
     {
         if (_untold.Count == 0)

@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What keeps the documents of one network the same at every member: gossip, comparisons and confirmations.</summary>
+/// <summary>Replicates the documents of one network: coordinates gossip, comparisons and write confirmations.</summary>
 internal sealed class DocumentSync : IComparisonHost
 {
     private readonly StorageContext _context;
@@ -57,7 +57,7 @@ internal sealed class DocumentSync : IComparisonHost
 
     bool IComparisonHost.HasCompared => CatchUp.HasCompared;
 
-    /// <summary>Entries that were written here are in the book.</summary>
+    /// <summary>Publishes local writes after they were added to the table.</summary>
     public void OnWritten(IReadOnlyList<EntryHead> heads)
     {
         foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Note))
@@ -90,7 +90,7 @@ internal sealed class DocumentSync : IComparisonHost
         Turns.Soon();
     }
 
-    /// <summary>A member has flooded entries. Each has its writer's signature, so that of the frame is not looked at.</summary>
+    /// <summary>Handles flooded entries. Each is signed by its writer, so the frame's signature is not checked.</summary>
     public void OnHeard(NetworkRouterProtocol.Heard heard, RequestShares shares)
     {
         if (!DocumentMessage.TryRead(heard.Frame.Content, out DocumentMessage? message, out _))
@@ -101,7 +101,7 @@ internal sealed class DocumentSync : IComparisonHost
             _context.Mesh.Counters.Drop(DropReason.DhtBusy);
     }
 
-    /// <summary>A member says something to this peer.</summary>
+    /// <summary>Handles a message that a member sent directly to this peer.</summary>
     public void OnSaid(Said said)
     {
         if (!DocumentMessage.TryRead(said.Content, out DocumentMessage? message, out _))
@@ -157,14 +157,14 @@ internal sealed class DocumentSync : IComparisonHost
             Turns.Soon();
     }
 
-    // As a new write: a comparison that is under way has not offered it.
+    // Treat it as a new write, because a running comparison has not offered it.
     private void OnReleased(EntryHead head)
     {
         _pending.Add(head);
         Turns.Soon();
     }
 
-    // Later, because both write, and the book is in the middle of a change.
+    // Deferred, because both actions write and the table is in the middle of a change.
     private void OnChanged(IReadOnlyList<EntryHead> versions)
     {
         if (_legacy.OnChanged(versions))

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The entries as they are compared with a member: all versions, or the one of each place that version 0.2.0 keeps.</summary>
+/// <summary>Caches the views of the entries used in comparisons: all versions, or only the one per place that version 0.2.0 keeps.</summary>
 internal sealed class DocumentViews
 {
     // Members that block different owners need a view each; one that was dropped is computed again.
@@ -26,7 +26,7 @@ internal sealed class DocumentViews
         };
     }
 
-    /// <summary>What stands for an owner in <see cref="DocumentMessage.Without"/>.</summary>
+    /// <summary>The id prefix that represents an owner in <see cref="DocumentMessage.Without"/>.</summary>
     public static ulong PrefixOf(PeerId owner)
     {
         Span<byte> bytes = stackalloc byte[PeerId.ByteLength];

@@ -2,16 +2,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Keeps members of version 0.2.0 at the same values. They keep one version of each entry, chosen by life and time.</summary>
+/// <summary>Keeps members of version 0.2.0 consistent with newer ones. They store one version per entry, chosen by life and time.</summary>
 /// <remarks>
-/// Where they would choose another version than the one that wins here, they get a copy of the winner in a later life. Every member makes the same
-/// copy. A shared note says when such a member was last seen, so that members that never meet it write tombstones too.
+/// If they would choose a different version than the causal winner, they get a copy of the winner with a higher life. Every member creates the same
+/// copy. A replicated note records when such a member was last seen, so that members that never meet it also write tombstones.
 /// </remarks>
-/// <param name="mesh">Who we are.</param>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
 /// <param name="memory">Knows the members.</param>
 /// <param name="isOffered">Whether others may have a version.</param>
-/// <param name="publish">Tells the other members.</param>
+/// <param name="publish">Publishes an entry to the other members.</param>
 /// <param name="clock">The time.</param>
 internal sealed class LegacyMembers(
     MeshContext mesh, DocumentBook book, StorageMemory memory, Func<EntryHead, bool> isOffered, Action<DocumentEntry> publish, IActorClock clock)
@@ -32,7 +32,7 @@ internal sealed class LegacyMembers(
 
     public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label, Item: "" };
 
-    /// <summary>The members have changed, or time has passed.</summary>
+    /// <summary>Refreshes the note and repairs changed places. Called when members change, and periodically.</summary>
     public void Review(Writers writers)
     {
         if (memory.HasLegacyHolder && !_isNoting && NoteAge >= NoteEvery.TotalMilliseconds)
@@ -89,7 +89,7 @@ internal sealed class LegacyMembers(
         Add(head);
     }
 
-    // They know no marks. A sum that has grown since it was cleared cannot be corrected for them.
+    // Version 0.2.0 has no cleared markers. A sum that has grown since it was cleared cannot be corrected for it.
     private void DeleteSum(EntryHead mark)
     {
         DhtKey key = DhtKey.Plain(book.Network, mark.Name);
