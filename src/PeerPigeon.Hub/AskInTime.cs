@@ -3,16 +3,16 @@ using Akka.Actor;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Asks with a timeout in the time of the actor system. That of Akka.NET's <c>Ask</c> goes by the wall clock, also where time is virtual.
+/// An <c>Ask</c> whose timeout runs on the actor system's scheduler. Akka.NET's own timeout uses the wall clock, even in virtual time.
 /// </summary>
 internal static class AskInTime
 {
-    /// <summary>Asks, and waits for as long as the scheduler says.</summary>
-    /// <param name="actor">Who is asked.</param>
+    /// <summary>Sends a request and waits for the reply.</summary>
+    /// <param name="actor">The recipient.</param>
     /// <param name="time">The scheduler of its system.</param>
-    /// <param name="message">What it is asked.</param>
+    /// <param name="message">The request.</param>
     /// <param name="timeout">How long to wait.</param>
-    /// <param name="ended">Cancelled when the actor system ends: its time ends with it, and no timeout would come any more.</param>
+    /// <param name="ended">Cancelled when the actor system terminates, because its scheduler can no longer fire the timeout.</param>
     /// <exception cref="AskTimeoutException">No answer came in time, or the actor system has stopped.</exception>
     public static async Task<T> AskWithin<T>(this ICanTell actor, IScheduler time, object message, TimeSpan timeout, CancellationToken ended)
     {

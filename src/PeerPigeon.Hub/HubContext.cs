@@ -4,15 +4,17 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What all actors of one hub share; nothing of it changes but the counters, who is about to arrive and who may.</summary>
+/// <summary>
+/// The settings and services that all actors of one hub share. Its mutable parts, such as the counters and the limiter, are thread-safe.
+/// </summary>
 /// <param name="Settings">The settings.</param>
-/// <param name="Limits">What the codec is told.</param>
-/// <param name="Counters">What happened.</param>
-/// <param name="Epoch">Names this run of the hub.</param>
-/// <param name="Verifier">Checks the proof of whoever takes an id over.</param>
+/// <param name="Limits">The limits for the codec.</param>
+/// <param name="Counters">The hub's counters.</param>
+/// <param name="Epoch">Identifies this run of the hub.</param>
+/// <param name="Verifier">Verifies the key proof of a session that takes over an id.</param>
 internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, HubCounters Counters, string Epoch, ISignatureVerifier Verifier)
 {
-    /// <summary>How the hub names itself.</summary>
+    /// <summary>The hub's name, version, epoch and capabilities, as sent in <c>connected</c>.</summary>
     public HubDescription Description { get; } =
         new(Settings.Name, HubSettings.Version, Epoch,
         [
@@ -24,16 +26,16 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
 
     private long _sessions;
 
-    /// <summary>What the hub leaves to its cluster; null: it is alone.</summary>
+    /// <summary>The cluster extension; null in a single-process hub.</summary>
     public IHubCluster? Cluster { get; init; }
 
-    /// <summary>Chance for what a hub does in a cluster alone.</summary>
+    /// <summary>Supplies random seeds. Used only in a cluster.</summary>
     public Random Seeds { get; init; } = Random.Shared;
 
     /// <summary>Numbers the sessions of this run.</summary>
     public long NextSession() => Interlocked.Increment(ref _sessions);
 
-    /// <summary>Who may connect now.</summary>
+    /// <summary>Enforces connection limits and bans.</summary>
     public HubDoor Door { get; } = new(Settings);
 
     /// <summary>Null: the hub does not answer STUN.</summary>
@@ -42,7 +44,7 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
     /// <summary>Null: the hub does not relay.</summary>
     public RelayServer? Relay { get; } = Settings.Relay is { } relay ? new(relay, Settings.Limits.OwnMachine, Counters, TimeProvider.System) : null;
 
-    /// <summary>Sessions that the hub's actor has not got to yet.</summary>
+    /// <summary>Sessions that the hub actor has not processed yet.</summary>
     public Arrivals Arrivals { get; } = new();
 
     /// <summary>The reply to a client's <c>ice-servers</c>.</summary>
@@ -56,7 +58,7 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
         return Settings.IceServers?.AddTo(reply, session.Peer, session.Pass is { IsAuthenticated: true }, now) ?? reply;
     }
 
-    /// <summary>Closes a socket that came when the hub's actor had ended, or was about to.</summary>
+    /// <summary>Closes a socket that opened while the hub was stopping or had stopped.</summary>
     public void TurnAway(HubSession session)
     {
         Counters.Refuse(Refusal.Stopping);

@@ -9,7 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The one hub of an actor system whose configuration says how it runs.</summary>
+/// <summary>The Akka.NET extension that runs one hub per actor system, configured by that system's configuration.</summary>
 public sealed class HubExtension : IExtension
 {
     private HubExtension(HubGate gate) => Gate = gate;
@@ -24,15 +24,15 @@ public sealed class HubExtension : IExtension
         return system.WithExtension<HubExtension, Provider>().Gate;
     }
 
-    /// <summary>The hub of a system that runs one, or is to (<c>WithPeerPigeonHub</c>); null: it has none, and gets none by being asked.</summary>
+    /// <summary>The system's hub, if it runs one or was set up with <c>WithPeerPigeonHub</c>. Otherwise returns null and starts none.</summary>
     public static HubGate? Find(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
         return system.HasExtension<HubExtension>() || system.Settings.Setup.Get<Wanted>().HasValue ? Of(system) : null;
     }
 
-    /// <summary>Says before any actor runs that the system is to have a hub.</summary>
-    /// <param name="cluster">Makes what the hub leaves to its cluster; null: it is alone.</param>
+    /// <summary>Marks an actor system, before any actor runs, as one that hosts a hub.</summary>
+    /// <param name="cluster">Creates the cluster extension; null for a single-process hub.</param>
     internal sealed class Wanted(Func<ExtendedActorSystem, IHubCluster>? cluster) : Setup
     {
         public IHubCluster? ClusterOf(ExtendedActorSystem system) => cluster?.Invoke(system);
@@ -66,7 +66,7 @@ public sealed class HubExtension : IExtension
 /// <summary>Runs a hub on a host's actor system.</summary>
 public static class HubHostingExtensions
 {
-    // The host hears the signals and stops its services in order.
+    // The host handles process signals and stops its services in order.
     private static readonly Config HostsLifetime = HoconConfig.Parse("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
 
     /// <summary>Starts the hub with the actor system; <c>MapPeerPigeonHub</c> then opens it to clients.</summary>

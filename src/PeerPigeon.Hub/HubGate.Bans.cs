@@ -4,14 +4,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <content>What whoever runs the hub can do about somebody.</content>
+/// <content>The operator's API for bans.</content>
 public sealed partial class HubGate
 {
-    /// <summary>Who is banned now, the last ban to end first.</summary>
+    /// <summary>The active bans, latest expiry first.</summary>
     public IReadOnlyList<HubBan> Bans => _context.Door.BansAt(_time.Now);
 
-    /// <summary>Refuses an address for a while, of IPv6 all with the same first 64 bits, and closes its sessions.</summary>
-    /// <param name="address">The address, as the hub sees it: behind a proxy whose headers are not believed, that of the proxy.</param>
+    /// <summary>Bans an IP address, or the /64 prefix of an IPv6 address, and closes its sessions.</summary>
+    /// <param name="address">The address as the hub sees it. Behind a proxy whose forwarded headers are not trusted, that is the proxy's.</param>
     /// <param name="duration">More than zero and less than 400 days; null: <c>bans.duration</c>.</param>
     public HubBan Ban(IPAddress address, TimeSpan? duration = null)
     {
@@ -19,21 +19,21 @@ public sealed partial class HubGate
         return Ban(AddressKey.Of(address), peer: null, duration);
     }
 
-    /// <summary>Refuses an id for a while, at every address, and closes its session. Whoever has it can come back with a new one.</summary>
+    /// <summary>Bans a peer id at all addresses, and closes its session. The client can still reconnect with a new id.</summary>
     /// <param name="peer">The id.</param>
     /// <param name="duration">More than zero and less than 400 days; null: <c>bans.duration</c>.</param>
     public HubBan Ban(PeerId peer, TimeSpan? duration = null) => Ban(address: null, peer, duration);
 
-    /// <summary>Ends the ban of an address, and those of ids at it.</summary>
-    /// <returns>Whether there was one.</returns>
+    /// <summary>Lifts the ban of an address, and the bans of ids at that address.</summary>
+    /// <returns>Whether any ban was lifted.</returns>
     public bool Unban(IPAddress address)
     {
         ArgumentNullException.ThrowIfNull(address);
         return Unban(new HubNews.Pardoned(AddressKey.Of(address), Peer: null));
     }
 
-    /// <summary>Ends the bans of an id, everywhere. That of an address stays.</summary>
-    /// <returns>Whether there was one.</returns>
+    /// <summary>Lifts the bans of a peer id at all addresses. Bans of whole addresses remain.</summary>
+    /// <returns>Whether any ban was lifted.</returns>
     public bool Unban(PeerId peer) => Unban(new HubNews.Pardoned(Address: null, peer));
 
     private bool Unban(HubNews.Pardoned who)

@@ -14,7 +14,7 @@ public sealed partial class HubGate
 
     internal RelayServer? Relay => _context.Relay;
 
-    /// <summary>The web server listens, so its addresses are known.</summary>
+    /// <summary>Called when the web server is listening and its addresses are known.</summary>
     internal void OnListening(IEnumerable<string> addresses, bool hasAdmission, TimeProvider time)
     {
         _context.Stun?.Start(addresses, _log, time);

@@ -8,13 +8,15 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The way into a hub: opens sessions for sockets of any kind, tells its state, stops it. Members may be called from any thread.</summary>
+/// <summary>
+/// The API of a running hub: opens sessions for any kind of socket, reports the hub's state, manages bans and stops the hub. Thread-safe.
+/// </summary>
 public sealed partial class HubGate
 {
-    // Keys that are remembered: of peers that came back within the keep-alive, a moment ago.
+    // The size of the verifier's key cache. It needs only the keys of peers that just reconnected within the keep-alive time.
     private const int ProofKeys = 64;
 
-    // Its clients would find nobody who is at another process.
+    // A process outside its cluster refuses clients, because they could not find peers at other processes.
     private static readonly Knock Alone = new(
         null, Refusal.NoCluster, "this process of the hub has not joined the others yet, or was cut off; try another", TimeSpan.FromSeconds(1), IsNews: false, Ban: null);
 
@@ -45,33 +47,35 @@ public sealed partial class HubGate
     /// <summary>The settings that the hub runs with.</summary>
     public HubSettings Settings => _context.Settings;
 
-    /// <summary>What happened since the start.</summary>
+    /// <summary>The hub's activity and refusal counters since it started.</summary>
     public HubCounters Counters => _context.Counters;
 
-    /// <summary>Names this run of the hub; in <c>connected</c>, and what a <see cref="HubProof"/> is made over.</summary>
+    /// <summary>Identifies this run of the hub. It is sent in <c>connected</c>, and is an input of a <see cref="HubProof"/>.</summary>
     public string Epoch => _context.Epoch;
 
     /// <summary>When the hub started, on the actor system's clock.</summary>
     public DateTimeOffset StartedAt { get; }
 
-    /// <summary>Whether it closes its sessions, and takes no new ones.</summary>
+    /// <summary>Whether the hub is closing its sessions and refusing new ones.</summary>
     public bool IsStopping => _stopping;
 
-    /// <summary>Whether a hub of several processes has this one among them now; true for a hub of one process. If not, it takes no clients.</summary>
+    /// <summary>
+    /// Whether this process is currently a member of its cluster; always true for a single-process hub. While false, clients are refused.
+    /// </summary>
     public bool IsInCluster => _context.Cluster?.IsMember ?? true;
 
     /// <summary>
     /// Starts a hub on an actor system, whose clock is the hub's clock. It publishes <see cref="HubEvent"/>s on the system's event stream.
     /// </summary>
-    /// <param name="system">Where its actors live; several hubs need several names.</param>
+    /// <param name="system">The actor system that hosts the hub. Several hubs in one system need different names.</param>
     /// <param name="settings">Its settings.</param>
-    /// <param name="random">Draws nonces, the epoch and introductions; the hub's alone from now on. A seeded one in simulations.</param>
+    /// <param name="random">The source of nonces, the epoch and introductions; seeded in simulations. The hub takes ownership of it.</param>
     /// <param name="name">The hub's actor is <c>/user/{name}</c>.</param>
-    /// <param name="verifier">Checks the proof of whoever takes an id over; null: ECDSA. Simulations have keys of their own.</param>
+    /// <param name="verifier">Verifies the key proof of a session that takes over an id; null for ECDSA. Simulations use their own keys.</param>
     public static HubGate Start(ActorSystem system, HubSettings settings, Random random, string name = "hub", ISignatureVerifier? verifier = null) =>
         Start(system, settings, random, name, verifier, cluster: null);
 
-    /// <summary>The same for a hub that is a part of a cluster.</summary>
+    /// <summary>Starts a hub that may be part of a cluster.</summary>
     internal static HubGate Start(
         ActorSystem system, HubSettings settings, Random random, string name, ISignatureVerifier? verifier, IHubCluster? cluster)
     {
@@ -88,10 +92,13 @@ public sealed partial class HubGate
         return new HubGate(system.ActorOf(HubActor.Props(context, random), name), context, system);
     }
 
-    /// <summary>A socket has been opened. The hub greets it, or closes it and says why: docs/wire-protocol.md, "The hub connection".</summary>
-    /// <param name="peerId">The query's <c>peerId</c>, as it came.</param>
-    /// <param name="socket">The client.</param>
-    /// <returns>What the socket's reader reports to, from now on.</returns>
+    /// <summary>
+    /// Opens a session for a new socket. The hub sends <c>connected</c>, or closes the socket with a reason. See docs/wire-protocol.md, "The hub
+    /// connection".
+    /// </summary>
+    /// <param name="peerId">The unparsed <c>peerId</c> query parameter.</param>
+    /// <param name="socket">The client's socket.</param>
+    /// <returns>The session to which the socket's reader must report messages and the close.</returns>
     public IHubSession Open(string? peerId, IHubSocket socket)
     {
         ArgumentNullException.ThrowIfNull(socket);
@@ -103,7 +110,7 @@ public sealed partial class HubGate
         return refused;
     }
 
-    /// <summary>Somebody wants to connect, and may be refused before there is a session.</summary>
+    /// <summary>Checks a connection attempt against limits and bans, before a session exists.</summary>
     internal Knock Knock(string? address, string? peerId)
     {
         PeerId? peer = PeerId.TryParse(peerId, out PeerId id) ? id : null;
@@ -119,11 +126,11 @@ public sealed partial class HubGate
         return knock;
     }
 
-    /// <summary>Opens a session for a client that was let in.</summary>
-    /// <param name="peerId">The query's <c>peerId</c>, as it came.</param>
-    /// <param name="socket">The client.</param>
-    /// <param name="visit">How it counts for its address.</param>
-    /// <param name="pass">With what it asks for each network; null: all are open to it.</param>
+    /// <summary>Opens a session for an admitted client.</summary>
+    /// <param name="peerId">The unparsed <c>peerId</c> query parameter.</param>
+    /// <param name="socket">The client's socket.</param>
+    /// <param name="visit">The lease that counts the connection against its address.</param>
+    /// <param name="pass">The ticket for entering networks; null if all are open.</param>
     internal HubSession Open(string? peerId, IHubSocket socket, Visit visit, HubPass? pass)
     {
         HubSession session = new(socket, Settings.Limits.InboundMessages) { Number = _context.NextSession(), Visit = visit, Pass = pass };
@@ -140,10 +147,10 @@ public sealed partial class HubGate
         return session;
     }
 
-    /// <summary>Asks an admission in the hub's time.</summary>
+    /// <summary>Wraps an admission check with a timeout on the hub's clock.</summary>
     internal AdmissionDesk MakeDesk(IHubAdmission admission, ILogger log) => new(admission, _time, Settings.AdmissionWait, log);
 
-    /// <summary>The host did not let somebody in, who had passed the door.</summary>
+    /// <summary>Records that the admission check refused a client that had passed the connection limits.</summary>
     internal void Reject(Visit visit, PeerId? peer)
     {
         DateTimeOffset now = _time.Now;
@@ -152,12 +159,12 @@ public sealed partial class HubGate
             _events.Publish(new ClientRejected(now, Refusal.NotAdmitted, peer));
     }
 
-    /// <summary>The hub's state now.</summary>
+    /// <summary>Gets a snapshot of the hub's current state.</summary>
     /// <exception cref="AskTimeoutException">The hub has stopped, or did not answer in five seconds.</exception>
     public Task<HubSnapshot> GetSnapshotAsync() =>
         _hub.AskWithin<HubSnapshot>(_time, HubProtocol.GetSnapshot.Instance, TimeSpan.FromSeconds(5), _ended);
 
-    /// <summary>The networks that may be named, by name; of a hub of several processes those of all.</summary>
+    /// <summary>Gets the listed networks, sorted by name. In a cluster, this includes those of all processes.</summary>
     /// <exception cref="AskTimeoutException">The hub has stopped, or did not answer in five seconds.</exception>
     public async Task<IReadOnlyList<NetworkListing>> GetNetworksAsync()
     {
@@ -168,8 +175,8 @@ public sealed partial class HubGate
         return NetworkCensus.Sum([own, .. await others]);
     }
 
-    /// <summary>Who is connected, the latest first. For whoever runs the hub: clients are told nothing of the kind.</summary>
-    /// <param name="most">How many at most.</param>
+    /// <summary>Gets the connected peers, newest first. This is for the operator; clients cannot request it.</summary>
+    /// <param name="most">The maximum number of peers to return.</param>
     /// <exception cref="AskTimeoutException">The hub has stopped, or did not answer in five seconds.</exception>
     public async Task<IReadOnlyList<ConnectedPeer>> GetPeersAsync(int most)
     {
@@ -178,8 +185,8 @@ public sealed partial class HubGate
     }
 
     /// <summary>
-    /// Closes every socket with 1000 "Server shutting down" and ends the hub, within
-    /// <c>stop-wait</c> and a second. Whoever asks again waits for the same end.
+    /// Closes every socket with 1000 "Server shutting down" and stops the hub, within <c>stop-wait</c> plus one second. Further calls return the same
+    /// task.
     /// </summary>
     public Task StopAsync()
     {
@@ -204,7 +211,7 @@ public sealed partial class HubGate
         }
         catch (AskTimeoutException)
         {
-            // The actor system went first; its sessions closed their sockets on their way out.
+            // The actor system terminated first, and the session actors closed their sockets as they stopped.
         }
     }
 }

@@ -8,15 +8,15 @@ using LogLevel = Akka.Event.LogLevel;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What a hub's actors log at level information or above. Numbers and names stay.</summary>
+/// <summary>The log messages of a hub's actors at level Information or above. Event ids and names must stay stable.</summary>
 internal static class HubLog
 {
-    /// <summary>A hub of <c>foreign-hubs</c> is there.</summary>
+    /// <summary>Connected to a hub in <c>foreign-hubs</c>.</summary>
     public static void ForeignHubJoined(ILoggingAdapter log, Uri hub) => log.Log(
         LogLevel.InfoLevel, null, "Clients of hub {Hub} are clients here from now on",
         [WebSocketSignalingConnector.Describe(hub), new EventId(2002, nameof(ForeignHubJoined))]);
 
-    /// <summary>A hub of <c>foreign-hubs</c> cannot be reached; told once until it is there again.</summary>
+    /// <summary>A hub in <c>foreign-hubs</c> is unreachable; logged once per outage.</summary>
     public static void ForeignHubLost(ILoggingAdapter log, Uri hub, string reason) => log.Log(
         LogLevel.WarningLevel, null, "Hub {Hub} is not there, and so are its clients: {Reason}; trying again",
         [WebSocketSignalingConnector.Describe(hub), reason, new EventId(2003, nameof(ForeignHubLost))]);
@@ -38,27 +38,27 @@ internal static class HubLog
     public static void SettingUnknown(ILoggingAdapter log, UnknownSetting setting) => log.Log(
         LogLevel.WarningLevel, null, "Configuration: {Problem}", [setting.ToString(), new EventId(2007, nameof(SettingUnknown))]);
 
-    /// <summary>Processes that looked for each other begin a hub.</summary>
+    /// <summary>Discovery reached the quorum, and this process forms the cluster.</summary>
     public static void HubBegun(ILoggingAdapter log, int processes) => log.Log(
         LogLevel.InfoLevel, null, "{Count} processes have found each other, and this one begins their hub", [processes, new EventId(2101, nameof(HubBegun))]);
 
-    /// <summary>Too few processes hear each other to begin a hub; told every minute.</summary>
+    /// <summary>Too few processes are in contact to form the cluster; logged every minute.</summary>
     public static void ProcessesMissing(ILoggingAdapter log, int there, int needed) => log.Log(
         LogLevel.WarningLevel, null,
         "This process takes no clients yet, for too few hear each other to begin a hub: {Count}, and not {Needed}; "
         + "check that the other processes run, and can be reached",
         [there, needed, new EventId(2102, nameof(ProcessesMissing))]);
 
-    /// <summary>Whoever knows where the other processes are does not answer; told once until it does.</summary>
+    /// <summary>The discovery lookup failed; logged once for each problem.</summary>
     public static void LookupFailed(ILoggingAdapter log, string where, string reason) => log.Log(
         LogLevel.WarningLevel, null, "The other processes of this hub cannot be looked up, {Where}: {Reason}; trying again",
         [where, reason, new EventId(2103, nameof(LookupFailed))]);
 
-    /// <summary>It answers again.</summary>
+    /// <summary>The discovery lookup works again.</summary>
     public static void LookupWorks(ILoggingAdapter log, string where) => log.Log(
         LogLevel.InfoLevel, null, "The other processes of this hub can be looked up again, {Where}", [where, new EventId(2104, nameof(LookupWorks))]);
 
-    /// <summary>Processes that could not reach each other have begun two hubs.</summary>
+    /// <summary>Processes that could not reach each other have formed two clusters, and this one shuts down.</summary>
     public static void TwoHubs(ILoggingAdapter log) => log.Log(
         LogLevel.ErrorLevel, null, "Others have begun a hub of their own, and it is larger or was first: this process ends, and joins it when it is started again",
         [new EventId(2105, nameof(TwoHubs))]);

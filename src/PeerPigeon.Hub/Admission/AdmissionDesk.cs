@@ -5,11 +5,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Asks the host's <see cref="IHubAdmission"/>, waits for it no longer than <c>admission-wait</c>, and refuses where there is no answer.</summary>
-/// <param name="admission">The host's.</param>
-/// <param name="time">Measures the wait.</param>
-/// <param name="patience">How long it is.</param>
-/// <param name="log">Hears why there was no answer.</param>
+/// <summary>
+/// Calls the host's <see cref="IHubAdmission"/> with the timeout <c>admission-wait</c>. A timeout or an exception counts as a refusal.
+/// </summary>
+/// <param name="admission">The host's admission check.</param>
+/// <param name="time">Schedules the timeout.</param>
+/// <param name="patience">The timeout.</param>
+/// <param name="log">Logs timeouts and exceptions.</param>
 internal sealed partial class AdmissionDesk(IHubAdmission admission, IScheduler time, TimeSpan patience, ILogger log)
 {
     /// <summary>Whether only clients with the hub's shared token are admitted.</summary>
@@ -18,13 +20,13 @@ internal sealed partial class AdmissionDesk(IHubAdmission admission, IScheduler 
     /// <summary>Whether the sender of a request may use the hub.</summary>
     public async Task<HubVerdict> AdmitAsync(HttpContext http, HubVisitor visitor)
     {
-        visitor.User = http.User;      // the host's middleware may know it already
+        visitor.User = http.User;      // the host's middleware may have authenticated the client already
         HubVerdict verdict = await AskAsync(stop => admission.AdmitAsync(http, visitor, stop), http.RequestAborted);
         visitor.User = http.User;
         return verdict;
     }
 
-    /// <summary>Whether it may enter a network.</summary>
+    /// <summary>Whether a client may enter a network.</summary>
     public Task<HubVerdict> AdmitAsync(HubVisitor visitor, NetworkName network) =>
         AskAsync(stop => admission.AdmitToNetworkAsync(visitor, network, stop), CancellationToken.None);
 
@@ -42,7 +44,7 @@ internal sealed partial class AdmissionDesk(IHubAdmission admission, IScheduler 
         }
         catch (Exception fault)
         {
-            // Whatever it was: who cannot be judged does not come in.
+            // Fail closed, whatever the exception.
             if (!gone.IsCancellationRequested)
                 NoAnswer(log, admission.GetType().Name, patience.TotalSeconds, fault);
             return HubVerdict.None;

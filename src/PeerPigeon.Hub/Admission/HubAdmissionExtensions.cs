@@ -4,20 +4,20 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Says who may use the hub of a host. Clients send <c>Authorization: Bearer</c>; browsers, which cannot, have <c>access_token</c> in the hub's URL,
-/// and no log gets to see it. Of several calls the last one counts.
+/// Configures which clients may use a host's hub. Clients send <c>Authorization: Bearer</c>. Browsers cannot set that header and put
+/// <c>access_token</c> in the hub's URL, from which it is removed before logging. If several of these methods are called, the last call wins.
 /// </summary>
 public static class HubAdmissionExtensions
 {
-    /// <summary>Characters that a shared token has at least.</summary>
+    /// <summary>The minimum length of a shared token, in characters.</summary>
     public const int MinTokenLength = 16;
 
-    /// <summary>Only whoever has a token may use the hub.</summary>
-    /// <param name="services">The host's.</param>
+    /// <summary>Admits only clients that present one of the shared tokens.</summary>
+    /// <param name="services">The host's services.</param>
     /// <param name="tokens">
-    /// One, or several while clients change from one to the next: <see cref="MinTokenLength"/> characters of ASCII or more each, without blanks.
+    /// One token, or several during a rotation. Each has at least <see cref="MinTokenLength"/> ASCII characters and no spaces.
     /// </param>
-    /// <exception cref="ArgumentException">A token is too short, fits in no header, or there is none.</exception>
+    /// <exception cref="ArgumentException">No token is given, or a token is too short or not valid in an HTTP header.</exception>
     public static IServiceCollection AddPeerPigeonHubTokens(this IServiceCollection services, params IReadOnlyList<string> tokens)
     {
         ArgumentNullException.ThrowIfNull(tokens);
@@ -25,18 +25,21 @@ public static class HubAdmissionExtensions
         return services.AddAdmission(_ => admission);
     }
 
-    /// <summary>Only whom the host's own authorization lets in may use the hub. JWT bearer, for example, is a handler that the host adds.</summary>
-    /// <param name="services">The host's.</param>
+    /// <summary>
+    /// Admits only clients that satisfy an authorization policy of the host. The host adds the authentication handler, such as JWT bearer.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
     /// <param name="policy">The name of the policy for connections. Its resource is the <see cref="HubVisitor"/>.</param>
-    /// <param name="networkPolicy">The name of the one for networks. Its resource is a <see cref="HubNetworkVisit"/>. Null: each is open.</param>
+    /// <param name="networkPolicy">The name of the policy for entering a network. Its resource is a <see cref="HubNetworkVisit"/>. If null, all
+    /// networks are open.</param>
     public static IServiceCollection AddPeerPigeonHubPolicy(this IServiceCollection services, string policy, string? networkPolicy = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(policy);
         return services.AddAuthorization().AddAdmission(provider => new PolicyAdmission(provider, policy, networkPolicy));
     }
 
-    /// <summary>Your own code says who may use the hub.</summary>
-    /// <typeparam name="TAdmission">It; one instance serves the host.</typeparam>
+    /// <summary>Registers a custom admission check that decides which clients may use the hub.</summary>
+    /// <typeparam name="TAdmission">The implementation, which is registered as a singleton.</typeparam>
     public static IServiceCollection AddPeerPigeonHubAdmission<TAdmission>(this IServiceCollection services)
         where TAdmission : class, IHubAdmission
     {

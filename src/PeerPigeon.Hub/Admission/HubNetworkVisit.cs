@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What an authorization policy for networks is asked about: its <c>AuthorizationHandlerContext.Resource</c>.</summary>
-/// <param name="Visitor">Who wants to enter.</param>
-/// <param name="Network">Where.</param>
+/// <summary>A client's request to enter a network: the <c>AuthorizationHandlerContext.Resource</c> of the network authorization policy.</summary>
+/// <param name="Visitor">The client.</param>
+/// <param name="Network">The requested network.</param>
 public sealed record HubNetworkVisit(HubVisitor Visitor, NetworkName Network);

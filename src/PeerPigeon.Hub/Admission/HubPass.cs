@@ -3,22 +3,22 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>With what a session asks to enter networks.</summary>
-/// <param name="desk">Decides.</param>
-/// <param name="visitor">Who asks.</param>
-/// <param name="until">When the session ends; null: it has no such time.</param>
+/// <summary>The identity and expiry of an admitted client. Its session uses the ticket to request admission to networks.</summary>
+/// <param name="desk">Runs the admission checks.</param>
+/// <param name="visitor">The client.</param>
+/// <param name="until">When the admission expires; null if it never does.</param>
 internal sealed class HubPass(AdmissionDesk desk, HubVisitor visitor, DateTimeOffset? until)
 {
-    /// <summary>Whether the session is to end.</summary>
+    /// <summary>Whether the admission has expired, so that the session must be closed.</summary>
     public bool HasEnded(DateTimeOffset now) => now >= until;
 
-    /// <summary>Whether the client proved who it is, or that it has the hub's token. Another admission may let strangers in.</summary>
+    /// <summary>Whether the client proved its identity or presented the hub's token. A custom admission check may admit anonymous clients.</summary>
     public bool IsAuthenticated => desk.ChecksToken || visitor.User.Identities.Any(identity => identity.IsAuthenticated);
 
-    /// <summary>Asks for one network.</summary>
+    /// <summary>Requests admission to one network.</summary>
     public Task<HubVerdict> AskAsync(NetworkName network) => desk.AdmitAsync(visitor, network);
 
-    /// <summary>Asks for each network; the session hears the first refusal, or that all let it in.</summary>
+    /// <summary>Requests admission to each network, and sends the session actor the first refusal or, if there is none, the approval.</summary>
     public async Task AskAsync(Announcement announcement, IEnumerable<NetworkName> networks, IActorRef session)
     {
         HubVerdict verdict = HubVerdict.Admitted;

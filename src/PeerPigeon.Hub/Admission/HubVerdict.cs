@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What an <see cref="IHubAdmission"/> decided.</summary>
+/// <summary>The decision of an <see cref="IHubAdmission"/>: admit the client, or refuse it with a reason.</summary>
 public sealed class HubVerdict
 {
     // Peers refuse an error with a longer text.
@@ -10,35 +10,35 @@ public sealed class HubVerdict
 
     private HubVerdict(int status, string reason) => (Status, Reason) = (status, reason);
 
-    /// <summary>Come in.</summary>
+    /// <summary>Admits the client.</summary>
     public static HubVerdict Admitted { get; } = new(StatusCodes.Status200OK, "");
 
-    /// <summary>There was no answer.</summary>
+    /// <summary>The admission check timed out or threw.</summary>
     internal static HubVerdict None { get; } =
         new(StatusCodes.Status503ServiceUnavailable, "the hub cannot find out whether you may use it; try again later");
 
-    /// <summary>Whether it may.</summary>
+    /// <summary>Whether the client is admitted.</summary>
     public bool IsAdmitted => Status == StatusCodes.Status200OK;
 
-    /// <summary>When the session of whoever may connect ends; null: it has no such time.</summary>
+    /// <summary>When the admitted client's session expires; null if it never does.</summary>
     public DateTimeOffset? Until { get; private init; }
 
-    /// <summary>The status of the answer over HTTP: 200, 401 or 403; 503 where nobody decided.</summary>
+    /// <summary>The HTTP status code: 200, 401 or 403, or 503 if the admission check timed out or threw.</summary>
     public int Status { get; }
 
-    /// <summary>Why not, and what to do about it. The client reads 1,024 characters of it at most.</summary>
+    /// <summary>Why the client was refused, and how to fix that. Sent to the client, truncated to 1,024 characters.</summary>
     public string Reason { get; }
 
     /// <summary>
-    /// Come in until then, as the owner of a token that ends. The hub closes the session at most a <c>keep-alive</c> later. For a network it is
-    /// the same as <see cref="Admitted"/>.
+    /// Admits the client until the given time, such as the expiry of its token. The hub closes the session at most one <c>keep-alive</c> interval
+    /// later. For admission to a network, this is the same as <see cref="Admitted"/>.
     /// </summary>
     public static HubVerdict AdmittedUntil(DateTimeOffset end) => new(StatusCodes.Status200OK, "") { Until = end };
 
-    /// <summary>The hub does not know who this is: 401.</summary>
+    /// <summary>Refuses a client that is not authenticated, with status 401.</summary>
     public static HubVerdict Unknown(string reason) => Refuse(StatusCodes.Status401Unauthorized, reason);
 
-    /// <summary>The hub knows, and does not want it: 403.</summary>
+    /// <summary>Refuses a client that is authenticated but not authorized, with status 403.</summary>
     public static HubVerdict Forbidden(string reason) => Refuse(StatusCodes.Status403Forbidden, reason);
 
     private static HubVerdict Refuse(int status, string reason)

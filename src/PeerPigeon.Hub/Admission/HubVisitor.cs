@@ -3,20 +3,22 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Somebody who wants to use a hub.</summary>
+/// <summary>A client that requests access to a hub, as seen by an admission check.</summary>
 public sealed class HubVisitor
 {
-    /// <summary>Somebody at an address, whom nobody knows yet.</summary>
-    /// <param name="peerId">The id that it gave.</param>
-    /// <param name="address">Where it calls from.</param>
+    /// <summary>Creates a client that is not authenticated yet.</summary>
+    /// <param name="peerId">The peer id that the client claims.</param>
+    /// <param name="address">The client's IP address.</param>
     public HubVisitor(PeerId? peerId, string? address) => (PeerId, Address) = (peerId, address);
 
-    /// <summary>The id that it gave, which nothing proves; null: it gave none, or no valid one.</summary>
+    /// <summary>The peer id that the client claims, which is not verified; null if it is missing or invalid.</summary>
     public PeerId? PeerId { get; }
 
-    /// <summary>Where it calls from; null when unknown. Behind a proxy that is the proxy's, unless the host believes its headers.</summary>
+    /// <summary>
+    /// The client's IP address; null if unknown. Behind a proxy this is the proxy's address, unless the host trusts forwarded headers.
+    /// </summary>
     public string? Address { get; }
 
-    /// <summary>What is known about it; without claims until the hub's host has found out.</summary>
+    /// <summary>The client's identity. It has no claims until the host has authenticated the client.</summary>
     public ClaimsPrincipal User { get; internal set; } = new();
 }

@@ -4,28 +4,28 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Decides who may use a hub. The hub has it from its host's services, where <see cref="HubAdmissionExtensions"/> puts it, together with what keeps
-/// tokens of browsers out of logs. Without one, everybody may.
+/// Decides which clients may use a hub. Register it with <see cref="HubAdmissionExtensions"/>; the hub resolves it from the host's services and keeps
+/// the tokens of browsers out of the logs. Without one, every client is admitted.
 /// </summary>
-/// <remarks>Calls come from many threads at once. Whoever has no answer within <c>admission-wait</c>, or throws, refuses.</remarks>
+/// <remarks>Calls are concurrent. A call that throws, or does not complete within <c>admission-wait</c>, refuses the client.</remarks>
 public interface IHubAdmission
 {
     /// <summary>
-    /// Somebody wants to connect. The WebSocket is not accepted yet. Asked also before the hub's lists of networks and hubs are shown.
+    /// Decides whether a client may connect. Called before its WebSocket is accepted, and before the hub returns its lists of networks and hubs.
     /// </summary>
     /// <param name="http">
-    /// The request. The token of a browser, which can set no header, stands in <c>Authorization</c> like everybody's. What is
-    /// found out about the caller goes into <see cref="HttpContext.User"/>, and is <see cref="HubVisitor.User"/> from then on.
+    /// The request. A browser's token has already been moved from the URL to the <c>Authorization</c> header. Store the client's identity in
+    /// <see cref="HttpContext.User"/>; it becomes <see cref="HubVisitor.User"/>.
     /// </param>
-    /// <param name="visitor">Who it is.</param>
-    /// <param name="stop">The caller has gone, or waited for long enough.</param>
+    /// <param name="visitor">The client.</param>
+    /// <param name="stop">Cancelled when the client disconnects or the call times out.</param>
     ValueTask<HubVerdict> AdmitAsync(HttpContext http, HubVisitor visitor, CancellationToken stop);
 
     /// <summary>
-    /// Somebody who is connected wants to enter a network, or to be counted there as at home. Whoever is refused stays where it was.
+    /// Decides whether a connected client may enter a network, or name it as its home network. A refused client stays in its current network.
     /// </summary>
-    /// <param name="visitor">Who it is.</param>
-    /// <param name="network">Where it wants to go.</param>
-    /// <param name="stop">It has waited for long enough.</param>
+    /// <param name="visitor">The client.</param>
+    /// <param name="network">The requested network.</param>
+    /// <param name="stop">Cancelled when the call times out.</param>
     ValueTask<HubVerdict> AdmitToNetworkAsync(HubVisitor visitor, NetworkName network, CancellationToken stop) => new(HubVerdict.Admitted);
 }

@@ -7,10 +7,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Leaves it to the host's authentication and authorization: JWT bearer, certificates, or whatever else has a handler there.</summary>
-/// <param name="services">The host's.</param>
-/// <param name="policy">Who may connect.</param>
-/// <param name="networkPolicy">Who may enter a network; null: whoever may connect.</param>
+/// <summary>
+/// An admission check that delegates to the host's ASP.NET Core authentication and authorization, such as JWT bearer or certificates.
+/// </summary>
+/// <param name="services">The host's services.</param>
+/// <param name="policy">The name of the policy for connecting.</param>
+/// <param name="networkPolicy">The name of the policy for entering a network; null if all networks are open.</param>
 internal sealed class PolicyAdmission(IServiceProvider services, string policy, string? networkPolicy) : IHubAdmission
 {
     private const string Description = "error_description=\"";
@@ -29,7 +31,7 @@ internal sealed class PolicyAdmission(IServiceProvider services, string policy, 
         if (result.Forbidden)
             return HubVerdict.Forbidden(Reason(result.AuthorizationFailure) ?? $"the hub's policy '{policy}' does not let you in");
 
-        // The handlers say in a header how to sign in, and some of them what was wrong.
+        // The handlers set WWW-Authenticate, and some add an error description to it.
         foreach (string? scheme in wanted.AuthenticationSchemes.DefaultIfEmpty())
             await http.ChallengeAsync(scheme);
         return HubVerdict.Unknown(Described(http.Response.Headers.WWWAuthenticate.ToString()) ?? "this hub wants to know who you are; send a token");

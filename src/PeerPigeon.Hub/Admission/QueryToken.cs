@@ -5,18 +5,18 @@ using Microsoft.Net.Http.Headers;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// A browser cannot set a header on a WebSocket, so its token stands in the URL. From there it goes into the header where everybody looks for it,
-/// before anything can log the URL.
+/// Moves an access token from the query string to the <c>Authorization</c> header before the URL can be logged. Browsers send it in the URL because
+/// they cannot set headers on a WebSocket.
 /// </summary>
 internal static class QueryToken
 {
-    /// <summary>Its name in the query, as in RFC 6750 §2.3.</summary>
+    /// <summary>The name of the query parameter, as in RFC 6750 §2.3.</summary>
     public const string Parameter = "access_token";
 
     /// <summary>Moves the token from the query to the header, unless the request has that header.</summary>
     public static void Move(HttpContext http)
     {
-        // What is no token, a line break for example, is no header either.
+        // A value with a line break or another invalid character must not become a header.
         if (Take(http) is { Length: > 0 } token && http.Request.Headers.Authorization.Count == 0 && token.All(static c => c is > ' ' and < '\x7f'))
             http.Request.Headers[HeaderNames.Authorization] = $"Bearer {token}";
     }
@@ -38,6 +38,6 @@ internal static class QueryToken
 
     private static bool IsNamed(string pair, string name) => Decoded(pair.Split('=', 2)[0]).Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    // A plus sign stays one: no token holds a blank, and tokens in base64 hold the sign.
+    // A plus sign is not decoded as a space: tokens have no spaces, and base64 tokens contain plus signs.
     private static string Decoded(string text) => Uri.UnescapeDataString(text);
 }

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Whoever has the token may use the hub, and each of its networks.</summary>
+/// <summary>An admission check that admits clients with a shared bearer token to the hub and to all its networks.</summary>
 internal sealed class SharedTokenAdmission : IHubAdmission
 {
     private const string Scheme = "Bearer ";
@@ -18,7 +18,7 @@ internal sealed class SharedTokenAdmission : IHubAdmission
 
     private readonly ImmutableArray<byte[]> _hashes;
 
-    /// <param name="tokens">One, or several while clients change from one to the next.</param>
+    /// <param name="tokens">One token, or several during a rotation.</param>
     public SharedTokenAdmission(IEnumerable<string> tokens)
     {
         _hashes = [.. tokens.Select(static token => Hash(Checked(token)))];
@@ -34,7 +34,7 @@ internal sealed class SharedTokenAdmission : IHubAdmission
             : WrongToken);
     }
 
-    // All are compared, and each to its end, so that the time taken tells nothing.
+    // Compares with every hash in constant time, to prevent timing attacks.
     private bool IsOurs(byte[] given)
     {
         var found = false;
@@ -49,6 +49,6 @@ internal sealed class SharedTokenAdmission : IHubAdmission
         : token.All(static c => c is > ' ' and < '\x7f') ? token
         : throw new ArgumentException("a token with blanks or characters beyond ASCII fits in no header; use letters and digits", nameof(token));
 
-    // Of equal length, whatever came.
+    // Hashes have the same length for any input, so the comparison does not leak a token's length.
     private static byte[] Hash(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 }

@@ -11,10 +11,10 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
 {
     private const int FirstBuffer = 4 * 1_024;
 
-    // However high limits.inbound-messages is: what is gathered has not been charged to the session yet.
+    // Caps a batch even if limits.inbound-messages is higher, because batched messages are not yet charged to the session's rate limit.
     private const int MostGathered = 32;
 
-    // Timers take no more than 49.7 days; limits may.
+    // Timers support at most 49.7 days, but the configured limit may be longer.
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(49);
 
     private readonly TimeSpan _messageTime = gate.Settings.Limits.MessageTime < LongestTimer ? gate.Settings.Limits.MessageTime : LongestTimer;
@@ -53,7 +53,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
         catch (Exception failure) when (ConnectionFault.Is(failure))
         {
-            // .NET's WebSocket has queued a close frame with the code of the rule that was broken; ours is for whoever got none.
+            // .NET's WebSocket may already have queued a close frame with a specific code. This one is sent only if it has not.
             _isBroken = true;
             _closeReason = "WebSocket error";
             socket.Close((int)WebSocketCloseStatus.ProtocolError, _closeReason);
@@ -69,7 +69,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         await socket.Ended;
     }
 
-    // The connection is cut when we return, and what was not sent is lost. So the client gets the time of a close to read why and to hang up.
+    // Returning aborts the connection and drops unsent bytes. So wait, up to the close timeout, for the client to read the reason and disconnect.
     private static async Task HangUpAsync(Stream connection)
     {
         byte[] rest = ArrayPool<byte>.Shared.Rent(FirstBuffer);
@@ -81,7 +81,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
         catch (Exception failure) when (ConnectionFault.Is(failure))
         {
-            // It is gone already, or its time is over.
+            // The client has disconnected, or the close timeout has expired.
         }
         finally
         {
@@ -110,7 +110,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         _closeReason = string.IsNullOrEmpty(web.CloseStatusDescription) ? "disconnected" : web.CloseStatusDescription;
     }
 
-    // Null when it is thrown away.
+    // Returns null if the message is discarded.
     private async ValueTask<byte[]?> ReadMessageAsync(WebSocket web, ValueWebSocketReceiveResult read)
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(FirstBuffer);
@@ -139,7 +139,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
     }
 
-    // Only what is at hand is gathered: no message waits for one that has not arrived.
+    // Flushes the batch before a read blocks, so that no message waits for a later one.
     private ValueTask<ValueWebSocketReceiveResult> Receive(WebSocket web, Memory<byte> buffer)
     {
         ValueTask<ValueWebSocketReceiveResult> reading = web.ReceiveAsync(buffer, CancellationToken.None);
@@ -155,7 +155,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         _gathered = null;
     }
 
-    // After a message that is too long the rest is read and thrown away: a socket closed over unread bytes loses its close frame.
+    // After an oversized message, further input is read and discarded: closing a socket with unread bytes would lose the close frame.
     private int Take(int length)
     {
         if (!_discarding && length > gate.Settings.Limits.MessageBytes)

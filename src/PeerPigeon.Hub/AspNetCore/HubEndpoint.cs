@@ -6,13 +6,15 @@ using Microsoft.AspNetCore.Routing;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The endpoint that takes WebSockets, and tells a person who looks with a browser what this is.</summary>
+/// <summary>The endpoint that accepts signaling and relay WebSockets, and answers plain HTTP requests with a banner.</summary>
 internal sealed class HubEndpoint(Func<HubGate> gate, HubEntrance entrance, TimeProvider time)
 {
     private const string Text = "PeerPigeon WebSocket Signaling Server";
     private PendingBytes? _total;
 
-    /// <summary>The branch behind the endpoint: our view of the upgrade first, so that the WebSocket is made on top of it.</summary>
+    /// <summary>
+    /// Builds the endpoint's pipeline. The upgrade feature is wrapped first, so that the WebSocket is created on the wrapped stream.
+    /// </summary>
     public RequestDelegate Build(IEndpointRouteBuilder endpoints) => endpoints.CreateApplicationBuilder()
         .Use(Relay)
         .Use(Watch)
@@ -35,7 +37,7 @@ internal sealed class HubEndpoint(Func<HubGate> gate, HubEntrance entrance, Time
         WatchedUpgrade upgrade = new(http.Features.Get<IHttpUpgradeFeature>(), http.Features.Get<IHttpExtendedConnectFeature>(), socket);
         http.Features.Set<IHttpUpgradeFeature>(upgrade);
         http.Features.Set<IHttpExtendedConnectFeature>(upgrade);
-        http.Features.Set<IHttpWebSocketFeature>(null);      // one made by the host's own UseWebSockets would bypass us
+        http.Features.Set<IHttpWebSocketFeature>(null);      // a feature from the host's own UseWebSockets would bypass the wrapper
         http.Features.Set(new HubUpgrade(upgrade, socket));
         return next(http);
     };

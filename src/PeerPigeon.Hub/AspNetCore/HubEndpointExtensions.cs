@@ -12,18 +12,18 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Opens a hub to clients on an ASP.NET Core host.</summary>
+/// <summary>Adds a hub's endpoints and services to an ASP.NET Core host.</summary>
 public static class HubEndpointExtensions
 {
-    /// <summary>A WebSocket on any path, as 1.1.3's server takes it.</summary>
+    /// <summary>The route pattern that accepts a WebSocket on any path, as the server of PeerPigeon 1.1.3 does.</summary>
     public const string AnyPath = "/{**path}";
 
-    /// <summary>Where a hub's page is (<see cref="IHubPage"/>), or why there is none.</summary>
+    /// <summary>The path of the hub's web page (<see cref="IHubPage"/>). Without a page, the response explains how to add one.</summary>
     public const string PagePath = "/dashboard";
 
     /// <summary>
-    /// Registers <see cref="HubGate"/> as the hub of the host's <see cref="ActorSystem"/>. Not needed for
-    /// <see cref="MapPeerPigeonHub"/>; for code that wants the gate itself.
+    /// Registers the <see cref="HubGate"/> of the host's <see cref="ActorSystem"/> as a service. <see cref="MapPeerPigeonHub"/> does not need this;
+    /// call it to inject the gate into your own code.
     /// </summary>
     public static IServiceCollection AddPeerPigeonHub(this IServiceCollection services)
     {
@@ -32,13 +32,13 @@ public static class HubEndpointExtensions
     }
 
     /// <summary>
-    /// Maps the hub's WebSocket, and <c>/health</c>, <c>/health/live</c>, <c>/health/ready</c>, <c>/hubs</c>, <c>/networks</c>,
-    /// <c>/networks/{name}</c>, <c>/metrics</c>, after all other endpoints of the host. Only a WebSocket request to the path <c>/</c> comes before
-    /// them, where the host is a <see cref="WebApplication"/>: a page there does not take the hub's clients away. A host with an
-    /// <see cref="IHubPage"/> has it at <see cref="PagePath"/>.
+    /// Maps the hub's WebSocket endpoint and <c>/health</c>, <c>/health/live</c>, <c>/health/ready</c>, <c>/hubs</c>, <c>/networks</c>,
+    /// <c>/networks/{name}</c> and <c>/metrics</c>. The host's own endpoints take precedence. The exception is a WebSocket request to <c>/</c> on a
+    /// <see cref="WebApplication"/>, which goes to the hub even if the host has a page there. A registered <see cref="IHubPage"/> is mapped at
+    /// <see cref="PagePath"/>.
     /// </summary>
     /// <param name="endpoints">The host.</param>
-    /// <param name="pattern">Where clients connect; <see cref="AnyPath"/> takes every path that nothing else takes.</param>
+    /// <param name="pattern">The route that clients connect to; <see cref="AnyPath"/> matches every path that no other endpoint matches.</param>
     public static IEndpointConventionBuilder MapPeerPigeonHub(this IEndpointRouteBuilder endpoints, string pattern = "/")
     {
         ArgumentNullException.ThrowIfNull(endpoints);
@@ -46,8 +46,8 @@ public static class HubEndpointExtensions
         Lazy<HubGate> gate = new(() => services.GetService<HubGate>() ?? HubExtension.Of(services.GetRequiredService<ActorSystem>()));
         TimeProvider time = services.GetService<TimeProvider>() ?? TimeProvider.System;
 
-        // Before the server waits for its requests to end, of which every session is one. The event takes no asynchronous handlers, and the
-        // server goes on when they return, so this one waits.
+        // Stop the hub before the server waits for open requests, because every session is one. The event has no asynchronous handlers, and shutdown
+        // continues when they return, so this handler blocks.
         services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(() =>
         {
             if (gate.IsValueCreated)
@@ -73,7 +73,7 @@ public static class HubEndpointExtensions
         return MapSockets(endpoints, pattern, new(() => gate.Value, entrance, time));
     }
 
-    /// <summary>Maps a hub's WebSocket alone. Where that is at <c>/</c>, it comes before a page of the host.</summary>
+    /// <summary>Maps only the hub's WebSocket endpoint. At <c>/</c>, it takes precedence over a page of the host.</summary>
     internal static IEndpointConventionBuilder MapSockets(IEndpointRouteBuilder endpoints, string pattern, HubEndpoint endpoint)
     {
         QueryTokenFilter.Install(endpoints.ServiceProvider);

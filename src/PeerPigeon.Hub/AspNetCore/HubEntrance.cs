@@ -6,18 +6,20 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What each request passes that wants to use the hub, before its WebSocket is accepted or a list is shown.</summary>
+/// <summary>
+/// Applies connection limits, bans and the admission check to a request, before its WebSocket is accepted or a listing is returned.
+/// </summary>
 /// <param name="gate">The hub.</param>
-/// <param name="admission">The host's; null: everybody may come in.</param>
-/// <param name="log">For what an admission fails with.</param>
+/// <param name="admission">The host's admission check; null admits every client.</param>
+/// <param name="log">Logs failures of the admission check.</param>
 /// <param name="services">The host's services.</param>
 internal sealed class HubEntrance(Func<HubGate> gate, IHubAdmission? admission, ILogger log, IServiceProvider services)
 {
     private readonly Lazy<AdmissionDesk?> _desk = new(() => admission is null ? null : gate().MakeDesk(admission, log));
     private readonly OpenFileGuard _files = services.GetService<OpenFileGuard>() ?? OpenFileGuard.For(log);
 
-    /// <summary>Counts a connection for its address, or answers that there are too many, or that somebody is banned.</summary>
-    /// <returns>Null: it was refused.</returns>
+    /// <summary>Acquires a connection lease for the client's address, or writes the error response for a limit or a ban.</summary>
+    /// <returns>Null if the request was refused.</returns>
     public async ValueTask<Visit?> KnockAsync(HttpContext http)
     {
         if (!_files.AdmitsSession(http.Features))
@@ -46,8 +48,8 @@ internal sealed class HubEntrance(Func<HubGate> gate, IHubAdmission? admission, 
         return knock.Visit;
     }
 
-    /// <summary>Lets in, or answers that it may not.</summary>
-    /// <returns>Whether it may, and with what it then asks for networks.</returns>
+    /// <summary>Runs the admission check, and writes the error response if the client is refused.</summary>
+    /// <returns>Whether the client is admitted, and its ticket for entering networks.</returns>
     public async ValueTask<(bool MayEnter, HubPass? Pass)> AdmitAsync(HttpContext http, Visit visit)
     {
         if (_desk.Value is not { } desk)
@@ -63,14 +65,14 @@ internal sealed class HubEntrance(Func<HubGate> gate, IHubAdmission? admission, 
         return (false, null);
     }
 
-    /// <summary>The same for an answer over HTTP that tells of others. Whoever asks for it counts as connected meanwhile.</summary>
+    /// <summary>Applies the same checks to an HTTP handler that reveals networks or hubs. The request counts as a connection while it runs.</summary>
     public RequestDelegate Guard(RequestDelegate answer) => async http =>
     {
         if (await KnockAsync(http) is not { } visit)
             return;
         try
         {
-            // Browsers ask beforehand whether they may ask, and without the token.
+            // A CORS preflight request carries no token.
             if (HttpMethods.IsOptions(http.Request.Method) || (await AdmitAsync(http, visit)).MayEnter)
                 await answer(http);
         }

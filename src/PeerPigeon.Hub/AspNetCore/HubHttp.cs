@@ -9,7 +9,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The hub's answers over HTTP: 1.1.3's objects (docs/wire-protocol.md, "The hub over HTTP"), and the networks.</summary>
+/// <summary>The hub's HTTP handlers: those of 1.1.3 (docs/wire-protocol.md, "The hub over HTTP"), health probes, networks and metrics.</summary>
 internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
 {
     public static Task WriteTextAsync(HttpContext http, string type, string text)
@@ -21,7 +21,7 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
         return http.Response.WriteAsync(text);
     }
 
-    /// <summary>Said where somebody looks for the hub's page.</summary>
+    /// <summary>The 404 response at the dashboard path of a hub that has no page.</summary>
     public static Task NoPageAsync(HttpContext http)
     {
         http.Response.StatusCode = StatusCodes.Status404NotFound;
@@ -51,10 +51,10 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
         return true;
     });
 
-    /// <summary>200 while the hub's actor turns, else 503.</summary>
+    /// <summary>Liveness probe: 200 while the hub actor responds, otherwise 503.</summary>
     public Task LiveAsync(HttpContext http) => HealthAsync(http, "live", static _ => true);
 
-    /// <summary>200 while new sessions are taken, else 503.</summary>
+    /// <summary>Readiness probe: 200 while new sessions are accepted, otherwise 503.</summary>
     public Task ReadyAsync(HttpContext http) => HealthAsync(http, "ready", static hub => !hub.IsStopping && hub.IsInCluster);
 
     public Task HubsAsync(HttpContext http) => AnswerAsync(http, (json, _, snapshot) =>
@@ -110,7 +110,7 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
     private async Task HealthAsync(HttpContext http, string well, Func<HubGate, bool> isWell)
     {
         HubGate hub = gate();
-        string status = isWell(hub) ? well : hub.IsStopping ? "stopping" : "joining";      // the other processes of the hub
+        string status = isWell(hub) ? well : hub.IsStopping ? "stopping" : "joining";      // joining the cluster
         if (status == well && !await TurnsAsync(hub))
             status = "wedged";
         http.Response.StatusCode = status == well ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
@@ -130,7 +130,7 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
         }
     }
 
-    // Null: the hub's actor does not answer, and the caller was told so.
+    // Returns null, after writing a 503 response, if the hub actor does not respond.
     private static Task<HubSnapshot?> TrySnapshotAsync(HubGate hub, HttpContext http) => TryAsync(hub, static hub => hub.GetSnapshotAsync(), http);
 
     private static async Task<T?> TryAsync<T>(HubGate hub, Func<HubGate, Task<T>> ask, HttpContext http)
@@ -149,14 +149,14 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
         }
     }
 
-    // From the request line: routing leaves %2F as it is, and then nobody can tell it from a name that holds "%2F".
+    // Uses the raw request target: routing does not decode %2F, so an encoded slash would look like a name that contains "%2F".
     private static string LastSegment(HttpContext http)
     {
         string path = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
         return Uri.UnescapeDataString(path[(path.LastIndexOf('/') + 1)..]);
     }
 
-    // False means that there is no such thing.
+    // If `write` returns false, the response is 404.
     private Task AnswerAsync(HttpContext http, Func<Utf8JsonWriter, HubGate, HubSnapshot, bool> write) =>
         AnswerAsync(http, static hub => hub.GetSnapshotAsync(), write);
 
@@ -184,7 +184,7 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
         await http.Response.Body.WriteAsync(body.WrittenMemory);
     }
 
-    // The same for a name that is unlisted and for one that nobody uses.
+    // An unlisted network gets the same response as one that does not exist.
     private static void NotFound(Utf8JsonWriter json)
     {
         json.WriteStartObject();
@@ -216,7 +216,7 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
     }
 }
 
-/// <summary>The hub's counters as Prometheus text. No network is named: some are unlisted.</summary>
+/// <summary>Formats the hub's counters as Prometheus text. Network names are left out, because some are unlisted.</summary>
 internal static class HubMetrics
 {
     public static string Write(HubGate hub, HubSnapshot snapshot)

@@ -4,15 +4,15 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Says over HTTP why somebody may not use the hub.</summary>
+/// <summary>Writes the HTTP error response for a client that the hub refuses.</summary>
 internal static class HubProblem
 {
     /// <summary>Writes a problem document (RFC 9457), whose <c>code</c> is the name of the counter.</summary>
     /// <param name="http">The request.</param>
     /// <param name="status">The status.</param>
-    /// <param name="reason">What was refused.</param>
-    /// <param name="text">What the client reads.</param>
-    /// <param name="retryAfter">When it may try again; null: nobody knows.</param>
+    /// <param name="reason">The reason for the refusal.</param>
+    /// <param name="text">The message for the client.</param>
+    /// <param name="retryAfter">How long the client should wait before retrying; null if unknown.</param>
     public static async Task WriteAsync(HttpContext http, int status, Refusal reason, string text, TimeSpan? retryAfter = null)
     {
         HttpResponse response = http.Response;

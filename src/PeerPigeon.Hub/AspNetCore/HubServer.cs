@@ -13,7 +13,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What a <see cref="HubServer"/> needs from outside.</summary>
+/// <summary>Options for starting a <see cref="HubServer"/>.</summary>
 public sealed record HubServerOptions
 {
     /// <summary>Where to listen, http or https; port 0 picks a free one.</summary>
@@ -22,33 +22,33 @@ public sealed record HubServerOptions
     /// <summary>Configuration; what it leaves out comes from the hub's <c>reference.conf</c>.</summary>
     public Config Config { get; init; } = ConfigurationFactory.Empty;
 
-    /// <summary>Adds services that those endpoints need.</summary>
+    /// <summary>Registers additional services, such as those that <see cref="Endpoints"/> needs.</summary>
     public Action<IServiceCollection>? Services { get; init; }
 
-    /// <summary>Adds endpoints beside the hub's; they match before it.</summary>
+    /// <summary>Maps additional endpoints, which take precedence over the hub's.</summary>
     public Action<IEndpointRouteBuilder>? Endpoints { get; init; }
 
     /// <summary>Adds logging; none by default.</summary>
     public Action<ILoggingBuilder>? Logging { get; init; }
 
-    /// <summary>What the actor system is given beside its configuration.</summary>
+    /// <summary>Additional setups for the actor system.</summary>
     internal ImmutableArray<Setup> Setups { get; init; } = [];
 
-    /// <summary>Whether it has to leave a cluster before it ends.</summary>
+    /// <summary>Whether the server must leave a cluster before it stops.</summary>
     internal bool IsInCluster { get; init; }
 
     /// <summary>Creates the actor system. In a cluster this binds a port, and can fail.</summary>
     internal Func<string, ActorSystemSetup, ActorSystem> CreateSystem { get; init; } = ActorSystem.Create;
 }
 
-/// <summary>A hub with its own web server and its own actor system: <c>pigeon hub</c>, tests.</summary>
+/// <summary>A standalone hub with its own web server and actor system, as used by <c>pigeon hub</c> and in tests.</summary>
 public sealed class HubServer : IAsyncDisposable
 {
-    // Sockets beside the sessions: requests, upgrades under way, second sockets, such as are about to be refused.
+    // Headroom for connections that are not sessions: HTTP requests, pending upgrades, duplicate ids and clients about to be refused.
     private const int SpareConnections = 1_000;
     private static readonly TimeSpan WebStop = TimeSpan.FromSeconds(1);
 
-    // Whoever started the server ends it. Akka.NET's own shutdown would do so when the process exits, and write to standard output each time.
+    // The owner stops the server. Akka.NET's coordinated shutdown would do so at process exit, and write to standard output each time.
     private static readonly Config OwnLifetime = HoconConfig.Parse(
         "akka.coordinated-shutdown { run-by-actor-system-terminate = off, run-by-clr-shutdown-hook = off }");
 
@@ -67,14 +67,14 @@ public sealed class HubServer : IAsyncDisposable
     /// <summary>The hub.</summary>
     public HubGate Gate { get; }
 
-    /// <summary>Its actor system; <see cref="HubEvent"/>s are on its event stream.</summary>
+    /// <summary>The hub's actor system, on whose event stream <see cref="HubEvent"/>s are published.</summary>
     public ActorSystem System { get; }
 
-    /// <summary>Where it listens, ports resolved.</summary>
+    /// <summary>The URLs that the server listens on, with the actual port in place of port 0.</summary>
     public IReadOnlyList<string> Urls => [.. _web.Urls];
 
-    /// <summary>Listens.</summary>
-    /// <exception cref="IOException">An address is in use, or not ours; the message names it.</exception>
+    /// <summary>Starts the hub and its web server.</summary>
+    /// <exception cref="IOException">An address is in use or not local; the message names it.</exception>
     /// <exception cref="ConfigurationException">A setting is out of bounds; the message names it.</exception>
     public static async Task<HubServer> StartAsync(HubServerOptions options, CancellationToken stop = default)
     {
@@ -135,7 +135,7 @@ public sealed class HubServer : IAsyncDisposable
         // Kestrel's "*" is "[::]" too, but falls back to 0.0.0.0 on a machine without IPv6.
         foreach (string url in options.Urls)
             web.Urls.Add(url.Replace("://[::]", "://*", StringComparison.Ordinal));
-        // A proxy on this machine says who called and by which name; others are not believed.
+        // Trust forwarded headers only from a proxy on this machine.
         web.UseForwardedHeaders(new()
         {
             ForwardedHeaders = ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto | ForwardedHeaders.XForwardedHost

@@ -3,15 +3,15 @@ using Microsoft.AspNetCore.Routing;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// A page that shows a hub to people. Where the host has one among its services, <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> opens it;
-/// <c>AddPeerPigeonDashboard()</c> of the package PeerPigeon.Dashboard adds one.
+/// A web page that shows a hub's state. If one is registered as a service, <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps it.
+/// <c>AddPeerPigeonDashboard()</c> in the package PeerPigeon.Dashboard registers one.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubPage
 {
-    /// <summary>Maps the page, behind whatever the host has mapped there itself.</summary>
+    /// <summary>Maps the page. The host's own endpoints at that path take precedence.</summary>
     /// <param name="endpoints">The host.</param>
-    /// <param name="path">Where people look for it: <see cref="HubEndpointExtensions.PagePath"/>.</param>
-    /// <param name="hub">Gives the hub, and starts it where it does not run yet.</param>
+    /// <param name="path">The page's path: <see cref="HubEndpointExtensions.PagePath"/>.</param>
+    /// <param name="hub">Returns the hub, and starts it if necessary.</param>
     void Map(IEndpointRouteBuilder endpoints, string path, Func<HubGate> hub);
 }

@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>One WebSocket frame from server to client, unmasked, and its place in the queue.</summary>
+/// <summary>An unmasked WebSocket frame from server to client, which is also a node of the send queue.</summary>
 /// <param name="opcode">Text, close, ping; or <see cref="Whole"/>.</param>
-/// <param name="payload">What it carries.</param>
+/// <param name="payload">The frame's payload.</param>
 internal sealed class OutboundFrame(int opcode, ReadOnlyMemory<byte> payload)
 {
-    /// <summary>The payload is a frame already, header included.</summary>
+    /// <summary>Pseudo-opcode: the payload is a complete frame, including its header.</summary>
     public const int Whole = -1;
     public const int Text = 1;
     public const int Close = 8;
@@ -18,7 +18,7 @@ internal sealed class OutboundFrame(int opcode, ReadOnlyMemory<byte> payload)
     // The first byte of a close frame.
     private const byte WholeClose = 0x80 | Close;
 
-    // What a frame costs beside its bytes, so that empty ones are bounded too.
+    // Added to the cost of each frame, so that the number of empty frames is bounded too.
     private const int Overhead = 64;
 
     public ReadOnlyMemory<byte> Payload { get; } = payload;
@@ -27,7 +27,7 @@ internal sealed class OutboundFrame(int opcode, ReadOnlyMemory<byte> payload)
 
     public bool IsPing => opcode == Ping;
 
-    /// <summary>What it counts for while it waits. A ping counts for nothing, since one waits at most.</summary>
+    /// <summary>The bytes that it counts against the pending-bytes limits. A ping is free, because at most one is queued.</summary>
     public int Cost => IsPing ? 0 : Payload.Length + Overhead;
 
     public OutboundFrame? Next { get; set; }

@@ -6,12 +6,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// The connection below the WebSocket. Reading notes that bytes arrive, the only trace that a pong leaves; writing, of whole
-/// control frames, joins the queue of the socket's own frames.
+/// The stream under a client's WebSocket. Reads report activity to the session, which is the only way to detect a pong. Writes, which are whole
+/// control frames, go into the socket's send queue.
 /// </summary>
 /// <remarks>
-/// .NET's WebSocket reads each message in two small parts. What has arrived is read here at once, and handed on from memory. While nothing arrives,
-/// a read of zero bytes waits, so that an idle connection holds no buffer.
+/// .NET's WebSocket reads each message in two small parts, so this stream reads ahead into a buffer. While no data arrives it waits in a zero-byte
+/// read, so that an idle connection holds no buffer.
 /// </remarks>
 internal sealed class UpgradedStream(Stream inner, WebSocketHubSocket socket) : Stream
 {
@@ -32,7 +32,7 @@ internal sealed class UpgradedStream(Stream inner, WebSocketHubSocket socket) : 
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    /// <summary>Who hears of bytes.</summary>
+    /// <summary>Sets the session that is notified of incoming bytes.</summary>
     public void Observe(IHubSession session) => _session = session;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -8,15 +8,15 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// The sending side of one client's WebSocket. .NET's WebSocket has no call for a ping and flushes each message by itself, so
-/// frames are made here: any thread queues them without a lock, one pump at a time writes what has gathered in one go.
+/// The sending side of one client's WebSocket. .NET's WebSocket cannot send a ping on demand and flushes each message separately, so this class
+/// builds the frames. Any thread can queue them without a lock, and a single pump writes them in batches.
 /// </summary>
 /// <remarks>Idle, it holds no buffer, no timer and no task.</remarks>
 /// <param name="http">The connection.</param>
-/// <param name="limits">How much may wait.</param>
-/// <param name="total">What waits on all sockets.</param>
-/// <param name="time">Bounds a close.</param>
-/// <param name="writers">Where the pump runs. Whoever queues a frame mostly has more: by the time that the pump runs they go out in one write.</param>
+/// <param name="limits">Bounds the queued bytes.</param>
+/// <param name="total">The bytes queued on all sockets.</param>
+/// <param name="time">For the close timeout.</param>
+/// <param name="writers">Schedules the pump. Frames tend to be queued in bursts, so the delay lets them go out in one write.</param>
 internal sealed class WebSocketHubSocket(
     HttpContext http, HubLimits limits, PendingBytes total, TimeProvider time, PipeScheduler writers) : IHubSocket
 {
@@ -46,7 +46,7 @@ internal sealed class WebSocketHubSocket(
     /// <summary>Completes when the close frame was written, or nothing can be written any more.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>The upgrade is done: what was queued meanwhile goes out.</summary>
+    /// <summary>Starts writing, including frames queued earlier, once the upgrade is complete.</summary>
     public void Start(Stream stream)
     {
         Volatile.Write(ref _stream, stream);
@@ -56,7 +56,7 @@ internal sealed class WebSocketHubSocket(
     public SendOutcome TrySend(ReadOnlyMemory<byte> utf8) => TryQueue(new OutboundFrame(OutboundFrame.Text, utf8));
 
     /// <inheritdoc />
-    /// <remarks>However much waits, one ping may wait behind it: who reads slowly is to show life too. A second one would ask nothing new.</remarks>
+    /// <remarks>One ping can be queued however full the queue is, so that slow readers are probed too. A second one would be redundant.</remarks>
     public void Ping()
     {
         if (Volatile.Read(ref _closing) == 0 && Interlocked.Exchange(ref _pinging, 1) == 0)
@@ -80,7 +80,7 @@ internal sealed class WebSocketHubSocket(
         Push(new OutboundFrame(OutboundFrame.Close, ClosePayload(code, reason)));
     }
 
-    /// <summary>Cuts the connection.</summary>
+    /// <summary>Aborts the connection.</summary>
     public void Abort()
     {
         Volatile.Write(ref _closing, 1);
@@ -93,13 +93,13 @@ internal sealed class WebSocketHubSocket(
         _ended.TrySetResult();
     }
 
-    /// <summary>The connection is over, and so is whatever was waiting.</summary>
+    /// <summary>Discards the queued frames after the connection has ended.</summary>
     public void Release()
     {
         Volatile.Write(ref _closing, 1);
         lock (_ended)
         {
-            Volatile.Write(ref _released, true);      // the server uses the context again; a late timer must not reach it
+            Volatile.Write(ref _released, true);      // the server reuses the context, so a late timer must not touch it
             _closeTimer?.Dispose();
         }
 
@@ -112,7 +112,7 @@ internal sealed class WebSocketHubSocket(
         if (Volatile.Read(ref _closing) == 1)
             return SendOutcome.Closed;
         long waiting = PendingBytes, pending = waiting + frame.Cost;
-        // Who has nothing waiting does not read too slowly, however long the frame is.
+        // An empty queue does not indicate a slow reader, however long the frame is.
         if ((waiting > 0 && pending > limits.PendingBytes) || (pending > AlwaysAllowed && total.IsOver))
         {
             Volatile.Write(ref _overrun, true);
@@ -135,7 +135,7 @@ internal sealed class WebSocketHubSocket(
         }
         while (Interlocked.CompareExchange(ref _newest, frame, newest) != newest);
         if (Volatile.Read(ref _released))
-            Forget();      // it came after the last look, and would count as waiting for ever
+            Forget();      // queued after Release, so it would count as pending forever
         else
             Wake();
     }
@@ -155,14 +155,14 @@ internal sealed class WebSocketHubSocket(
             {
                 while (Interlocked.Exchange(ref _newest, null) is { } newest)
                     await WriteAsync(Reverse(newest), batch);
-                Interlocked.Exchange(ref _pumping, 0);      // seen by whoever queues a frame before we look for it: a plain write is not
+                Interlocked.Exchange(ref _pumping, 0);      // a full fence: producers must see this before the queue is checked again
             }
             while (Volatile.Read(ref _newest) is not null && Interlocked.CompareExchange(ref _pumping, 1, 0) == 0);
         }
         catch (Exception)
         {
-            // Most likely the client is gone. Whatever it was, nobody awaits the pump, so the connection must end here. `_pumping` stays set: nothing
-            // is written any more.
+            // Most likely the client has disconnected. Nothing awaits the pump, so any failure must abort the connection here. `_pumping` stays set,
+            // which stops further writes.
             Abort();
         }
         finally
@@ -180,7 +180,7 @@ internal sealed class WebSocketHubSocket(
             for (; frame is not null; frame = frame.Next)
             {
                 if (_ended.Task.IsCompleted || (Volatile.Read(ref _overrun) && !frame.IsClose))
-                    continue;      // nothing follows a close frame; who reads too slowly gets nothing but that
+                    continue;      // nothing follows a close frame, and a slow reader gets only the close frame
                 if (used + frame.Payload.Length + OutboundFrame.LongestHeader > batch.Length)
                 {
                     await FlushAsync(batch, used);

@@ -2,16 +2,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Who is banned now. Whoever uses it keeps others from it meanwhile.</summary>
-/// <param name="most">Bans at once; beyond, the one that ends first goes.</param>
+/// <summary>The table of active bans. Not thread-safe: the caller must lock.</summary>
+/// <param name="most">The capacity. When it is reached, the ban that expires first is evicted.</param>
 internal sealed class BanList(int most)
 {
     private readonly Dictionary<(string? Address, PeerId? Peer), HubBan> _bans = [];
 
-    /// <summary>Those that have not ended, the last one to end first.</summary>
+    /// <summary>The active bans, latest expiry first.</summary>
     public IReadOnlyList<HubBan> At(DateTimeOffset now) => [.. _bans.Values.Where(ban => ban.Until > now).OrderByDescending(ban => ban.Until)];
 
-    /// <summary>The ban that keeps somebody out; null: none does.</summary>
+    /// <summary>The ban that applies to a client; null if there is none.</summary>
     public HubBan? Find(string? address, PeerId? peer, DateTimeOffset now)
     {
         if (_bans.Count == 0)
@@ -20,7 +20,7 @@ internal sealed class BanList(int most)
             ?? (peer is null ? null : Present(Key(null, peer), now) ?? Present(Key(address, peer), now));
     }
 
-    /// <summary>Bans somebody; a longer ban stays.</summary>
+    /// <summary>Adds a ban, unless the same client already has a longer one.</summary>
     public void Add(HubBan ban, DateTimeOffset now)
     {
         (string? Address, PeerId? Peer) who = Key(ban.Address, ban.PeerId);
@@ -31,12 +31,12 @@ internal sealed class BanList(int most)
         _bans[who] = ban;
     }
 
-    /// <summary>How many ids are banned at an address alone.</summary>
+    /// <summary>The number of ids that are banned only at this address.</summary>
     public int CountIds(string address, DateTimeOffset now) =>
         _bans.Values.Count(ban => ban.Address == address && ban.PeerId is not null && ban.Until > now);
 
-    /// <summary>Ends bans.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Removes the matching bans.</summary>
+    /// <returns>The number removed.</returns>
     public int Remove(Func<HubBan, bool> which)
     {
         (string? Address, PeerId? Peer)[] ended = [.. _bans.Where(ban => which(ban.Value)).Select(ban => ban.Key)];
@@ -59,7 +59,7 @@ internal sealed class BanList(int most)
             _bans.Remove(Key(first.Address, first.PeerId));
     }
 
-    // An id with other letters in upper case is another id, and belongs to the same key.
+    // Ids that differ only in letter case are distinct ids but belong to the same key, so they share a ban.
     private static (string? Address, PeerId? Peer) Key(string? address, PeerId? peer)
     {
         if (peer is not { } id)

@@ -2,23 +2,23 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Who is refused for a while, and how long: <c>peerpigeon.hub.bans</c>; <c>reference.conf</c> says what each value does.</summary>
+/// <summary>The ban settings in <c>peerpigeon.hub.bans</c>; <c>reference.conf</c> explains each value.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BanRules
 {
-    /// <summary>Whether floods are banned.</summary>
+    /// <summary>Whether flooding clients are banned automatically.</summary>
     public bool Automatic { get; init; } = true;
 
     /// <summary>How long a ban lasts.</summary>
     public TimeSpan Duration { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long somebody is over a limit without a respite until it is a flood.</summary>
+    /// <summary>How long a client must exceed a rate limit continuously to count as flooding.</summary>
     public TimeSpan FloodTime { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Banned ids of one address at which the address itself is banned.</summary>
+    /// <summary>The number of banned ids at one address that triggers a ban of the whole address.</summary>
     public int IdsPerAddress { get; init; } = 20;
 
-    /// <summary>Bans at once.</summary>
+    /// <summary>The maximum number of active bans.</summary>
     public int Most { get; init; } = 10_000;
 
     internal static BanRules From(HoconSettings bans) => new()

@@ -3,35 +3,36 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What all processes of one hub are to know, whichever of them heard it first.</summary>
+/// <summary>The messages that replicate bans and unlisted names between the processes of a clustered hub, and query their networks.</summary>
 internal static class HubNews
 {
-    /// <summary>A network's name is to be told to nobody.</summary>
+    /// <summary>A network's name must not be listed.</summary>
     public sealed record Unlisted(NetworkName Network) : IClusterMessage;
 
-    /// <summary>Somebody is banned.</summary>
+    /// <summary>A ban was added.</summary>
     public sealed record Banned(HubBan Ban) : IClusterMessage;
 
-    /// <summary>Bans have ended: those of the address, or of the id where no address is given.</summary>
+    /// <summary>The bans of the address were lifted, or those of the id if the address is null.</summary>
     public sealed record Pardoned(string? Address, PeerId? Peer) : IClusterMessage;
 
-    /// <summary>Asks which networks there are at the receiver.</summary>
+    /// <summary>Requests the networks of the receiving process.</summary>
     public sealed record GetNetworks : IClusterMessage
     {
         public static readonly GetNetworks Instance = new();
     }
 
-    /// <param name="Listed">Networks with clients of this process, but for the unlisted ones.</param>
-    /// <param name="Unlisted">Names that nobody is to be told, here or at any other process.</param>
+    /// <summary>Reply to <see cref="GetNetworks"/>.</summary>
+    /// <param name="Listed">The networks with clients at this process, except unlisted ones.</param>
+    /// <param name="Unlisted">Names that no process may list.</param>
     public sealed record Networks(ImmutableArray<NetworkListing> Listed, ImmutableArray<NetworkName> Unlisted) : IClusterMessage;
 
-    /// <summary>From time to time: names that clients here ask to hide are told again.</summary>
+    /// <summary>Periodic tick: broadcast again the names that local clients want unlisted.</summary>
     public sealed record Renew
     {
         public static readonly Renew Instance = new();
     }
 
-    /// <summary>Another process is there, and is to hear what this one knows. The answer are the news, one by one.</summary>
+    /// <summary>Requests all bans and unlisted names of the receiving process, which replies with one message for each.</summary>
     public sealed record GetAll : IClusterMessage
     {
         public static readonly GetAll Instance = new();

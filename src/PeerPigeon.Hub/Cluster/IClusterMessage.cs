@@ -1,4 +1,4 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>What processes of one hub say to each other, alone. The package for clusters brings the serializer.</summary>
+/// <summary>Marks a message between the processes of a clustered hub. Its serializer is in PeerPigeon.Hub.Cluster.</summary>
 internal interface IClusterMessage;

@@ -4,31 +4,31 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// What a hub leaves to the cluster whose part it is. Each of these actors stands in the place of one of the hub's own, and is told the same. A hub
-/// by itself has no cluster, and nothing here costs it anything.
+/// The extension point for clustering. It supplies actors that replace the hub's local ones and accept the same messages. A single-process hub has no
+/// implementation and pays nothing for it.
 /// </summary>
 internal interface IHubCluster
 {
     /// <summary>
-    /// Whether this process belongs to the cluster now. While it does not, it would tell its clients of nobody else, and so takes none.
+    /// Whether this process is currently a cluster member. If not, it refuses clients, because they could not find peers at other processes.
     /// </summary>
     bool IsMember { get; }
 
-    /// <summary>The hub starts.</summary>
+    /// <summary>Called when the hub starts.</summary>
     void Start(HubContext context);
 
-    /// <summary>Finds out whose an id is in the whole cluster: <see cref="IdProtocol"/>.</summary>
+    /// <summary>The actor that claims peer ids across the cluster. It handles <see cref="IdProtocol"/>.</summary>
     Props Ids(HubContext context);
 
-    /// <summary>In the place of a <see cref="HubNetworkActor"/>: <see cref="NetworkProtocol"/>.</summary>
+    /// <summary>The replacement for a <see cref="HubNetworkActor"/>. It handles <see cref="NetworkProtocol"/>.</summary>
     Props Network(NetworkName network, HubContext context);
 
-    /// <summary>In the place of a <see cref="HomeCountsActor"/>: <see cref="HomeCountsProtocol"/>.</summary>
+    /// <summary>The replacement for the <see cref="HomeCountsActor"/>. It handles <see cref="HomeCountsProtocol"/>.</summary>
     Props HomeCounts(HubContext context);
 
-    /// <summary>Tells the other processes what it is told, and the hub what they tell: <see cref="HubNews"/>.</summary>
+    /// <summary>The actor that carries <see cref="HubNews"/> messages between the local hub and the other processes.</summary>
     Props News(HubContext context);
 
-    /// <summary>The networks of the other processes; of one that does not answer none.</summary>
+    /// <summary>Queries the networks of the other processes, skipping those that do not reply.</summary>
     Task<IReadOnlyList<HubNews.Networks>> AskOthersAsync();
 }

@@ -3,17 +3,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What this process of a hub tells the others, and what it does when they tell it something: <see cref="HubNews"/>.</summary>
+/// <summary>Publishes local bans and unlisted names to the other processes of the hub, and applies theirs. See <see cref="HubNews"/>.</summary>
 /// <param name="context">What the hub's actors share.</param>
-/// <param name="networks">The networks here.</param>
-/// <param name="others">Leads to the other processes.</param>
-/// <param name="expel">Ends the sessions of whoever is banned.</param>
+/// <param name="networks">The local networks.</param>
+/// <param name="others">The actor that broadcasts to the other processes.</param>
+/// <param name="expel">Closes the sessions that a ban covers.</param>
 internal sealed class SharedNews(HubContext context, HubNetworks networks, IActorRef others, Action<HubBan> expel)
 {
-    /// <summary>Somebody was banned here.</summary>
+    /// <summary>Publishes a local ban.</summary>
     public void Tell(HubBan ban) => others.Tell(new HubNews.Banned(ban));
 
-    /// <summary>Somebody announced itself, and may want names to be hidden.</summary>
+    /// <summary>Publishes the network names that an announcement wants unlisted, if any.</summary>
     public void Tell(Announcement said)
     {
         if (!said.Unlisted)
@@ -23,14 +23,14 @@ internal sealed class SharedNews(HubContext context, HubNetworks networks, IActo
             others.Tell(new HubNews.Unlisted(home));
     }
 
-    /// <summary>Says again which names are to stay hidden.</summary>
+    /// <summary>Publishes again the names that local sessions want unlisted.</summary>
     public void Renew()
     {
         foreach (NetworkName name in networks.AskedUnlisted)
             others.Tell(new HubNews.Unlisted(name));
     }
 
-    /// <summary>Another process has said something, or whoever runs this one.</summary>
+    /// <summary>Applies a message from another process, or from the operator of this one.</summary>
     public void Hear(IClusterMessage news, IActorRef sender, DateTimeOffset now)
     {
         switch (news)

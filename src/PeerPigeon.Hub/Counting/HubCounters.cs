@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What the hub has done and refused since it started. Safe to read from any thread; a refused frame adds to exactly one reason.</summary>
+/// <summary>
+/// Counts the hub's activity and refusals since it started. Safe to read from any thread. A refused frame counts under exactly one reason.
+/// </summary>
 public sealed class HubCounters
 {
     private static readonly ImmutableArray<string> ReasonNames =
@@ -22,19 +24,19 @@ public sealed class HubCounters
     /// <summary>Accepted sessions that are open now.</summary>
     public long Sessions => Volatile.Read(ref _sessions);
 
-    /// <summary>Signals and goodbyes given to another session.</summary>
+    /// <summary>Signals and goodbyes forwarded to another session.</summary>
     public long Relayed => Volatile.Read(ref _relayed);
 
-    /// <summary>Frames <c>peer-discovered</c> sent.</summary>
+    /// <summary>The number of <c>peer-discovered</c> frames sent.</summary>
     public long Introduced => Volatile.Read(ref _introduced);
 
     /// <summary>Sessions replaced by a second socket with the same id.</summary>
     public long TakenOver => Volatile.Read(ref _takenOver);
 
-    /// <summary>Frames <c>network-counts</c> sent.</summary>
+    /// <summary>The number of <c>network-counts</c> frames sent.</summary>
     public long CountsPushed => Volatile.Read(ref _countsPushed);
 
-    /// <summary>Changes of a network's counts that waited for <c>counts-interval</c> and went out with later ones.</summary>
+    /// <summary>Changes of a network's counts that were delayed by <c>counts-interval</c> and sent together with later ones.</summary>
     public long CountsCoalesced => Volatile.Read(ref _countsCoalesced);
 
     /// <summary>Times that <c>introductions.contacts</c> was hit.</summary>
@@ -45,7 +47,7 @@ public sealed class HubCounters
 
     internal TraversalCounters Traversal { get; } = new();
 
-    /// <summary>How often something was refused for this reason.</summary>
+    /// <summary>The number of refusals for a reason.</summary>
     public long Of(Refusal reason) => Volatile.Read(ref _refused[(int)reason]);
 
     /// <summary>Every reason and its count, in the order of <see cref="Refusal"/>.</summary>

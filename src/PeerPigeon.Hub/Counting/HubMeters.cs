@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// The metrics of the hubs that hosts of this process run, read from their counters when somebody asks. No network is named: some are unlisted.
+/// Exposes the counters of all hosted hubs in this process as observable .NET metrics. Network names are left out, because some are unlisted.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HubMeters
@@ -44,7 +44,7 @@ public static class HubMeters
             "What was refused, by reason");
     }
 
-    /// <summary>The hubs that show now.</summary>
+    /// <summary>The number of hubs that the metrics currently include.</summary>
     public static int Count => _hubs.Length;
 
     internal static void Add(HubCounters hub) => ImmutableInterlocked.Update(ref _hubs, static (all, one) => all.Add(one), hub);

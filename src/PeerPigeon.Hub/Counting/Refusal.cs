@@ -1,12 +1,14 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>Why the hub did not do what a client asked. Each has a counter; its name on the wire and in metrics is in snake case.</summary>
+/// <summary>
+/// The reasons for which the hub refuses a connection or a message. Each has a counter, and a snake_case name on the wire and in metrics.
+/// </summary>
 public enum Refusal
 {
     /// <summary>The query has no <c>peerId</c> of 40 hexadecimal characters.</summary>
     InvalidPeerId,
 
-    /// <summary>The id is in use by a socket that gave a sign of life.</summary>
+    /// <summary>The id is in use by a session that is still responsive.</summary>
     PeerAlreadyConnected,
 
     /// <summary>Limit <c>connections</c>.</summary>
@@ -18,13 +20,13 @@ public enum Refusal
     /// <summary>The hub is stopping.</summary>
     Stopping,
 
-    /// <summary>A proof of the id's key that does not hold.</summary>
+    /// <summary>An invalid proof of the id's key.</summary>
     BadProof,
 
     /// <summary>Not UTF-8, not JSON, or not an object.</summary>
     Malformed,
 
-    /// <summary>JSON that breaks a bound, or a member of the wrong type.</summary>
+    /// <summary>JSON that exceeds a limit, or has a field of the wrong type.</summary>
     InvalidMessage,
 
     /// <summary>Limit <c>json-depth</c>.</summary>
@@ -48,7 +50,7 @@ public enum Refusal
     /// <summary>A <c>fromPeerId</c> that is not the session's own id.</summary>
     ForgedSender,
 
-    /// <summary>An announce, or a goodbye, in the name of another id.</summary>
+    /// <summary>An announce or a goodbye for an id other than the session's.</summary>
     ForgedId,
 
     /// <summary>A network that the session has never announced.</summary>
@@ -72,7 +74,7 @@ public enum Refusal
     /// <summary>Limit <c>networks</c>.</summary>
     Networks,
 
-    /// <summary>A signal without addressee, or to oneself.</summary>
+    /// <summary>A signal without a target, or addressed to its sender.</summary>
     NoTarget,
 
     /// <summary>A signal to an id that is not in the sender's network.</summary>
@@ -81,16 +83,16 @@ public enum Refusal
     /// <summary>A type that the hub does not route.</summary>
     Unroutable,
 
-    /// <summary>A discovery from a session that is no hub.</summary>
+    /// <summary>A <c>peer-discovered</c> message from a session that is not a hub.</summary>
     NotAHub,
 
     /// <summary>The host's <see cref="IHubAdmission"/> does not let the client use the hub.</summary>
     NotAdmitted,
 
-    /// <summary>It does not let the client into a network.</summary>
+    /// <summary>The host's <see cref="IHubAdmission"/> does not let the client into a network.</summary>
     NetworkNotAdmitted,
 
-    /// <summary>The token with which a client was let in has ended.</summary>
+    /// <summary>The token with which the client was admitted has expired.</summary>
     AdmissionEnded,
 
     /// <summary>Limit <c>connections-per-address</c>.</summary>
@@ -108,7 +110,7 @@ public enum Refusal
     /// <summary>Limit <c>members-per-network</c>.</summary>
     MembersPerNetwork,
 
-    /// <summary>A session that sent for <c>bans.flood-time</c> as fast as it may.</summary>
+    /// <summary>A session that exceeded its rate limit continuously for <c>bans.flood-time</c>.</summary>
     Flood,
 
     /// <summary>An address or id that is banned.</summary>
@@ -123,7 +125,7 @@ public enum Refusal
     /// <summary>Limit <c>relay.connections</c>, <c>relay.connections-per-address</c> or <c>relay.global-share</c>.</summary>
     RelayConnections,
 
-    /// <summary>A relay connection that broke the relay's protocol, or sent something else than the packets of an encrypted link.</summary>
+    /// <summary>A relay connection that violated the relay protocol, or sent anything other than the packets of an encrypted link.</summary>
     RelayProtocol,
 
     /// <summary>The process is close to its limit of open files (<c>ulimit -n</c>).</summary>

@@ -13,7 +13,7 @@ internal enum RelayDrop
     ClusterWindow,
 }
 
-/// <summary>What the hub's STUN server and relay have done. Thread-safe.</summary>
+/// <summary>The counters of the hub's STUN server and relay. Thread-safe.</summary>
 internal sealed class TraversalCounters
 {
     public static readonly (RelayDrop Reason, string Name)[] DropReasons =

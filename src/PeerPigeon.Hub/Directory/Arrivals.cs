@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Sessions on their way to the hub's actor. Whoever takes one out answers it: the actor, or, once that has ended and reads nothing more,
-/// whoever notices. So a socket that opens while a hub ends is closed, and never left without a word.
+/// The sessions whose open request the hub actor has not processed yet. The code that removes a session must accept or refuse it. This ensures that a
+/// socket that opens while the hub is stopping is closed and not left hanging.
 /// </summary>
 internal sealed class Arrivals
 {
@@ -12,24 +12,24 @@ internal sealed class Arrivals
     private long _serial;
     private bool _isClosed;
 
-    /// <summary>A session sets out. The actor is told next, and then <see cref="Missed"/> is asked.</summary>
+    /// <summary>Registers a session. The caller then sends it to the hub actor, and then calls <see cref="Missed"/>.</summary>
     public void Add(HubSession session) => _waiting[session] = Interlocked.Increment(ref _serial);
 
-    /// <summary>Whether the caller is the one to answer the session.</summary>
+    /// <summary>Removes a session. If this returns true, the caller must accept or refuse it.</summary>
     public bool TryTake(HubSession session) => _waiting.TryRemove(session, out _);
 
-    /// <summary>The actor takes none any more.</summary>
-    /// <returns>Those that it did not get to, in their order; the caller answers them.</returns>
+    /// <summary>Records that the hub actor has stopped.</summary>
+    /// <returns>The unprocessed sessions in order of arrival, which the caller must refuse.</returns>
     public IReadOnlyList<HubSession> Close()
     {
         Interlocked.Exchange(ref _isClosed, true);
         return [.. _waiting.OrderBy(arrival => arrival.Value).Select(arrival => arrival.Key).Where(TryTake)];
     }
 
-    /// <summary>Whether the actor had ended before it got to the session, and the caller is the one to answer it.</summary>
+    /// <summary>Whether the hub actor stopped before it processed the session, so that the caller must refuse it.</summary>
     public bool Missed(HubSession session)
     {
-        Interlocked.MemoryBarrier();      // either whoever closes sees the session, or the closing is seen here
+        Interlocked.MemoryBarrier();      // either Close sees the session, or this method sees _isClosed
         return Volatile.Read(ref _isClosed) && TryTake(session);
     }
 }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>Whose an id is.</summary>
-/// <param name="Session">The session that has it.</param>
-/// <param name="ConnectedAt">Since when.</param>
+/// <summary>An entry of the hub's directory: the session that owns a peer id.</summary>
+/// <param name="Session">The owning session.</param>
+/// <param name="ConnectedAt">When the session was accepted.</param>
 internal sealed record DirectoryEntry(HubSession Session, DateTimeOffset ConnectedAt);

@@ -5,7 +5,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The hub: whose each id is, and who is in which network. No relayed frame passes here.</summary>
+/// <summary>
+/// The hub's root actor. It assigns peer ids to sessions, tracks each session's network, and supervises the session and network actors. Forwarded
+/// signals bypass it.
+/// </summary>
 internal sealed class HubActor : UntypedActor, IWithTimers
 {
     public static Props Props(HubContext context, Random random) => Akka.Actor.Props.Create<HubActor>(context, random);
@@ -17,12 +20,12 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     private readonly Dictionary<PeerId, DirectoryEntry> _directory = [];
     private readonly HubNetworks _networks;
     private readonly IdContests _contests;
-    private readonly IActorRef? _ids;      // knows whose an id is in the whole cluster; null: the hub is alone
-    private readonly SharedNews? _news;    // for the other processes of this hub; null: there are none
+    private readonly IActorRef? _ids;      // claims ids across the cluster; null in a single-process hub
+    private readonly SharedNews? _news;    // replicates bans and unlisted names; null in a single-process hub
     private readonly KeepAliveTurns _keepAlive = new();
     private IActorRef? _stopper;
     private bool _beginsAnew;
-    private long _serial;      // of sessions, networks and contests
+    private long _serial;      // numbers sessions, networks and id conflicts
 
     private sealed record KeepAliveDue
     {
@@ -88,8 +91,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     }
 
     /// <inheritdoc />
-    /// <remarks>Every session ends with its actor. Who is about to arrive is taken by the hub that
-    /// begins anew, but for the one over whom this one failed.</remarks>
+    /// <remarks>A restart closes all sessions. The restarted actor handles the pending ones, except the one that caused the failure.</remarks>
     protected override void PreRestart(Exception reason, object message)
     {
         _beginsAnew = true;
@@ -108,7 +110,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     }
 
     /// <summary>
-    /// A session whose actor failed ends with its socket. A network, or the counting, drops the message that failed and keeps its members.
+    /// A failed session actor stops and closes its socket. A network actor or the counts actor resumes: it drops the message and keeps its members.
     /// </summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         failure => Sender.Path.Name.StartsWith(SessionPrefix, StringComparison.Ordinal) ? Directive.Stop : Directive.Resume);
@@ -136,7 +138,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         }
     }
 
-    // Meanwhile the session may have gone, or another with its id may have been faster.
+    // Meanwhile the session may have ended, or another session may have taken its id.
     private void OnGranted(HubSession session)
     {
         if (session.IsOver || IsPresent(session) || _stopper is not null)
@@ -149,7 +151,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
             End(session, Refusal.Connections, "Maximum connections reached");
     }
 
-    // Whoever had the id here may have gone meanwhile.
+    // The local owner of the id may have disconnected meanwhile.
     private void OnContend(HubSession guest)
     {
         if (_directory.TryGetValue(guest.Peer, out DirectoryEntry? entry))
@@ -166,7 +168,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
             _ids?.Tell(new IdProtocol.Proved(session));      // the id is in use at another process
     }
 
-    // A second socket with an id in use.
+    // Holds a second socket for an id that is in use, until the conflict is resolved.
     private void Hold(HubSession newcomer, HubSession present, bool isNew)
     {
         bool isContested = _contests.IsContested(present.Peer);
@@ -208,7 +210,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         session.Actor.Tell(new SessionProtocol.End(1008, text));
     }
 
-    // The old session is out of the directory at once: what its socket does from now on concerns nobody.
+    // The old session leaves the directory at once, so that its socket has no further effect.
     private void Replace(DirectoryEntry entry)
     {
         _context.Counters.AddTakenOver();
@@ -231,7 +233,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     {
         if (session.IsGuest)
         {
-            session.Actor.Tell(SessionProtocol.Accept.Instance);      // it gets the id where its socket is
+            session.Actor.Tell(SessionProtocol.Accept.Instance);      // its own process registers the id
             return;
         }
 
@@ -242,7 +244,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         session.Actor.Tell(SessionProtocol.Accept.Instance);
         _context.Counters.AddSessions(1);
         Publish(new SessionOpened(now, session.Peer));
-        if (_context.Door.IsBanned(session.Visit?.Address, session.Peer, now))      // while it waited
+        if (_context.Door.IsBanned(session.Visit?.Address, session.Peer, now))      // banned while it waited
             Expel(session);
     }
 
@@ -288,7 +290,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         if (_directory.TryGetValue(ended.Session.Peer, out DirectoryEntry? entry) && entry.Session == ended.Session)
             Remove(entry, ended.Reason);
         Settle(_contests.OnEnded(ended.Session));
-        _ids?.Tell(new IdProtocol.Ended(ended.Session));      // after the heir is known: the id stays here
+        _ids?.Tell(new IdProtocol.Ended(ended.Session));      // after the conflict is resolved, so that a local winner keeps the id
         if (_stopper is not null && _directory.Count == 0)
             ReportStopped();
     }

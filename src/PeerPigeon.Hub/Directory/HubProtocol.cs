@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>What the hub itself is told: who comes, who goes, who moves. No relayed frame passes here.</summary>
+/// <summary>The messages of <see cref="HubActor"/>: sessions that open, end or change network, and queries. Forwarded signals bypass it.</summary>
 internal static class HubProtocol
 {
     public sealed record Open(HubSession Session, string? PeerId);
@@ -13,22 +13,22 @@ internal static class HubProtocol
     /// <summary>The second of two sockets has proved the id's key.</summary>
     public sealed record Proved(HubSession Session);
 
-    /// <summary>The id is nobody's in the whole cluster but this session's.</summary>
+    /// <summary>The cluster has granted the id to this session.</summary>
     public sealed record Granted(HubSession Session);
 
-    /// <summary>A socket at another process of this hub came with an id that is in use here.</summary>
+    /// <summary>A session at another process claims an id that is in use here.</summary>
     public sealed record Contend(HubSession Guest);
 
-    /// <summary>A session announced itself, after all checks that need the session alone.</summary>
+    /// <summary>A session sent an announce that passed the session-level checks.</summary>
     public sealed record Enter(HubSession Session, Announcement Announcement);
 
-    /// <summary>A session said goodbye and keeps its socket.</summary>
+    /// <summary>A session left its network with a goodbye, and keeps its socket open.</summary>
     public sealed record Leave(HubSession Session, ReadOnlyMemory<byte> Goodbye);
 
-    /// <summary>A session has been sending too fast for too long, and ends.</summary>
+    /// <summary>A session exceeded its rate limit for too long and is being closed.</summary>
     public sealed record Flooded(HubSession Session);
 
-    /// <summary>Somebody is banned, and its sessions are to end.</summary>
+    /// <summary>Closes the sessions that a new ban covers.</summary>
     public sealed record Enforce(HubBan Ban);
 
     public sealed record GetSnapshot
@@ -36,7 +36,7 @@ internal static class HubProtocol
         public static readonly GetSnapshot Instance = new();
     }
 
-    /// <summary>Asks who is connected.</summary>
+    /// <summary>Requests the connected peers.</summary>
     public sealed record GetPeers(int Most);
 
     public sealed record Stop

@@ -4,27 +4,27 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Sockets that came with an id in use. They wait while the present session is asked for a sign of life. Whoever shows the id's key gets the
-/// id. Without a proof, a present session that lives keeps it, and a dead one is replaced. Who has hung up neither waits nor keeps an id, even
-/// before its end is reported: else a client that comes again and again would be refused in favour of its own closed sockets.
+/// Resolves conflicts between sockets that use the same peer id. New sockets wait while the current session is pinged. A socket that proves the id's
+/// key wins. Without a proof, a responsive session keeps the id and an unresponsive one is replaced. A socket that the client has closed is ignored
+/// even before its end is reported; otherwise a client that reconnects repeatedly would lose to its own closed sockets.
 /// </summary>
-/// <param name="settings">How many may wait, and for how long.</param>
-/// <param name="nextNumber">Numbers the contests.</param>
-/// <param name="wakeAfter">Has <see cref="OnDue"/> called then, in place of an earlier call for the same id.</param>
+/// <param name="settings">Limits how many sockets may wait, and for how long.</param>
+/// <param name="nextNumber">Numbers the conflicts.</param>
+/// <param name="wakeAfter">Schedules a call of <see cref="OnDue"/>, replacing an earlier one for the same id.</param>
 internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Action<IdContests.Due, TimeSpan> wakeAfter)
 {
     private readonly Dictionary<PeerId, Contest> _contests = [];
     private int _held;
 
-    /// <summary>The time of a contest is over.</summary>
+    /// <summary>The timeout of a conflict has expired.</summary>
     /// <param name="Peer">The id.</param>
-    /// <param name="Number">Tells the contest from an earlier one for the same id.</param>
+    /// <param name="Number">Distinguishes the conflict from an earlier one for the same id.</param>
     public sealed record Due(PeerId Peer, long Number);
 
-    /// <summary>How a contest ended.</summary>
+    /// <summary>The outcome of a conflict.</summary>
     /// <param name="Peer">The id.</param>
-    /// <param name="Heir">Who gets the id; null when it stays with whom it was.</param>
-    /// <param name="Losers">Who waited in vain, first come first.</param>
+    /// <param name="Heir">The session that takes over the id; null if none does.</param>
+    /// <param name="Losers">The other waiting sessions, in order of arrival.</param>
     public sealed record Result(PeerId Peer, HubSession? Heir, ImmutableArray<HubSession> Losers);
 
     private sealed class Contest(long number, HubSession present)
@@ -33,16 +33,16 @@ internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Ac
 
         public HubSession Present { get; } = present;
 
-        /// <summary>Who waits, first come first.</summary>
+        /// <summary>The waiting sessions, in order of arrival.</summary>
         public List<HubSession> Held { get; } = [];
 
-        /// <summary>The present session lives: only a proof can still take the id over.</summary>
+        /// <summary>The current session answered the ping, so only a key proof can take over the id.</summary>
         public bool ShowedLife { get; set; }
     }
 
     public bool IsContested(PeerId peer) => _contests.ContainsKey(peer);
 
-    /// <summary>Lets a newcomer wait for the id of the present session.</summary>
+    /// <summary>Makes a new session wait for the id of the current one.</summary>
     /// <returns>False when too many wait already.</returns>
     public bool TryHold(HubSession newcomer, HubSession present)
     {
@@ -57,7 +57,7 @@ internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Ac
         return true;
     }
 
-    /// <summary>A session has answered the ping. Who waits for its id has some time left for a proof.</summary>
+    /// <summary>A session has answered the ping. Sessions that wait for its id have <c>proof-wait</c> left to send a proof.</summary>
     public void OnShowedLife(HubSession session)
     {
         if (!_contests.TryGetValue(session.Peer, out Contest? contest) || contest.Present != session)
@@ -66,20 +66,20 @@ internal sealed class IdContests(HubSettings settings, Func<long> nextNumber, Ac
         wakeAfter(new Due(session.Peer, contest.Number), settings.ProofWait);
     }
 
-    /// <summary>A session has shown the key of its id.</summary>
+    /// <summary>A session has proved that it holds the key of its id.</summary>
     /// <returns>Null when it does not wait for the id any more.</returns>
     public Result? OnProved(HubSession session) =>
         _contests.TryGetValue(session.Peer, out Contest? contest) && contest.Held.Contains(session) ? End(contest, session) : null;
 
-    /// <summary>The time of a contest is over.</summary>
-    /// <returns>Null when the contest has ended before.</returns>
+    /// <summary>Resolves a conflict whose timeout has expired.</summary>
+    /// <returns>Null if the conflict was already resolved.</returns>
     public Result? OnDue(Due due) =>
         _contests.TryGetValue(due.Peer, out Contest? contest) && contest.Number == due.Number
             ? End(contest, contest.ShowedLife && !contest.Present.HasHungUp ? null : FirstThatWaits(contest))
             : null;
 
-    /// <summary>A session has gone: the present one, whose id the first that waits inherits, or one that waited.</summary>
-    /// <returns>Null when no contest ended with it.</returns>
+    /// <summary>A session has ended. If it was the current one, the first waiting session takes over the id.</summary>
+    /// <returns>Null if this resolves no conflict.</returns>
     public Result? OnEnded(HubSession session)
     {
         if (!_contests.TryGetValue(session.Peer, out Contest? contest))

@@ -1,8 +1,8 @@
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Whose turn it is to show life. Each session has one turn in every keep-alive interval. The interval is cut into slices, so that the pings of
-/// ten thousand sessions spread over it.
+/// Schedules keep-alive checks round-robin, one per session in each keep-alive interval. The interval is divided into slices, so that the pings of
+/// ten thousand sessions are spread over it.
 /// </summary>
 internal sealed class KeepAliveTurns
 {
@@ -14,9 +14,9 @@ internal sealed class KeepAliveTurns
 
     public void Add(HubSession session) => _queue.Enqueue(session);
 
-    /// <summary>A slice has passed.</summary>
-    /// <param name="isPresent">Whether a session is still there; one that is not has no turn any more.</param>
-    /// <returns>Whose turn it is.</returns>
+    /// <summary>Advances by one slice.</summary>
+    /// <param name="isPresent">Whether a session is still connected; those that are not are removed.</param>
+    /// <returns>The sessions to check now.</returns>
     public IEnumerable<HubSession> Take(Func<HubSession, bool> isPresent)
     {
         _share += _queue.Count / (double)Slices;

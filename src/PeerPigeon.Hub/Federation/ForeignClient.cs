@@ -4,32 +4,32 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// A client of a hub of PeerPigeon 1.1.3, as this hub sees it: a session like any other, whose socket ends at the other hub. So every rule and limit
-/// for clients holds for it, and for its id.
+/// A virtual socket for a client of a legacy (PeerPigeon 1.1.3) hub. It gives that client an ordinary session at this hub, so all rules and limits
+/// for clients and ids apply to it.
 /// </summary>
 /// <param name="peer">Its id.</param>
-/// <param name="hub">The way to the other hub.</param>
-/// <param name="hubs">Hears of what must not happen within a call of the hub.</param>
+/// <param name="hub">The connection to the legacy hub.</param>
+/// <param name="hubs">Handles, asynchronously, the work that must not run inside a call from the hub.</param>
 internal sealed class ForeignClient(PeerId peer, ISignalingConnection hub, ForeignClient.IOwner hubs) : IHubSocket
 {
     private bool _isClosed;
 
-    /// <summary>What it is told next comes from a thread of its own.</summary>
+    /// <summary>Callbacks to the actor that owns the client. It handles notifications later, on its own thread.</summary>
     public interface IOwner
     {
-        /// <summary>The other hub is there, and so the client, as far as anybody knows.</summary>
+        /// <summary>Answers a ping for the client, which is assumed to be alive while the legacy hub is connected.</summary>
         void ShowLife(ForeignClient client);
 
         /// <summary>This hub has ended the session.</summary>
         void End(ForeignClient client);
 
-        /// <summary>Whether the other hub introduces this peer itself.</summary>
+        /// <summary>Whether the peer is a client of the legacy hub, which introduces it itself.</summary>
         bool Knows(PeerId peer);
     }
 
     public PeerId Peer => peer;
 
-    /// <summary>What it says goes here.</summary>
+    /// <summary>The session that receives the client's messages.</summary>
     public IHubSession Session { get; set; } = null!;
 
     /// <inheritdoc />
@@ -40,7 +40,7 @@ internal sealed class ForeignClient(PeerId peer, ISignalingConnection hub, Forei
 
     /// <inheritdoc />
     /// <remarks>
-    /// The other hub passes on signals and names peers. What else a client is told is no use to it, and some of it would be an error.
+    /// The legacy hub forwards only signals and introductions. Other messages are dropped, because it would ignore or reject them.
     /// </remarks>
     public SendOutcome TrySend(ReadOnlyMemory<byte> utf8)
     {
@@ -48,12 +48,12 @@ internal sealed class ForeignClient(PeerId peer, ISignalingConnection hub, Forei
             return SendOutcome.Closed;
         if (!SignalCodec.TryDecode(utf8, ProtocolLimits.Default, out SignalMessage? message, out _))
             return SendOutcome.Sent;
-        // A slow hub loses signals, as a slow line does, and not its clients.
+        // If the legacy hub reads slowly, drop signals and keep its clients.
         if (message.Kind is SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
             hub.TrySend(utf8);
         else if (message.Kind == SignalKind.PeerDiscovered
             && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _) && !hubs.Knows(found.PeerId))
-            hub.TrySend(SignalCodec.Encode(message with { Target = null }));      // it tells all its clients of that network
+            hub.TrySend(SignalCodec.Encode(message with { Target = null }));      // the legacy hub broadcasts it to its clients in that network
         return SendOutcome.Sent;
     }
 

@@ -7,10 +7,12 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The connection to one hub of PeerPigeon 1.1.3, whose clients become clients of this hub, and the other way round.</summary>
+/// <summary>
+/// Maintains the connection to one legacy (PeerPigeon 1.1.3) hub, so that the clients of both hubs can discover and signal each other.
+/// </summary>
 /// <remarks>
-/// This hub goes there as a hub does: docs/wire-protocol.md, "Hubs among themselves". The other hub names its clients and passes on signals between
-/// them and ours. It speaks for its own clients alone: whoever is connected here keeps its id.
+/// This hub connects as a hub: see docs/wire-protocol.md, "Hubs among themselves". The legacy hub announces its clients and forwards signals between
+/// them and local ones. It can act only for its own clients: a locally connected client keeps its id.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
 internal sealed class ForeignHubActor : UntypedActor, IWithTimers
@@ -23,7 +25,7 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
     private readonly Random _random;
     private readonly PeerId _self;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly ConcurrentDictionary<PeerId, ForeignClient> _clients = [];      // the hub asks from its own actors
+    private readonly ConcurrentDictionary<PeerId, ForeignClient> _clients = [];      // also read from the hub's other actors
     private readonly CancellationTokenSource _stop = new();
     private ISignalingConnection? _connection;
     private int _failures;
@@ -73,7 +75,7 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
         }
     }
 
-    // The other hub names its clients once for each connection, and a process outside its cluster would refuse them all.
+    // The legacy hub announces its clients once per connection, and a process that is not in its cluster would refuse them all.
     private void Connect()
     {
         if (!_gate.IsInCluster)
@@ -87,7 +89,7 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
             failure: error => new Failed(error.GetBaseException().Message));
     }
 
-    // A new connection makes the other hub name all its clients again, so the refused ones need not be remembered.
+    // After a reconnect the legacy hub announces all its clients again, so the refused ones need not be remembered.
     private void ReconnectWhenInCluster()
     {
         const string Reason = "this process is cut off from its cluster";
@@ -136,7 +138,7 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
                 break;
             case SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate when message.From is { } from && from != _self:
                 if (!_clients.ContainsKey(from))
-                    Announce(from, message.Network, AnnounceOf(from));      // the other hub named it before we came, or never
+                    Announce(from, message.Network, AnnounceOf(from));      // announced before this connection, or never
                 if (!_clients.ContainsKey(from))
                     break;
                 _ = SayAsync(from, heard.Utf8, heard.Release);
@@ -168,7 +170,7 @@ internal sealed class ForeignHubActor : UntypedActor, IWithTimers
 
     private static RawJson AnnounceOf(PeerId peer) => new AnnounceData(peer).ToJson();
 
-    // The other hub is read no faster than this one handles what its clients say.
+    // Backpressure: the legacy hub's socket is read no faster than the sessions handle its messages.
     private async Task SayAsync(PeerId peer, ReadOnlyMemory<byte> utf8, Action? release)
     {
         ValueTask handled = _clients[peer].Session.OnMessageAsync(utf8, isBinary: false);

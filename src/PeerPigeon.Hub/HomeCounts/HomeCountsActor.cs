@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Tells members of each network how many it has, in it and away: at once while they are few, else the latest value once per
-/// <c>counts-interval</c>. What it sends of a network goes to sessions alone whose home that is.
+/// Pushes <c>network-counts</c>, the numbers of active and away members, to the sessions whose home is that network. A small network gets each change
+/// at once; a larger one gets the latest value once per <c>counts-interval</c>.
 /// </summary>
 internal sealed class HomeCountsActor : UntypedActor, IWithTimers
 {
@@ -43,7 +43,7 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
     {
         bool told = Publish(_book.Place(placed)).Contains(placed.Home);
         if (placed.WantsCounts && !told && _book.Find(placed.Home) is { } home)
-            Send(placed.Session, Encode(home));      // whoever comes is told where things stand
+            Send(placed.Session, Encode(home));      // a joining session always gets the current counts
     }
 
     private ImmutableArray<NetworkName> Publish(ImmutableArray<NetworkPopulation> changed)

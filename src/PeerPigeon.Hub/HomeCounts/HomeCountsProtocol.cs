@@ -3,19 +3,21 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// What the counting is told by the hub: where each session is. A move is one message, so nobody is counted twice or not at all meanwhile.
+/// The messages that report each session's active and home network to <see cref="HomeCountsActor"/>. A move is one message, so counts stay exact.
 /// </summary>
 internal static class HomeCountsProtocol
 {
-    /// <param name="Session">Whose place is told; every announce tells it, also one that changes nothing.</param>
+    /// <summary>A session's current networks. Sent for every announce, even if nothing changed.</summary>
+    /// <param name="Session">The session.</param>
     /// <param name="Active">The network that it is in.</param>
-    /// <param name="Home">The network under which it is counted as at home.</param>
+    /// <param name="Home">The network that is counted as its home.</param>
     /// <param name="WantsCounts">It declared the capability <see cref="Capabilities.Counts"/>.</param>
     public sealed record Placed(HubSession Session, NetworkName Active, NetworkName Home, bool WantsCounts);
 
-    /// <summary>Where many sessions are that were here before, so that nobody is told a count on the way.</summary>
+    /// <summary>Restores many sessions at once, so that no intermediate count is pushed.</summary>
     public sealed record AllPlaced(IReadOnlyCollection<Placed> Places);
 
-    /// <param name="Peer">Who is in no network any more.</param>
+    /// <summary>A peer is no longer in any network.</summary>
+    /// <param name="Peer">The peer.</param>
     public sealed record Gone(PeerId Peer);
 }

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Who is in one network, who of it is away, and who wants to know. Sorted, so that the same run sends the same bytes.</summary>
+/// <summary>The active members, away members and count subscribers of one network. Sorted, so that the frames are deterministic.</summary>
 internal sealed class NetworkPopulation(NetworkName name)
 {
     public NetworkName Name { get; } = name;
@@ -17,12 +17,12 @@ internal sealed class NetworkPopulation(NetworkName name)
     /// <summary>When the last push to all receivers was.</summary>
     public DateTimeOffset? PushedAt { get; set; }
 
-    /// <summary>A change waits to be told.</summary>
+    /// <summary>Whether a delayed push is scheduled.</summary>
     public bool IsWaiting { get; set; }
 
     public bool IsEmpty => Active.Count + Away.Count == 0;
 
-    /// <summary>So few that each change is told at once.</summary>
+    /// <summary>Whether the network is small enough for each change to be pushed at once.</summary>
     public bool IsSmall => Active.Count + Away.Count <= ProtocolLimits.MaxPeerList;
 
     public NetworkCountsData Count() => new(Active.Count, Away.Count)

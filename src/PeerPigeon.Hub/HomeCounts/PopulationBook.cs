@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Every network's population. A name lives as long as anybody is counted in it.</summary>
+/// <summary>The table of <see cref="NetworkPopulation"/>s. A network is removed when it has no active or away members.</summary>
 internal sealed class PopulationBook
 {
     private readonly Dictionary<PeerId, HomeCountsProtocol.Placed> _places = [];
@@ -18,8 +18,8 @@ internal sealed class PopulationBook
 
     public NetworkPopulation? Find(NetworkName name) => _networks.GetValueOrDefault(name);
 
-    /// <summary>A session is here now, wherever it was before.</summary>
-    /// <returns>The populations that changed; one that is empty now is no longer in the book.</returns>
+    /// <summary>Records a session's networks, replacing its previous ones.</summary>
+    /// <returns>The populations that changed. One that became empty has been removed from the table.</returns>
     public ImmutableArray<NetworkPopulation> Place(HomeCountsProtocol.Placed place)
     {
         HomeCountsProtocol.Placed? before = _places.GetValueOrDefault(place.Session.Peer);

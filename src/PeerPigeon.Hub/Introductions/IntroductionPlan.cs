@@ -2,19 +2,21 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Chooses whom a newcomer meets. Pure: members, rules and chance in, ids out, in the order in which they are told.</summary>
+/// <summary>Selects the members that a joining peer is introduced to, in the order of introduction. It has no side effects.</summary>
 /// <param name="everyone">All members of the network.</param>
-/// <param name="native">Those of them that run our software: they split edges and keep reserve links for newcomers.</param>
+/// <param name="native">The native members, which split edges and keep reserve links for newcomers.</param>
 internal sealed class IntroductionPlan(SortedIds everyone, SortedIds native)
 {
-    // Chance may draw whom we already have; a few more draws than needed keep the cost bounded whatever the network's size.
+    // A random draw may repeat a peer. Allowing a few extra draws keeps the cost bounded at any network size.
     private const int DrawsPerPick = 4;
     private const int LongestWalk = 64;
 
-    /// <summary>A first sample: our own first for a legacy newcomer, the closest, then random ones of both sides.</summary>
+    /// <summary>
+    /// The initial sample: native peers first for a legacy newcomer, then random greater and smaller ids, the closest ids, and random ones.
+    /// </summary>
     /// <remarks>
-    /// Only the greater id of two can offer, and only a greater id gets into a full legacy peer. So a quarter of the
-    /// sample at least is greater than the newcomer, and a quarter smaller, as far as there are such.
+    /// Only the peer with the greater id can send an offer, and a full legacy peer accepts only greater ids. So where possible, at least a quarter of
+    /// the sample is greater than the newcomer's id and a quarter is smaller.
     /// </remarks>
     public List<PeerId> Sample(PeerId newcomer, bool isOurs, IntroductionRules rules, Random random)
     {
@@ -54,7 +56,7 @@ internal sealed class IntroductionPlan(SortedIds everyone, SortedIds native)
         return chosen;
     }
 
-    /// <summary>A few more at random, of those that the member has not met.</summary>
+    /// <summary>Selects a few more random peers that the member has not been introduced to.</summary>
     public List<PeerId> TopUp(PeerId member, int count, Func<PeerId, bool> knows, Random random)
     {
         List<PeerId> chosen = [];

@@ -1,25 +1,27 @@
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Introductions on their way to members. In a rush every member hears of many newcomers within moments, and a write costs more than what it
-/// writes: so they go out together then.
+/// Batches the introductions for the members of a network. During a burst of joins each member is introduced to many peers within moments, and a
+/// socket write costs more than its payload, so they are sent together.
 /// </summary>
-/// <param name="wakeAfter">Has <see cref="OnDue"/> called then.</param>
+/// <param name="wakeAfter">Schedules a call of <see cref="OnDue"/>.</param>
 internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
 {
-    /// <summary>A crowd is at least this many members that wait. Each costs a write, so a crowd is written to less often.</summary>
+    /// <summary>
+    /// The number of waiting members from which a batch counts as large. Each member costs a write, so large batches are sent less often.
+    /// </summary>
     public const int Crowd = 100;
 
-    /// <summary>How long introductions wait at most, unless a crowd waits.</summary>
+    /// <summary>The maximum delay of introductions, unless the batch is large.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long a crowd waits at most.</summary>
+    /// <summary>The maximum delay of a large batch.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A crowd waits no longer once nobody has come for so long.</summary>
+    /// <summary>A large batch is sent once no peer has joined for this long.</summary>
     public static readonly TimeSpan Lull = TimeSpan.FromMilliseconds(10);
 
-    // Within one interval; from the next one on there is a rush.
+    // Immediate deliveries per interval. One more starts a burst.
     private const int MostAtOnce = 8;
 
     private readonly List<Member> _waiting = [];
@@ -35,7 +37,7 @@ internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
         member.Introductions.Enqueue(frame);
     }
 
-    /// <summary>Delivers at once, or in a rush later.</summary>
+    /// <summary>Sends the queued introductions at once, or later during a burst.</summary>
     public void Deliver(DateTimeOffset now)
     {
         _lullEnds = now + Lull;
@@ -52,7 +54,7 @@ internal sealed class IntroductionPost(Action<TimeSpan> wakeAfter)
         }
     }
 
-    /// <summary>The time that was asked for is over.</summary>
+    /// <summary>Called when the scheduled delay has expired.</summary>
     public void OnDue(DateTimeOffset now)
     {
         DateTimeOffset latest = _intervalEnds - Interval + LongestWait, due = _lullEnds < latest ? _lullEnds : latest;

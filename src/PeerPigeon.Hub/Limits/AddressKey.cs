@@ -3,12 +3,14 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Under what an address is counted. One customer has many addresses of IPv6, and all of them begin with the same 64 bits.</summary>
+/// <summary>
+/// Maps an IP address to the key used for limits and bans. IPv6 addresses are grouped by /64 prefix, because one customer has a whole prefix.
+/// </summary>
 internal static class AddressKey
 {
     private const int NetworkBytes = 8;
 
-    /// <summary>Of what a socket says; null when it does not know.</summary>
+    /// <summary>The key for a socket's remote address; null if that is unknown.</summary>
     public static string? Of(string? address) => IPAddress.TryParse(address, out IPAddress? known) ? Of(known) : address;
 
     public static string Of(IPAddress address)

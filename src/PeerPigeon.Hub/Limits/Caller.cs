@@ -1,9 +1,12 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>Everybody at one address together. The book of visits guards it, but for the messages, which sessions charge at any time.</summary>
+/// <summary>
+/// The connection count and rate limits of one IP address. The lock of <see cref="HubDoor"/> guards it, except for the message bucket, which sessions
+/// charge concurrently.
+/// </summary>
 internal sealed class Caller(string address, HubLimits limits)
 {
-    // Events of refusals at most: a flood must not become one of events.
+    // The minimum time between refusal events, so that a connection flood does not cause an event flood.
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(1);
 
     private readonly Lock _messages = new();
@@ -19,11 +22,11 @@ internal sealed class Caller(string address, HubLimits limits)
     /// <summary>Open connections.</summary>
     public int Connections { get; set; }
 
-    /// <summary>What may come at once after a pause, of what may come in a second: as much as in ten of them.</summary>
+    /// <summary>The burst size for a rate: ten seconds' worth.</summary>
     public static int Burst(int perSecond) => (int)Math.Min(int.MaxValue, perSecond * 10L);
 
-    /// <summary>One more wants to connect.</summary>
-    /// <returns>Zero: it may. Else for how long the address has been connecting too fast, and at least a tick.</returns>
+    /// <summary>Charges a connection attempt.</summary>
+    /// <returns>Zero if it is allowed. Otherwise how long the address has exceeded its rate, at least one tick.</returns>
     public TimeSpan Connect(DateTimeOffset now)
     {
         if (_connects.TryTake(now))
@@ -40,7 +43,7 @@ internal sealed class Caller(string address, HubLimits limits)
             return _said.Charge(now, messages);
     }
 
-    /// <summary>Whether an event is due for a refusal.</summary>
+    /// <summary>Whether to publish an event for this refusal. True at most once a minute.</summary>
     public bool IsNews(DateTimeOffset now)
     {
         if (now - _toldAt < Silence)
@@ -49,7 +52,7 @@ internal sealed class Caller(string address, HubLimits limits)
         return true;
     }
 
-    /// <summary>Whether to forget it would change nothing.</summary>
+    /// <summary>Whether it has no connections and full buckets, so that it can be discarded.</summary>
     public bool IsIdle(DateTimeOffset now)
     {
         lock (_messages)

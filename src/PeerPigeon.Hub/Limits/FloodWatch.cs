@@ -1,8 +1,8 @@
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Tells a flood from a rush. Both are over a limit and have to wait. Who is in a rush has said it all then. A flood is over the limit again as soon
-/// as it may go on, and so it is known by how long that lasts.
+/// Measures how long a client has exceeded a rate limit continuously, to distinguish a flood from a burst. Both are throttled, but a burst ends,
+/// while a flood exceeds the limit again as soon as it may continue.
 /// </summary>
 internal struct FloodWatch
 {
@@ -11,10 +11,10 @@ internal struct FloodWatch
     private DateTimeOffset _since;
     private DateTimeOffset _until;
 
-    /// <summary>Somebody is over its limit.</summary>
+    /// <summary>Records that the client exceeded its limit.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="wait">How long it has to wait.</param>
-    /// <returns>For how long it has been so, without a respite.</returns>
+    /// <param name="wait">How long it is throttled.</param>
+    /// <returns>How long it has exceeded the limit without a break.</returns>
     public TimeSpan Note(DateTimeOffset now, TimeSpan wait)
     {
         if (now - _until > Respite)

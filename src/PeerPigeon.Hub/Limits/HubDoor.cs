@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Who may connect now, by address and id. Whoever may not is refused here, before any actor hears of it, so that others do not feel it. Members may
-/// be called from any thread.
+/// Enforces bans and the connection limits per IP address and peer id. It refuses clients before any actor is involved, so that they do not slow down
+/// others. Thread-safe.
 /// </summary>
 internal sealed class HubDoor(HubSettings settings)
 {
@@ -20,7 +20,7 @@ internal sealed class HubDoor(HubSettings settings)
     private readonly Dictionary<(string Address, PeerIdentity Peer), TokenBucket> _ids = [];
     private int _sweepAt = FewCallers;
 
-    /// <summary>Addresses and ids whose connections are remembered.</summary>
+    /// <summary>The number of addresses and ids currently tracked.</summary>
     public int Remembered
     {
         get
@@ -30,9 +30,9 @@ internal sealed class HubDoor(HubSettings settings)
         }
     }
 
-    /// <summary>Somebody wants to connect.</summary>
-    /// <param name="address">Its key (<see cref="AddressKey"/>); null: unknown, and without limits.</param>
-    /// <param name="peer">Its id; null: it gave no valid one, and hears so from the hub.</param>
+    /// <summary>Checks a connection attempt, and grants a lease if it is allowed.</summary>
+    /// <param name="address">The client's <see cref="AddressKey"/>; null if unknown, in which case no limits apply.</param>
+    /// <param name="peer">The client's id; null if it is invalid, which the hub actor reports later.</param>
     /// <param name="now">The time.</param>
     public Knock Knock(string? address, PeerId? peer, DateTimeOffset now)
     {
@@ -56,14 +56,14 @@ internal sealed class HubDoor(HubSettings settings)
             caller.Connections--;
     }
 
-    /// <summary>Whether an event is due for a refusal.</summary>
+    /// <summary>Whether to publish an event for a refusal of this address.</summary>
     public bool IsNews(Caller caller, DateTimeOffset now)
     {
         lock (_lock)
             return caller.IsNews(now);
     }
 
-    /// <summary>A session floods: its id is banned, at its address alone, for anybody can take another's id.</summary>
+    /// <summary>Bans the id of a flooding session, but only at its address, because any client can claim another's id.</summary>
     /// <returns>The new bans.</returns>
     public IReadOnlyList<HubBan> OnFlood(string? address, PeerId peer, DateTimeOffset now)
     {
@@ -76,34 +76,34 @@ internal sealed class HubDoor(HubSettings settings)
         }
     }
 
-    /// <summary>Bans somebody.</summary>
+    /// <summary>Bans an address, an id, or an id at an address.</summary>
     public HubBan Ban(string? address, PeerId? peer, TimeSpan? duration, DateTimeOffset now)
     {
         lock (_lock)
             return Add(new(address, peer, now + (duration ?? _rules.Duration)), now);
     }
 
-    /// <summary>Ends bans.</summary>
-    /// <returns>Whether there was one.</returns>
+    /// <summary>Lifts the matching bans.</summary>
+    /// <returns>Whether any ban was lifted.</returns>
     public bool Unban(Func<HubBan, bool> which)
     {
         lock (_lock)
             return _bans.Remove(which) > 0;
     }
 
-    /// <summary>Ends the bans of an address, or those of an id everywhere.</summary>
-    /// <returns>Whether there was one.</returns>
+    /// <summary>Lifts the bans of an address, or those of an id at all addresses.</summary>
+    /// <returns>Whether any ban was lifted.</returns>
     public bool Unban(HubNews.Pardoned who) => Unban(ban =>
         who.Address is { } address ? ban.Address == address : who.Peer is { } peer && ban.PeerId is { } banned && banned.SameBytes(peer));
 
-    /// <summary>The bans that hold now.</summary>
+    /// <summary>The active bans.</summary>
     public IReadOnlyList<HubBan> BansAt(DateTimeOffset now)
     {
         lock (_lock)
             return _bans.At(now);
     }
 
-    /// <summary>Whether somebody is banned who was let in before.</summary>
+    /// <summary>Whether an already admitted client is now banned.</summary>
     public bool IsBanned(string? address, PeerId peer, DateTimeOffset now)
     {
         lock (_lock)
@@ -132,7 +132,7 @@ internal sealed class HubDoor(HubSettings settings)
         return refused with { IsNews = caller.IsNews(now) };
     }
 
-    // Of the address and the id together: else anybody could use up the connections of another's id.
+    // Keyed by address and id together; otherwise any client could use up the connection budget of another's id.
     private bool MayConnect((string Address, PeerId Peer) id, DateTimeOffset now)
     {
         TokenBucket bucket = _ids.TryGetValue(id, out TokenBucket known) ? known : new(_limits.ConnectsPerId, Caller.Burst(_limits.ConnectsPerId));
@@ -141,7 +141,7 @@ internal sealed class HubDoor(HubSettings settings)
         return may;
     }
 
-    // This machine's own address is that of whoever comes through a proxy or a tunnel on it that does not say for whom: they would all be out.
+    // Never ban loopback automatically: that would lock out every client behind a local proxy or tunnel that sends no forwarded headers.
     private HubBan? TryBan(string address, DateTimeOffset now) =>
         _rules.Automatic && !IsOwnMachine(address)
             ? Add(new(address, null, now + _rules.Duration), now)
@@ -160,7 +160,7 @@ internal sealed class HubDoor(HubSettings settings)
     private static Knock Refuse(Refusal reason, string text, TimeSpan? retryAfter = null) =>
         new(null, reason, $"{text}; try again later", retryAfter ?? TimeSpan.FromSeconds(1), IsNews: false, Ban: null);
 
-    // Whoever has come no more for a while is forgotten when there are twice as many as after the last time.
+    // Removes idle entries whenever the tables have doubled since the last sweep.
     private void Sweep(DateTimeOffset now)
     {
         if (_callers.Count + _ids.Count < _sweepAt)

@@ -1,10 +1,10 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>What the door says to somebody who wants to connect.</summary>
-/// <param name="Visit">It may; null: it may not.</param>
-/// <param name="Reason">Why not.</param>
-/// <param name="Text">The same for the client.</param>
-/// <param name="RetryAfter">When it may try again.</param>
-/// <param name="IsNews">Whether an event is due: not for each refusal of a flood.</param>
-/// <param name="Ban">The ban that this attempt brought about.</param>
+/// <summary>The result of checking a connection attempt against limits and bans: a lease, or the details of the refusal.</summary>
+/// <param name="Visit">The lease; null if the attempt was refused.</param>
+/// <param name="Reason">The reason for the refusal.</param>
+/// <param name="Text">The error message for the client.</param>
+/// <param name="RetryAfter">How long the client should wait before retrying.</param>
+/// <param name="IsNews">Whether to publish an event. Events are rate-limited during a flood.</param>
+/// <param name="Ban">The ban that this attempt triggered, if any.</param>
 internal readonly record struct Knock(Visit? Visit, Refusal Reason, string Text, TimeSpan RetryAfter, bool IsNews, HubBan? Ban);

@@ -1,8 +1,8 @@
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// How fast one session may send. A message always passes and is charged; the answer says how long to wait before the next
-/// one is read, so that a burst is slowed and nothing is lost.
+/// A token bucket rate limiter that can go into debt. <see cref="Charge"/> always succeeds and returns how long to wait before reading the next
+/// message, so a burst is throttled and nothing is lost.
 /// </summary>
 internal struct TokenBucket(int perSecond, int burst)
 {
@@ -18,7 +18,7 @@ internal struct TokenBucket(int perSecond, int burst)
         return _tokens >= 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(-_tokens / perSecond);
     }
 
-    /// <summary>Charges <paramref name="cost"/> only if that much is left: for what is refused and not put off.</summary>
+    /// <summary>Charges <paramref name="cost"/> only if enough tokens are left. For requests that are refused instead of delayed.</summary>
     public bool TryTake(DateTimeOffset now, int cost = 1)
     {
         Refill(now);
@@ -28,7 +28,7 @@ internal struct TokenBucket(int perSecond, int burst)
         return true;
     }
 
-    /// <summary>Whether it is as it was at first.</summary>
+    /// <summary>Whether the bucket has refilled completely.</summary>
     public bool IsFull(DateTimeOffset now)
     {
         Refill(now);

@@ -1,8 +1,8 @@
 namespace PeerPigeon.Hub;
 
-/// <summary>One connection, as it counts for its address.</summary>
-/// <param name="door">Hears of its end.</param>
-/// <param name="caller">The address; null: nobody knows it, and it has no limits.</param>
+/// <summary>Counts one open connection against the limits of its IP address, until it is released.</summary>
+/// <param name="door">The limiter that issued it.</param>
+/// <param name="caller">The state of the address; null if the address is unknown, in which case no limits apply.</param>
 internal sealed class Visit(HubDoor door, Caller? caller)
 {
     private int _ended;
@@ -13,10 +13,10 @@ internal sealed class Visit(HubDoor door, Caller? caller)
     /// <returns>How long the session has to wait.</returns>
     public TimeSpan Charge(DateTimeOffset now, int messages) => caller?.Charge(now, messages) ?? TimeSpan.Zero;
 
-    /// <summary>Whether an event is due for its refusal.</summary>
+    /// <summary>Whether to publish an event for a refusal of this connection.</summary>
     public bool IsNews(DateTimeOffset now) => caller is null || door.IsNews(caller, now);
 
-    /// <summary>The connection has ended. Again, it does nothing.</summary>
+    /// <summary>Releases the lease. Further calls do nothing.</summary>
     public void End()
     {
         if (caller is not null && Interlocked.Exchange(ref _ended, 1) == 0)

@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>One named network on the hub: who is in it, who was told of whom, and every signal between two of its members.</summary>
-/// <remarks>Nothing leaves it for another network: a target is looked up among its own members only.</remarks>
+/// <summary>Runs one named network at the hub: tracks its members, introduces them to each other and forwards the signals between them.</summary>
+/// <remarks>Signals never cross networks, because a target is looked up only among this network's members.</remarks>
 internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 {
     public static Props Props(NetworkName network, HubContext context, int seed) =>
@@ -61,7 +61,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     private void OnJoin(NetworkProtocol.Join join)
     {
-        // The hub told the session's predecessor to leave first; a repeated announce refreshes what others are told.
+        // The hub has already removed an earlier session with this id. A repeated announce updates the published data.
         if (!_members.TryGetValue(join.Session.Peer, out Member? member) || member.Session != join.Session)
         {
             member = new Member(join.Session, join.Announcement);
@@ -84,7 +84,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
                 Introduce(member, _members[id]);
         }
 
-        member.SendIntroductions();      // it is alone, and cannot wait for the others
+        member.SendIntroductions();      // the joining member has no links yet, so it does not wait for the batch
         _post.Deliver(Now);
         AwaitRound(member);
     }
@@ -106,7 +106,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         }
 
         member.ForgetEverybody();
-        member.Introductions.Clear();      // it may be in another network by now, and is to hear no more of this one
+        member.Introductions.Clear();      // it may already be in another network, and must get nothing more from this one
     }
 
     private void OnRelay(NetworkProtocol.Relay relay)
@@ -117,7 +117,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
             if (from is null || from.Session != relay.From)
                 _context.Counters.Refuse(Refusal.LeftNetwork);
             else if (!_members.TryGetValue(signal.Target, out Member? target))
-                _context.Counters.Refuse(Refusal.UnknownTarget);      // 1.1.3 says nothing either
+                _context.Counters.Refuse(Refusal.UnknownTarget);      // no error, as in 1.1.3
             else
             {
                 Acquaint(from, target);
@@ -129,7 +129,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         }
     }
 
-    // Only members that still lack partners wait for a round, each in its own time, so that no instant serves them all.
+    // Only members with too few signaling partners get top-up rounds. Each has its own deadline, which spreads the load.
     private void OnRoundDue()
     {
         DateTimeOffset now = Now;

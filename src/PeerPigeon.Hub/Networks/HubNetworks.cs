@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Who is in which network. A session is in one at a time; a network's actor lives as long as somebody is in it.</summary>
+/// <summary>Tracks the one network that each session is in. It starts a network's actor for the first member and stops it after the last.</summary>
 /// <param name="settings">How many networks and unlisted names there may be.</param>
-/// <param name="counters">Count what had to be forgotten.</param>
-/// <param name="homeCounts">Hears where each session is.</param>
+/// <param name="counters">Count evicted unlisted names.</param>
+/// <param name="homeCounts">The actor that is notified of each session's networks.</param>
 /// <param name="start">Starts the actor of a network.</param>
 internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IActorRef homeCounts, Func<NetworkName, IActorRef> start)
 {
@@ -19,13 +19,13 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     private readonly SortedSet<PeerId> _hubs = [];
     private ImmutableArray<NetworkListing>? _listed;
 
-    /// <summary>Networks with anybody in them, unlisted ones included.</summary>
+    /// <summary>The number of non-empty networks, including unlisted ones.</summary>
     public int Count => _census.Count;
 
-    /// <summary>The networks that may be named, by name.</summary>
+    /// <summary>The listed networks, sorted by name.</summary>
     public ImmutableArray<NetworkListing> Listed => _listed ??= _census.List(_unlisted.Contains);
 
-    /// <summary>Where the hubs of the federation are, by id.</summary>
+    /// <summary>The placements of the federation's hubs, sorted by id.</summary>
     public IEnumerable<Placement> Hubs => _hubs.Select(peer => _placements[peer]);
 
     public bool IsInAny(PeerId peer) => _placements.ContainsKey(peer);
@@ -34,7 +34,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     public NetworkName? VisibleOf(PeerId peer) =>
         _placements.TryGetValue(peer, out Placement? placement) && !_unlisted.Contains(placement.Active) ? placement.Active : null;
 
-    /// <summary>Puts the session where it announced itself, or tells it that there is no room.</summary>
+    /// <summary>Moves the session to the network that it announced, or sends it a refusal if a limit is reached.</summary>
     /// <returns>Whether it is now in a network that it was not in before.</returns>
     public bool Enter(HubSession session, Announcement announcement, DateTimeOffset now)
     {
@@ -69,8 +69,8 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     }
 
     /// <summary>Takes the peer out of its network, if it is in one.</summary>
-    /// <param name="peer">Who leaves.</param>
-    /// <param name="goodbye">The frame that its acquaintances get first; null when it said nothing.</param>
+    /// <param name="peer">The leaving peer.</param>
+    /// <param name="goodbye">The goodbye frame to forward to its contacts first; null if it sent none.</param>
     /// <param name="now">The time.</param>
     public void Leave(PeerId peer, ReadOnlyMemory<byte>? goodbye, DateTimeOffset now)
     {
@@ -80,13 +80,13 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         Vacate(placement, goodbye, now);
     }
 
-    /// <summary>Names that are told to nobody.</summary>
+    /// <summary>The unlisted network names.</summary>
     public IEnumerable<NetworkName> Unlisted => _unlisted.All;
 
-    /// <summary>Those of them that a session here asks to hide.</summary>
+    /// <summary>The names that a local session currently wants unlisted.</summary>
     public IEnumerable<NetworkName> AskedUnlisted => _unlisted.Asked;
 
-    /// <summary>Another process of the hub was asked to hide a name. It is remembered as if whoever asked had gone.</summary>
+    /// <summary>Unlists a name on behalf of another process. It expires as if its last requester had just left.</summary>
     public void Hide(NetworkName name, DateTimeOffset now)
     {
         if (!_unlisted.Ask(name, now))
@@ -95,7 +95,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         _listed = null;
     }
 
-    /// <summary>Lists the names again that nobody has asked to hide for long enough.</summary>
+    /// <summary>Lists names again that no session has wanted unlisted for <c>unlisted-memory</c>.</summary>
     public void Expire(DateTimeOffset now)
     {
         int unlisted = _unlisted.Count;
@@ -104,7 +104,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
             _listed = null;
     }
 
-    // The counting is not told: it hears of a move by the announce that follows.
+    // Does not notify the counts actor, which learns of a move from the announce that follows.
     private void Vacate(Placement placement, ReadOnlyMemory<byte>? goodbye, DateTimeOffset now)
     {
         Uncount(placement, now);
@@ -113,7 +113,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         if (_census.ActiveIn(placement.Active) > 0)
             return;
         _actors.Remove(placement.Active);
-        network.Tell(PoisonPill.Instance);      // after the farewell; whoever comes next gets a new one
+        network.Tell(PoisonPill.Instance);      // queued behind the Leave; the next member gets a new actor
     }
 
     private void Tally(Placement placement)

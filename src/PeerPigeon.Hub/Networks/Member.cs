@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>One session in a network, and whom it knows there. Owned by the network's actor.</summary>
+/// <summary>A session's membership in a network, with its contacts and queued introductions. Owned by the network's actor.</summary>
 internal sealed class Member(HubSession session, Announcement announcement)
 {
     private readonly List<Acquaintance> _acquaintances = [];
@@ -20,22 +20,22 @@ internal sealed class Member(HubSession session, Announcement announcement)
 
     public Announcement Announcement { get; set; } = announcement;
 
-    /// <summary>Others with whom signals went both ways.</summary>
+    /// <summary>The number of peers with which it has exchanged signals in both directions.</summary>
     public int SignalledWith { get; private set; }
 
-    /// <summary>Peers told of in further rounds since the last announce.</summary>
+    /// <summary>The number of peers introduced in top-up rounds since the last announce.</summary>
     public int ToppedUp { get; set; }
 
     public bool AwaitsTopUp { get; set; }
 
-    /// <summary>Introductions that it is yet to be sent: <see cref="IntroductionPost"/>.</summary>
+    /// <summary>The introductions that <see cref="IntroductionPost"/> has queued for it.</summary>
     public Queue<ReadOnlyMemory<byte>> Introductions { get; } = [];
 
     public int AcquaintanceCount => _acquaintances.Count;
 
     public ImmutableArray<Member> Acquaintances => [.. _acquaintances.Select(a => a.Other)];
 
-    /// <summary>Sends something that may be about whom it was introduced to: it hears of them first.</summary>
+    /// <summary>Sends a frame, after the queued introductions, because it may refer to one of those peers.</summary>
     public void Send(ReadOnlyMemory<byte> frame)
     {
         SendIntroductions();
@@ -50,8 +50,8 @@ internal sealed class Member(HubSession session, Announcement announcement)
 
     public bool Knows(PeerId peer) => _acquaintances.Exists(a => a.Other.Peer == peer);
 
-    /// <summary>Both were told of each other, or one signalled to the other.</summary>
-    /// <returns>Members that had to be forgotten: zero, one or two times an oldest acquaintance of either.</returns>
+    /// <summary>Makes two members contacts, after an introduction or a signal between them.</summary>
+    /// <returns>The number of oldest contacts that were evicted to make room: zero, one or two.</returns>
     public static int Acquaint(Member left, Member right, int capacity)
     {
         if (left.Find(right) is not null)
@@ -62,7 +62,7 @@ internal sealed class Member(HubSession session, Announcement announcement)
         return forgotten;
     }
 
-    /// <summary>This member has signalled to <paramref name="target"/>, whom it knows.</summary>
+    /// <summary>Records that this member sent a signal to its contact <paramref name="target"/>.</summary>
     public void SignalledTo(Member target)
     {
         if (Find(target) is not { Sent: false } mine)
@@ -95,7 +95,7 @@ internal sealed class Member(HubSession session, Announcement announcement)
 
     private Acquaintance? Find(Member other)
     {
-        // From the back: who talks now was most likely met last.
+        // Search from the end, because the newest contact is the most likely to be signaling.
         for (int i = _acquaintances.Count - 1; i >= 0; i--)
         {
             if (_acquaintances[i].Other == other)

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>How many peers each network has, at home and away. A name lives as long as anybody is counted in it.</summary>
+/// <summary>Counts the peers of each network, at home and away, for listings and limits. A network is removed when its counts reach zero.</summary>
 internal sealed class NetworkCensus
 {
     private readonly Dictionary<NetworkName, NetworkListing> _networks = [];
@@ -18,11 +18,11 @@ internal sealed class NetworkCensus
 
     public void Leave(NetworkName active, NetworkName home) => Move(active, home, -1);
 
-    /// <summary>Everything that may be listed, by name.</summary>
+    /// <summary>The listed networks, sorted by name.</summary>
     public ImmutableArray<NetworkListing> List(Func<NetworkName, bool> isUnlisted) =>
         [.. _networks.Values.Where(network => !isUnlisted(network.Name)).OrderBy(network => network.Name)];
 
-    /// <summary>What several processes of one hub have together. A name that one of them hides is hidden.</summary>
+    /// <summary>Adds up the listings of several processes. A name that is unlisted at any of them is left out.</summary>
     public static ImmutableArray<NetworkListing> Sum(IReadOnlyList<HubNews.Networks> processes)
     {
         HashSet<NetworkName> unlisted = [.. processes.SelectMany(process => process.Unlisted)];

@@ -2,28 +2,33 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What a network is told: by the hub, who is a member; by its members' sessions, what to relay.</summary>
+/// <summary>The messages of a network's actor: joins and leaves from the hub actor, and signals to forward from session actors.</summary>
 internal static class NetworkProtocol
 {
     public sealed record Join(HubSession Session, Announcement Announcement)
     {
-        /// <summary>It was a member before, of an actor that is gone. It knows others already, and is introduced to few at a time.</summary>
+        /// <summary>
+        /// Whether an existing member is being registered again, as after an actor restart. It gets only top-up rounds, not the initial sample.
+        /// </summary>
         public bool IsAgain { get; init; }
     }
 
-    /// <param name="Session">Who leaves; a session that is no member is ignored.</param>
-    /// <param name="Goodbye">The frame that its acquaintances get first; null when it said nothing.</param>
+    /// <summary>Removes a member from the network.</summary>
+    /// <param name="Session">The leaving session; ignored if it is not a member.</param>
+    /// <param name="Goodbye">The goodbye frame to forward to its contacts first; null if it sent none.</param>
     public sealed record Leave(HubSession Session, ReadOnlyMemory<byte>? Goodbye);
 
-    /// <param name="Target">Whom it is for.</param>
+    /// <summary>One signal to forward.</summary>
+    /// <param name="Target">The recipient.</param>
     /// <param name="Frame">The frame as the target gets it.</param>
     public readonly record struct Signal(PeerId Target, ReadOnlyMemory<byte> Frame);
 
-    /// <param name="From">Whose signals they are.</param>
-    /// <param name="Signals">What it said in one go, in its order.</param>
+    /// <summary>A batch of signals to forward.</summary>
+    /// <param name="From">The sending session.</param>
+    /// <param name="Signals">The signals, in the order received.</param>
     public sealed record Relay(HubSession From, List<Signal> Signals)
     {
-        /// <summary>Called with a signal's target when it was sent there; null: nobody wants to know.</summary>
+        /// <summary>An optional callback, called with the target's session after each signal is sent.</summary>
         public Action<HubSession>? Sent { get; init; }
     }
 }

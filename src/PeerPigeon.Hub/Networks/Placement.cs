@@ -3,11 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Where a session is.</summary>
-/// <param name="Session">Whose place it is.</param>
-/// <param name="Announcement">What it said last.</param>
-/// <param name="Home">The network under which it is counted as at home.</param>
-/// <param name="AnnouncedAt">When it said so.</param>
+/// <summary>A session's active network and home network, according to its latest announce.</summary>
+/// <param name="Session">The session.</param>
+/// <param name="Announcement">Its latest announce.</param>
+/// <param name="Home">The network that is counted as its home.</param>
+/// <param name="AnnouncedAt">The time of that announce.</param>
 internal sealed record Placement(HubSession Session, Announcement Announcement, NetworkName Home, DateTimeOffset AnnouncedAt)
 {
     /// <summary>The network that it is in.</summary>

@@ -7,13 +7,13 @@ namespace PeerPigeon.Hub;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubSocket
 {
-    /// <summary>Where the client is, for logs; null when unknown.</summary>
+    /// <summary>The client's IP address; null when unknown.</summary>
     string? RemoteAddress { get; }
 
     /// <summary>Bytes accepted and not yet handed to the network.</summary>
     long PendingBytes { get; }
 
-    /// <summary>Queues one text message; nobody writes to the bytes afterwards.</summary>
+    /// <summary>Queues one text message. The caller must not modify the bytes afterwards.</summary>
     /// <returns><see cref="SendOutcome.Full"/> when the client reads too slowly; the hub then drops it.</returns>
     SendOutcome TrySend(ReadOnlyMemory<byte> utf8);
 
@@ -26,7 +26,7 @@ public interface IHubSocket
     void Close(int code, string reason);
 }
 
-/// <summary>What a socket's reader reports to. Calls come one at a time.</summary>
+/// <summary>Receives the messages and events of one client's socket from its reader. Calls must not overlap.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IHubSession
 {
@@ -43,8 +43,8 @@ public interface IHubSession
     /// <summary>A message did not arrive whole in time; the socket closes.</summary>
     void OnTooSlow();
 
-    /// <summary>The socket is gone, whoever ended it. Exactly once, after the last message.</summary>
+    /// <summary>The socket was closed by either side. Called exactly once, after the last message.</summary>
     /// <param name="code">The close code, or null without a close frame.</param>
-    /// <param name="reason">The close reason; the client may have chosen the words.</param>
+    /// <param name="reason">The close reason, which may be text from the client.</param>
     void OnClosed(int? code, string reason);
 }

@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What the hub's admission decides about a relay connection after its upgrade.</summary>
+/// <summary>The admission and ban checks that apply to a relay connection after its WebSocket upgrade.</summary>
 /// <param name="AdmitAsync">Whether the client may enter a network.</param>
 /// <param name="Revoked">Why the client may no longer use the hub; null while it may.</param>
 /// <param name="HelloTimeout">How long the client may take to name its network.</param>
@@ -21,7 +21,7 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
     private const int MaxChannels = 256;
     private const int PolicyViolation = 1008;
 
-    // What a frame is charged at least, since small ones cost more processor time than bandwidth. A bind is sent to every process of a cluster.
+    // The minimum charge per frame, because small frames cost more CPU than bandwidth. A bind is sent to every process of a cluster.
     private const int LeastCost = 256;
     private const int BindCost = 4096;
 
@@ -68,7 +68,7 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
 
     private async Task HandleAsync(Task previous, ReadOnlyMemory<byte> frame, bool isBinary)
     {
-        // A socket that is being cut no longer waits for its window.
+        // A socket that is being aborted ignores its receive window, so frames could overlap.
         await previous;
         RelayFrameType type = isBinary ? RelayFrame.TypeOf(frame.Span) : RelayFrameType.Invalid;
         if (Volatile.Read(ref _isClosed) == 0)

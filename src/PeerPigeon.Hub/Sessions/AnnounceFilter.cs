@@ -5,18 +5,18 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Makes the data of <c>peer-discovered</c> from announce data: what only the hub needs is left out, unknown members stay as
-/// they are, and what the hub knows better comes last, where it wins in every parser.
+/// Converts announce data to the data of <c>peer-discovered</c>. It removes the fields that only the hub needs and keeps unknown ones. The hub's own
+/// fields come last, where they win in every JSON parser.
 /// </summary>
 internal static class AnnounceFilter
 {
-    // It was checked when it came; the hub's own members make it a little longer.
+    // The data was validated on arrival, and the hub's fields make it slightly longer.
     private static readonly ProtocolLimits Checked = ProtocolLimits.Default with
     {
         MaxDepth = ProtocolLimits.DeepestNesting, MaxMessageBytes = int.MaxValue
     };
 
-    // Others read so many members of one object; two are the hub's.
+    // Peers limit the number of fields in an object, and the hub adds two.
     private static readonly int MostMembers = ProtocolLimits.Default.MaxMembers - 2;
 
     public static RawJson Publish(RawJson announced, PeerId peer, bool isHub)
@@ -31,7 +31,7 @@ internal static class AnnounceFilter
             var kept = 0;
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {
-                // A name written with escapes could stand for one that is left out; nobody has a reason to write one.
+                // An escaped name could disguise a private field, and has no legitimate use.
                 bool keep = !reader.ValueIsEscaped && !IsPrivate(reader.ValueSpan);
                 var start = (int)reader.TokenStartIndex;
                 reader.Read();

@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Which announces are taken, and what of them others are told. Pure.</summary>
+/// <summary>Validates an announce message and converts it to an <see cref="Announcement"/>. It has no side effects.</summary>
 internal static class AnnounceRules
 {
-    // As long as any timestamp until the year 2286.
+    // A placeholder with as many digits as any timestamp before the year 2286.
     private const long AnyTime = 9_999_999_999_999;
 
     public static bool TryAccept(

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What is to be done with a message of a client.</summary>
+/// <summary>The action that a session takes for a client's message.</summary>
 internal enum FrameAction
 {
     Ignore,
@@ -16,17 +16,17 @@ internal enum FrameAction
 
 /// <summary>The decision about one message.</summary>
 /// <param name="Action">What to do.</param>
-/// <param name="Reason">Why not, when refused.</param>
-/// <param name="Error">What the client is told, when refused; null where 1.1.3 says nothing either.</param>
+/// <param name="Reason">The reason for a refusal.</param>
+/// <param name="Error">The error to send for a refusal; null where 1.1.3 sends none either.</param>
 internal readonly record struct FrameVerdict(FrameAction Action, Refusal Reason = default, string? Error = null);
 
 /// <summary>
-/// Who may say what. The session's own id and its own announced network are what counts; whatever a message claims besides
-/// must agree with them. Pure.
+/// Decides whether to handle, ignore or refuse a client's message. The sender and network in a message must match the session's own id and announced
+/// network. It has no side effects.
 /// </summary>
 internal static class FrameRules
 {
-    /// <param name="message">What came.</param>
+    /// <param name="message">The received message.</param>
     /// <param name="self">The session's id.</param>
     /// <param name="network">The network that it is in; null before it announced and after its goodbye.</param>
     /// <param name="announced">Every name that it has announced.</param>
@@ -65,11 +65,11 @@ internal static class FrameRules
             && !(id.TryGetString(out string? text) && PeerId.TryParse(text, out PeerId named) && named == self))
             return Refuse(Refusal.ForgedId, $"goodbye for another id than this session's {self}; a session speaks for itself alone");
         if (network is not { } own)
-            return new(FrameAction.Ignore);      // pages say goodbye up to three times
+            return new(FrameAction.Ignore);      // legacy peers send goodbye up to three times
         return message.Network is { } given && given != own ? Foreign(given, announced) : new(FrameAction.Goodbye);
     }
 
-    // A candidate may still be under way when its sender moves on; that is no forgery.
+    // An ICE candidate may still be in flight when its sender changes network, which is not a forgery.
     private static FrameVerdict Foreign(NetworkName named, IReadOnlyList<NetworkName> announced) => announced.Contains(named)
         ? Refuse(Refusal.LeftNetwork, error: null)
         : Refuse(Refusal.ForgedNetwork, "networkName is not a network that this session has announced; announce it first");

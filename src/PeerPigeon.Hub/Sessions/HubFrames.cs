@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What the hub itself says to clients (docs/wire-protocol.md, "Messages between peer and hub"), encoded.</summary>
+/// <summary>Encodes the messages that the hub sends to clients (docs/wire-protocol.md, "Messages between peer and hub").</summary>
 internal static class HubFrames
 {
     public static string Unroutable(string type) =>
@@ -29,7 +29,7 @@ internal static class HubFrames
 
     public static byte[] Challenge(string nonce, long now) => Encode(SignalKind.Challenge, new ChallengeData(nonce).ToJson(), now);
 
-    /// <summary>1.1.3's members, plus the reason for programs, plus the network without which 1.1.3's clients would drop it.</summary>
+    /// <summary>An error with 1.1.3's fields, a machine-readable reason, and the network, without which legacy clients would drop it.</summary>
     public static byte[] Error(Refusal reason, string text, NetworkName? network, long now) =>
         SignalCodec.Encode(SignalMessage.Create(SignalKind.Error) with
     {
@@ -39,7 +39,7 @@ internal static class HubFrames
         Error = text,
     });
 
-    /// <summary>A client's message as others get it: sender and network are the session's, the clock is ours, the rest is as it came.</summary>
+    /// <summary>A client's message for forwarding. The hub sets its sender, network and timestamp.</summary>
     public static byte[] Relay(SignalMessage message, PeerId from, NetworkName network, long now) => SignalCodec.Encode(message with
     {
         From = from,

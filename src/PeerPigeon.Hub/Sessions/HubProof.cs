@@ -5,17 +5,19 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>How a hub proves to another that it belongs to the same federation: member <c>hubProof</c> of its announce data.</summary>
+/// <summary>
+/// Computes and verifies the <c>hubProof</c> field of announce data, with which a hub proves that it belongs to the same federation.
+/// </summary>
 public static class HubProof
 {
     /// <summary>HMAC-SHA256 over <c>peerpigeon-hub:{epoch}:{peerId}</c>, base64url without padding.</summary>
-    /// <param name="secret">The setting <c>peerpigeon.hub.secret</c>, as UTF-8 the HMAC's key.</param>
-    /// <param name="epoch">The receiving hub's epoch, from its <c>connected</c>: an old proof is worth nothing after a restart.</param>
+    /// <param name="secret">The setting <c>peerpigeon.hub.secret</c>, whose UTF-8 bytes are the HMAC key.</param>
+    /// <param name="epoch">The receiving hub's epoch, from its <c>connected</c> message. A restart therefore invalidates old proofs.</param>
     /// <param name="peer">The id under which the hub connects.</param>
     public static string Compute(string secret, string epoch, PeerId peer) =>
         Base64Url.EncodeToString(HMACSHA256.HashData(Encoding.UTF8.GetBytes(secret), Encoding.UTF8.GetBytes($"peerpigeon-hub:{epoch}:{peer}")));
 
-    /// <summary>Compares in constant time; an empty secret proves nothing.</summary>
+    /// <summary>Verifies a proof in constant time. Always false if the secret is empty.</summary>
     public static bool Holds(string? proof, string secret, string epoch, PeerId peer)
     {
         ArgumentNullException.ThrowIfNull(secret);

@@ -5,8 +5,8 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// One socket's life on the hub, and its identity: whatever is kept or cleaned up for a session is bound to this object and
-/// never to the peer id, which a later socket may use again. The reader's thread and the actors meet here.
+/// The state of one client socket, shared by the socket's reader and the hub's actors. Session state and cleanup are tied to this object, never to
+/// the peer id, which a later socket may reuse.
 /// </summary>
 internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSession
 {
@@ -26,30 +26,30 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     /// <summary>Read at the start: the web server reuses a request's context once its connection has ended.</summary>
     public string? RemoteAddress { get; } = socket.RemoteAddress;
 
-    /// <summary>Tells it from others with its id, where only a number can be sent.</summary>
+    /// <summary>Distinguishes sessions with the same id in messages between processes.</summary>
     public long Number { get; init; }
 
-    /// <summary>Its socket is at another process of this hub. Here it only waits for an id that is in use.</summary>
+    /// <summary>Whether this is a placeholder for a session whose socket is at another process of the hub.</summary>
     public bool IsGuest { get; init; }
 
     /// <summary>Its actor is gone, or it never had one.</summary>
     public bool IsOver => Volatile.Read(ref _finished);
 
-    /// <summary>The client has closed its socket. Known here at once; the hub hears of it later, from the session's actor.</summary>
+    /// <summary>Whether the client has closed its socket. Set at once, before the session actor notifies the hub actor.</summary>
     public bool HasHungUp => Volatile.Read(ref _hasHungUp);
 
-    /// <summary>The id of the query; set by the hub before any actor sees the session.</summary>
+    /// <summary>The peer id from the query string; set by the hub before any other actor sees the session.</summary>
     public PeerId Peer { get; set; }
 
-    /// <summary>With what it asks to enter networks; null: each is open to it.</summary>
+    /// <summary>The ticket for entering networks; null if all are open.</summary>
     public HubPass? Pass { get; init; }
 
-    /// <summary>How it counts for its address; null: not at all.</summary>
+    /// <summary>The lease that counts the connection against its address; null if it is not counted.</summary>
     public Visit? Visit { get; init; }
 
     public IActorRef Actor => _actor ?? throw new InvalidOperationException($"session of {Peer} has no actor yet");
 
-    /// <summary>How many more messages the reader may gather before it has to hand them over.</summary>
+    /// <summary>How many more messages the reader may batch before it must pass them on.</summary>
     public int Room => Volatile.Read(ref _paused) ? 0 : unhandledLimit - Volatile.Read(ref _unhandled);
 
     public ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary)
@@ -58,7 +58,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         return MayReadAsync();
     }
 
-    /// <summary>Messages arrived together. The list and its arrays are the session's from now on.</summary>
+    /// <summary>Passes on a batch of received messages. The session takes ownership of the list and its arrays.</summary>
     public void OnMessages(List<byte[]> messages)
     {
         Interlocked.Add(ref _unhandled, messages.Count);
@@ -80,7 +80,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
 
     public void OnTooSlow() => Post(SessionProtocol.TooSlow.Instance);
 
-    /// <summary>Nothing more will arrive. Called before the close is answered: a client that has the answer may come again at once.</summary>
+    /// <summary>The client has closed its side. Called before the close frame is answered, because the client may then reconnect at once.</summary>
     public void OnHungUp()
     {
         Volatile.Write(ref _hasHungUp, true);
@@ -110,7 +110,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
             Post(SessionProtocol.Overrun.Instance);
     }
 
-    /// <summary>Gives the session its actor, and the actor what arrived meanwhile.</summary>
+    /// <summary>Attaches the session's actor, and sends it the messages buffered so far.</summary>
     public void Attach(IActorRef actor)
     {
         lock (_attaching)
@@ -122,7 +122,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         }
     }
 
-    /// <summary>Closes a socket that gets no actor; what arrives on it goes nowhere.</summary>
+    /// <summary>Closes a socket that gets no actor, and discards its messages.</summary>
     public void Refuse(int code, string reason)
     {
         lock (_attaching)
@@ -131,7 +131,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         Socket.Close(code, reason);
     }
 
-    /// <summary>So many messages are done with: the reader may go on, unless paused.</summary>
+    /// <summary>Marks messages as handled, so that the reader may continue unless it is paused.</summary>
     public void Handled(int messages = 1)
     {
         Interlocked.Add(ref _unhandled, -messages);
@@ -148,7 +148,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         WakeReader();
     }
 
-    /// <summary>The actor is gone: nothing is taken any more, and a waiting reader goes on to see its socket close.</summary>
+    /// <summary>Called when the actor has stopped. Further messages are discarded, and a waiting reader is released to observe the close.</summary>
     public void Finish()
     {
         Volatile.Write(ref _finished, true);
@@ -158,7 +158,7 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     private bool HasFewer(int messages) =>
         Volatile.Read(ref _finished) || (!Volatile.Read(ref _paused) && Volatile.Read(ref _unhandled) < messages);
 
-    // The waiter is stored before the condition is looked at again, so that a wake-up in between is not lost. WakeReader sees to the order.
+    // The waiter is stored before the condition is checked again, so that no wake-up is lost. WakeReader enforces that order.
     private Task WaitAsync()
     {
         TaskCompletionSource reader = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -167,9 +167,9 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         return reader.Task;
     }
 
-    // A reader that stopped is woken when half is done with: waking it for each message would cost more than handling one.
-    // The reader has just stored itself, others what it waits for; each then looks at what the other stored. Without the barrier both may look
-    // before their own store is seen, and nobody wakes the reader.
+    // A waiting reader resumes once half of the messages are handled, because waking it for each would cost more than handling one.
+    // The reader stores its waiter, other threads store the state that it waits for, and each then reads the other's value. Without the barrier both
+    // could read before their own store is visible, and the wake-up would be lost.
     private void WakeReader()
     {
         Interlocked.MemoryBarrier();

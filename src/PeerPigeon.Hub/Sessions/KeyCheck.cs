@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Whether the answer to a challenge shows the key behind an id.</summary>
+/// <summary>Verifies that the response to a challenge is signed with the key behind a peer id.</summary>
 internal static class KeyCheck
 {
     public static bool Holds(ISignatureVerifier verifier, RawJson data, string nonce, PeerId peer) =>

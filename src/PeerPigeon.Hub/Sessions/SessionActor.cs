@@ -5,14 +5,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// One client: reads its messages in order and judges them by its own id and network. Untyped, because ten thousand of them idle in one process and a
-/// table of handlers each would be most of their size.
+/// Handles one client's messages in order, validating them against its id and network, and enforces its rate limit and keep-alive. It is an
+/// <c>UntypedActor</c> because, with ten thousand idle sessions in a process, per-actor handler tables would dominate their memory.
 /// </summary>
 internal sealed class SessionActor : UntypedActor
 {
     public static Props Props(HubSession session, HubContext context) => Akka.Actor.Props.Create<SessionActor>(session, context);
 
-    // Waiting: the id is not yet ours. Entering: an announce is with the hub. Messages keep their order by waiting in both.
+    // Waiting: the id is not granted yet. Entering: an announce is being processed. In both phases messages are queued, to keep their order.
     private enum Phase
     {
         Waiting,
@@ -128,7 +128,7 @@ internal sealed class SessionActor : UntypedActor
             _held = null;
     }
 
-    // False when the message has to wait.
+    // Returns false if the message must be queued.
     private bool TryHandle(byte[] utf8, DateTimeOffset now)
     {
         if (_phase != Phase.Open)
@@ -140,7 +140,7 @@ internal sealed class SessionActor : UntypedActor
         return true;
     }
 
-    // One message to the network for all that came together: handing over costs as much as the work on a signal.
+    // Sends a batch of signals as one actor message, because sending one costs as much as processing a signal.
     private void PassSignalsOn()
     {
         if (_signals is not null)
@@ -168,7 +168,7 @@ internal sealed class SessionActor : UntypedActor
     private void Obey(FrameVerdict verdict, SignalMessage message, DateTimeOffset now)
     {
         if (verdict.Action != FrameAction.Relay)
-            PassSignalsOn();      // they were said before it, and to the network that it may leave
+            PassSignalsOn();      // they precede this message, which may leave their network
         switch (verdict.Action)
         {
             case FrameAction.Relay:
@@ -198,8 +198,8 @@ internal sealed class SessionActor : UntypedActor
         }
     }
 
-    // With sender, network and time it is longer than it came, and others close a connection
-    // over what breaks a bound. So whoever said too much hears of it.
+    // Adding sender, network and timestamp makes the message longer, and recipients close a connection that exceeds a limit. So the message is
+    // checked again, and its sender gets the error.
     private bool TryMakeRelayed(SignalMessage message, DateTimeOffset now, [NotNullWhen(true)] out byte[]? frame)
     {
         frame = HubFrames.Relay(message, _session.Peer, _network!.Value, now.ToUnixTimeMilliseconds());
@@ -225,7 +225,7 @@ internal sealed class SessionActor : UntypedActor
         }
 
         _phase = Phase.Entering;
-        // Whoever is counted at home somewhere hears of its members, and so has to be let in there too.
+        // The home network needs admission too, because its counts reveal member ids.
         if (_session.Pass is { } pass && Foreign(_entering) is [_, ..] networks)
             _ = pass.AskAsync(_entering, networks, Self);
         else
@@ -240,7 +240,7 @@ internal sealed class SessionActor : UntypedActor
         if (judged.Verdict.IsAdmitted)
             _hub.Tell(new HubProtocol.Enter(_session, judged.Announcement));
         else if (_context.Settings.IsForNewcomers)
-            Drop(Refusal.NetworkNotAdmitted, 1008, judged.Verdict.Reason);      // it has nothing else to do here, and may know another hub
+            Drop(Refusal.NetworkNotAdmitted, 1008, judged.Verdict.Reason);      // this hub serves no other network, and the client may know another hub
         else
             OnEntryRefused(new(Refusal.NetworkNotAdmitted, judged.Verdict.Reason));
     }
@@ -264,7 +264,7 @@ internal sealed class SessionActor : UntypedActor
         Open();
     }
 
-    // True when the message was a proof and is done with.
+    // Returns true if the message was a key proof and has been handled.
     private bool TryProve(byte[] utf8)
     {
         if (_nonce is null || !SignalCodec.TryDecode(utf8, _context.Limits, out SignalMessage? message, out _) || message.Kind != SignalKind.Proof)
@@ -285,7 +285,7 @@ internal sealed class SessionActor : UntypedActor
             return;
         }
 
-        // While its socket is not read, nothing can arrive, and silence is ours.
+        // A paused socket is not read, so its silence is not a missed ping.
         _misses = _session.TakeActivity() || _resumeAt is not null ? 0 : _misses + 1;
         if (_misses > _context.Settings.KeepAliveMisses)
             Drop(Refusal.Unresponsive, 1008, $"No answer to {_context.Settings.KeepAliveMisses} pings");
@@ -328,8 +328,8 @@ internal sealed class SessionActor : UntypedActor
         _session.LetOn();
     }
 
-    // Not IWithTimers: its table would cost every idle session, and few sessions ever pause. One Resume is on its way at most,
-    // for at most a pause, also to a session that has ended.
+    // Not IWithTimers: its table would cost memory in every idle session, and few sessions ever pause. At most one Resume is pending, for at most one
+    // pause, even if the session has ended.
 #pragma warning disable AK1004
     private void ResumeAfter(TimeSpan wait) => Context.System.Scheduler.ScheduleTellOnce(wait, Self, SessionProtocol.Resume.Instance, Self);
 #pragma warning restore AK1004

@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>What a session is told: by its socket's reader, by the hub, by its network.</summary>
+/// <summary>The messages of <see cref="SessionActor"/>, from its socket's reader, the hub actor and its network's actor.</summary>
 internal static class SessionProtocol
 {
     // from the reader
@@ -23,13 +23,13 @@ internal static class SessionProtocol
     }
 
     // from the hub
-    /// <summary>The id is this session's; it is told so.</summary>
+    /// <summary>The session owns its id, and sends <c>connected</c> to the client.</summary>
     public sealed record Accept
     {
         public static readonly Accept Instance = new();
     }
 
-    /// <summary>The id is in use; whoever holds its key may prove it.</summary>
+    /// <summary>The id is in use. The session challenges the client to prove that it holds the id's key.</summary>
     public sealed record Contest(string Nonce);
 
     public sealed record Entered(NetworkName Network, IActorRef Actor);
@@ -43,13 +43,13 @@ internal static class SessionProtocol
 
     public sealed record End(int Code, string Reason);
 
-    // from whoever sends to the client, and from the session to itself
+    // from any actor that sends to the client, and from the session to itself
     public sealed record Overrun
     {
         public static readonly Overrun Instance = new();
     }
 
-    /// <summary>Whether the networks of an announcement let the session in.</summary>
+    /// <summary>The result of the admission check for the networks of an announcement.</summary>
     public sealed record Judged(Announcement Announcement, HubVerdict Verdict);
 
     public sealed record Resume

@@ -3,17 +3,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The bounds in <c>peerpigeon.hub.limits</c>; <c>reference.conf</c> says what each one does.</summary>
+/// <summary>The limits in <c>peerpigeon.hub.limits</c>; <c>reference.conf</c> explains each value.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubLimits
 {
     /// <summary>Open sessions.</summary>
     public required int Connections { get; init; }
 
-    /// <summary>Second sockets waiting for take-over, in all.</summary>
+    /// <summary>Sockets that wait to take over an id in use, in total.</summary>
     public required int HeldConnections { get; init; }
 
-    /// <summary>Second sockets waiting for take-over, for one id.</summary>
+    /// <summary>Sockets that wait to take over an id in use, per id.</summary>
     public required int HeldPerId { get; init; }
 
     /// <summary>Bytes of one message.</summary>
@@ -22,7 +22,7 @@ public sealed record HubLimits
     /// <summary>Messages per second from one session.</summary>
     public required int MessagesPerSecond { get; init; }
 
-    /// <summary>Messages at once from one session after a pause.</summary>
+    /// <summary>The burst size for messages from one session.</summary>
     public required int MessageBurst { get; init; }
 
     /// <summary>Messages of one session read and not yet handled.</summary>
@@ -49,16 +49,16 @@ public sealed record HubLimits
     /// <summary>Open connections of one address.</summary>
     public int ConnectionsPerAddress { get; init; } = 5_000;
 
-    /// <summary>New connections a second from one address; ten times as many at once after a pause.</summary>
+    /// <summary>New connections per second from one address, with bursts of ten times as many.</summary>
     public int ConnectsPerAddress { get; init; } = 500;
 
-    /// <summary>New connections a second of one id at one address; ten times as many at once after a pause.</summary>
+    /// <summary>New connections per second for one id at one address, with bursts of ten times as many.</summary>
     public int ConnectsPerId { get; init; } = 10;
 
-    /// <summary>Messages a second from one address; ten times as many at once after a pause.</summary>
+    /// <summary>Messages per second from one address, with bursts of ten times as many.</summary>
     public int MessagesPerAddress { get; init; } = 20_000;
 
-    /// <summary>Whether the limits for one address hold for the hub's own machine too.</summary>
+    /// <summary>Whether the per-address limits also apply to loopback addresses.</summary>
     public bool OwnMachine { get; init; }
 
     /// <summary>Peers in one network.</summary>
@@ -73,10 +73,10 @@ public sealed record HubLimits
     /// <summary>Nesting of JSON.</summary>
     public required int JsonDepth { get; init; }
 
-    /// <summary>What the codec is told.</summary>
+    /// <summary>The limits for the codec.</summary>
     public ProtocolLimits Protocol => ProtocolLimits.Default with { MaxMessageBytes = MessageBytes, MaxDepth = JsonDepth };
 
-    /// <summary>The same without bounds for one address.</summary>
+    /// <summary>These limits without the per-address ones.</summary>
     internal HubLimits Boundless => this with
     {
         ConnectionsPerAddress = int.MaxValue, ConnectsPerAddress = int.MaxValue, MessagesPerAddress = int.MaxValue,

@@ -4,7 +4,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>The section <c>peerpigeon.hub</c>, read once and checked; <c>reference.conf</c> says what each value does.</summary>
+/// <summary>The validated settings of the section <c>peerpigeon.hub</c>; <c>reference.conf</c> explains each value.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubSettings
 {
@@ -29,31 +29,31 @@ public sealed record HubSettings
     /// <summary>How long an orderly stop waits for clients to close.</summary>
     public required TimeSpan StopWait { get; init; }
 
-    /// <summary>How long a name stays unlisted after its last asker has gone.</summary>
+    /// <summary>How long a name stays unlisted after the last session that requested it has left.</summary>
     public required TimeSpan UnlistedMemory { get; init; }
 
-    /// <summary>How often at most the counts of a network with more than eight peers are sent to its members.</summary>
+    /// <summary>The minimum time between pushes of counts to the members of a network with more than eight peers.</summary>
     public required TimeSpan CountsInterval { get; init; }
 
-    /// <summary>Hubs of PeerPigeon 1.1.3 whose clients are to meet those of this hub.</summary>
+    /// <summary>PeerPigeon 1.1.3 hubs to connect to, so that their clients and this hub's can find each other.</summary>
     public IReadOnlyList<Uri> ForeignHubs { get; init; } = [];
 
     /// <summary>How long an <see cref="IHubAdmission"/> may take to decide.</summary>
     public TimeSpan AdmissionWait { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Whether this is the hub of a member, for newcomers of its network. It tells them so (<see cref="Protocol.Capabilities.Newcomers"/>), and
-    /// ends the session of whoever wants to enter a network that is not open to it.
+    /// Whether this hub is run by a member, for newcomers to its network. It then advertises <see cref="Protocol.Capabilities.Newcomers"/>, and
+    /// closes any session that is refused admission to a network.
     /// </summary>
     public bool IsForNewcomers { get; init; }
 
-    /// <summary>Who is told of whom.</summary>
+    /// <summary>How peers are introduced to each other.</summary>
     public required IntroductionRules Introductions { get; init; }
 
-    /// <summary>The bounds.</summary>
+    /// <summary>The limits on connections, messages and networks.</summary>
     public required HubLimits Limits { get; init; }
 
-    /// <summary>Who is refused for a while.</summary>
+    /// <summary>The ban settings.</summary>
     public BanRules Bans { get; init; } = new();
 
     /// <summary>Null: the hub does not answer STUN.</summary>
@@ -69,7 +69,7 @@ public sealed record HubSettings
     public static string Version { get; } =
         typeof(HubSettings).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
 
-    /// <summary>The settings as shipped.</summary>
+    /// <summary>The default settings.</summary>
     public static HubSettings Default { get; } = From(ConfigurationFactory.Empty);
 
     /// <summary>Reads the section from a whole configuration; what it leaves out comes from <c>reference.conf</c>.</summary>

@@ -3,14 +3,16 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Who is told of whom: <c>peerpigeon.hub.introductions</c>; <c>reference.conf</c> says what each value does.</summary>
-/// <param name="Sample">Peers that a newcomer is told of.</param>
+/// <summary>
+/// The settings for introducing peers to each other, <c>peerpigeon.hub.introductions</c>; <c>reference.conf</c> explains each value.
+/// </summary>
+/// <param name="Sample">The number of peers introduced to a joining peer.</param>
 /// <param name="Closest">How many of those are the closest by XOR distance.</param>
 /// <param name="TopUp">Random introductions per further round.</param>
 /// <param name="TopUpInterval">Time between rounds.</param>
-/// <param name="Enough">Others with whom a session must have signalled, both ways, for the rounds to end.</param>
-/// <param name="TopUpLimit">Peers told of in rounds, per announce.</param>
-/// <param name="Contacts">Peers that one session is remembered to know.</param>
+/// <param name="Enough">The rounds end when a session has exchanged signals in both directions with this many peers.</param>
+/// <param name="TopUpLimit">The maximum number of peers introduced in rounds, per announce.</param>
+/// <param name="Contacts">The maximum number of contacts tracked per session.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IntroductionRules(int Sample, int Closest, int TopUp, TimeSpan TopUpInterval, int Enough, int TopUpLimit, int Contacts)
 {

@@ -4,7 +4,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub;
 
-/// <summary>Reads one value and says which bound it breaks.</summary>
+/// <summary>Reads single settings, and throws an exception that names the allowed range if a value is outside it.</summary>
 internal static class Read
 {
     public static readonly TimeSpan LongestTime = TimeSpan.FromDays(400);

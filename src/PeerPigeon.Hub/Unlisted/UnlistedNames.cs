@@ -3,11 +3,11 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>
-/// Which network names are told to nobody. A name is unlisted while a session asks for it and for some time after the last one
-/// has gone, so that a peer that comes later without asking does not give the name away. "global" is always listed.
+/// The network names that are kept out of listings. A name is unlisted while a session requests it and for some time afterwards, so that a later peer
+/// that does not request it cannot reveal the name. "global" is always listed.
 /// </summary>
-/// <param name="memory">How long a name is remembered without askers.</param>
-/// <param name="capacity">Names remembered at once.</param>
+/// <param name="memory">How long a name stays unlisted after its last requester has left.</param>
+/// <param name="capacity">The maximum number of names.</param>
 internal sealed class UnlistedNames(TimeSpan memory, int capacity)
 {
     private readonly Dictionary<NetworkName, Entry> _names = [];
@@ -24,12 +24,12 @@ internal sealed class UnlistedNames(TimeSpan memory, int capacity)
     /// <summary>The names.</summary>
     public IEnumerable<NetworkName> All => _names.Keys;
 
-    /// <summary>Those that a session asks for now.</summary>
+    /// <summary>The names that a session currently wants unlisted.</summary>
     public IEnumerable<NetworkName> Asked => _names.Where(name => name.Value.Askers > 0).Select(name => name.Key);
 
     public bool Contains(NetworkName name) => _names.ContainsKey(name);
 
-    /// <summary>A session asks for the name.</summary>
+    /// <summary>Registers a session's request to unlist a name.</summary>
     /// <returns>False when another name had to be forgotten to make room.</returns>
     public bool Ask(NetworkName name, DateTimeOffset now)
     {
@@ -50,7 +50,7 @@ internal sealed class UnlistedNames(TimeSpan memory, int capacity)
         return false;
     }
 
-    /// <summary>A session that asked has gone, or asks no more.</summary>
+    /// <summary>Withdraws a session's request.</summary>
     public void Release(NetworkName name, DateTimeOffset now)
     {
         if (!_names.TryGetValue(name, out Entry? known) || known.Askers == 0 || --known.Askers > 0)
@@ -59,7 +59,7 @@ internal sealed class UnlistedNames(TimeSpan memory, int capacity)
         _expiries.Add((known.Until, name));
     }
 
-    /// <summary>Forgets what was not asked for in the whole of the memory.</summary>
+    /// <summary>Removes the names whose retention time has passed.</summary>
     public void Expire(DateTimeOffset now)
     {
         while (_expiries.Count > 0 && _expiries.Min.Until <= now)
