@@ -1,12 +1,14 @@
 namespace PeerPigeon.Core;
 
-/// <summary>The time of one decision. It notes the next of all times that the rules asked about.</summary>
-/// <remarks>Until then every rule gives the same answer, unless there is news. So nobody has to work out apart when to look again.</remarks>
+/// <summary>The current time during one evaluation. It records the earliest future deadline that any rule checked.</summary>
+/// <remarks>
+/// Without new input, all rules give the same result until that deadline, so the next evaluation time needs no separate calculation.
+/// </remarks>
 internal sealed class Moment(DateTimeOffset now)
 {
     public DateTimeOffset Now => now;
 
-    /// <summary>When an answer changes first; null: none ever does.</summary>
+    /// <summary>The earliest future deadline checked so far; null if there is none.</summary>
     public DateTimeOffset? NextChange { get; private set; }
 
     /// <summary>Whether this time has come. <see cref="DateTimeOffset.MaxValue"/> never does.</summary>

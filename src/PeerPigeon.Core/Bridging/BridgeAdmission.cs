@@ -3,54 +3,56 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Which messages of bridges a mesh delivers: <c>peerpigeon.bridge.accept</c>.</summary>
+/// <summary>Which bridged messages a mesh delivers: <c>peerpigeon.bridge.accept</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum BridgeAccept
 {
     /// <summary>None.</summary>
     Off,
 
-    /// <summary>Those with a valid grant of the network, by a bridge that proved its id; so none, where no secret is known.</summary>
+    /// <summary>
+    /// Messages with a valid grant of this network, from a bridge with a verified id. None if the network's bridge secret is unknown.
+    /// </summary>
     Granted,
 
-    /// <summary>Whatever says of itself that a bridge brought it.</summary>
+    /// <summary>Every message that claims to have come through a bridge.</summary>
     Any,
 }
 
-/// <summary>Whether a message that a bridge brought is delivered.</summary>
+/// <summary>The result of the admission check for a bridged message.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum BridgeAdmittance
 {
-    /// <summary>It is.</summary>
+    /// <summary>The message is delivered.</summary>
     Admitted,
 
-    /// <summary>This mesh takes none.</summary>
+    /// <summary>This mesh accepts no bridged messages.</summary>
     Off,
 
-    /// <summary>The network did not grant it, or nobody here can tell.</summary>
+    /// <summary>The message has no valid grant, or the grant cannot be verified here.</summary>
     NotGranted,
 
-    /// <summary>What it says of its way cannot be.</summary>
+    /// <summary>The bridge trail is unreadable or inconsistent.</summary>
     Malformed,
 
-    /// <summary>It came before by another bridge, or is one's own.</summary>
+    /// <summary>The message already arrived through another bridge, or originated at this peer.</summary>
     Repeated,
 }
 
-/// <summary>What one mesh takes from bridges.</summary>
-/// <param name="accept">Which.</param>
+/// <summary>Decides which bridged messages one mesh delivers, and filters out duplicates.</summary>
+/// <param name="accept">The acceptance mode.</param>
 /// <param name="secrets">Bridge secrets by network.</param>
 /// <param name="self">The mesh's own id.</param>
-/// <param name="delivered">Origin messages that were delivered.</param>
+/// <param name="delivered">The ids of the original messages that were already delivered.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeAdmission(
     BridgeAccept accept, ImmutableSortedDictionary<NetworkName, string> secrets, PeerId self, SeenFrames delivered)
 {
-    /// <summary>Judges a frame that has a member <c>bridge</c>; one that is admitted is remembered.</summary>
+    /// <summary>Checks a frame that has a <c>bridge</c> field, and records it if it is admitted.</summary>
     /// <param name="frame">The frame.</param>
     /// <param name="isVerified">Whether its signature is valid and by the key behind its origin.</param>
     /// <param name="now">The time.</param>
-    /// <param name="trail">What it says of its way; null if that cannot be read.</param>
+    /// <param name="trail">The frame's bridge trail; null if it cannot be read.</param>
     public BridgeAdmittance Judge(GossipFrame frame, bool isVerified, DateTimeOffset now, out BridgeTrail? trail)
     {
         ArgumentNullException.ThrowIfNull(frame);

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>The leave that networks gave: ready-made grants, and secrets with which a bridge makes its own.</summary>
+/// <summary>A bridge's permissions to relay: pre-issued grants, and network secrets with which it issues its own.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeGrants
 {
@@ -12,10 +12,10 @@ public sealed class BridgeGrants
     private readonly TimeSpan _lifetime;
     private readonly Dictionary<BridgeRoute, BridgeGrant> _made = [];
 
-    /// <summary>Makes none yet.</summary>
+    /// <summary>Creates the set. Grants are issued from the secrets on demand.</summary>
     /// <param name="secrets">Bridge secrets by network.</param>
-    /// <param name="given">Ready-made grants. One whose network's secret is here and does not fit counts for nothing.</param>
-    /// <param name="lifetime">How long a grant of one's own making lasts; it is renewed at half of that.</param>
+    /// <param name="given">Pre-issued grants. A grant is ignored if its network's secret is known and does not match.</param>
+    /// <param name="lifetime">The lifetime of a self-issued grant; it is renewed after half of that time.</param>
     public BridgeGrants(ImmutableSortedDictionary<NetworkName, string> secrets, ImmutableArray<BridgeGrant> given, TimeSpan lifetime)
     {
         _secrets = secrets;
@@ -23,8 +23,8 @@ public sealed class BridgeGrants
         _lifetime = lifetime;
     }
 
-    /// <summary>The grant that travels with a message on this way: the one of the network to which it goes.</summary>
-    /// <returns>Null unless both networks gave leave.</returns>
+    /// <summary>Returns the destination network's grant, which is attached to messages on this route.</summary>
+    /// <returns>Null unless both networks have granted the route.</returns>
     public BridgeGrant? Find(BridgeRoute route, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(route);
@@ -33,7 +33,7 @@ public sealed class BridgeGrants
             : null;
     }
 
-    /// <summary>The networks that have not given leave for this way.</summary>
+    /// <summary>The networks that have not granted this route.</summary>
     public ImmutableArray<NetworkName> Missing(BridgeRoute route, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(route);

@@ -2,58 +2,61 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A message that a bridge heard at one of its ends.</summary>
-/// <param name="Network">The network in which it was heard.</param>
+/// <summary>A message that a bridge received at one of its ends.</summary>
+/// <param name="Network">The network in which it was received.</param>
 /// <param name="Id">The frame's id.</param>
-/// <param name="Subtype">What kind of gossip.</param>
+/// <param name="Subtype">The gossip subtype.</param>
 /// <param name="From">The frame's origin.</param>
-/// <param name="IsAddressed">Whether it is for one peer alone.</param>
+/// <param name="IsAddressed">Whether it is addressed to a single peer.</param>
 /// <param name="IsVerified">Whether its signature is valid.</param>
-/// <param name="Trail">What an earlier bridge said of it; null if none told it on.</param>
+/// <param name="Trail">The trail added by earlier bridges; null if it has passed none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeHeard(NetworkName Network, FrameId Id, string Subtype, PeerId From, bool IsAddressed, bool IsVerified, BridgeTrail? Trail);
 
-/// <summary>What becomes of a message at a bridge.</summary>
+/// <summary>A bridge's decision about a message: relay it, or the reason for dropping it.</summary>
 public enum BridgeVerdict
 {
-    /// <summary>It is told on.</summary>
+    /// <summary>The message is relayed to the other network.</summary>
     Relay,
 
-    /// <summary>It was heard in a network that the bridge does not join.</summary>
+    /// <summary>The message was received in a network that the bridge does not connect.</summary>
     OtherNetwork,
 
-    /// <summary>The direction is switched off.</summary>
+    /// <summary>This direction of the bridge is disabled.</summary>
     DirectionOff,
 
-    /// <summary>Its subtype is not carried.</summary>
+    /// <summary>The bridge is not configured to relay the message's subtype.</summary>
     SubtypeNotCarried,
 
-    /// <summary>It is for one peer, and stays in that peer's network.</summary>
+    /// <summary>The message is addressed to a single peer, so it stays in that peer's network.</summary>
     Addressed,
 
-    /// <summary>It passed this bridge before.</summary>
+    /// <summary>The message has already passed through this bridge.</summary>
     PassedHere,
 
-    /// <summary>It was said in the network to which it would go.</summary>
+    /// <summary>The message originated in the destination network.</summary>
     BackToOrigin,
 
-    /// <summary>It passed as many bridges as it may.</summary>
+    /// <summary>The message has already passed the maximum number of bridges.</summary>
     TooFar,
 
-    /// <summary>Another copy of it was carried already.</summary>
+    /// <summary>Another copy of the message was already relayed.</summary>
     Repeated,
 
-    /// <summary>One of the two networks gives no leave, or no longer.</summary>
+    /// <summary>The grant of one of the two networks is missing or has expired.</summary>
     NotGranted,
 
-    /// <summary>More than the rate limit allows.</summary>
+    /// <summary>The rate limit is exceeded.</summary>
     TooFast,
 
-    /// <summary>Too many wait to be carried or to be answered.</summary>
+    /// <summary>Too many messages are waiting to be relayed or answered.</summary>
     Busy,
 }
 
-/// <summary>Decides what a bridge tells on. Loop-proof by four rules: never twice, never back, never through oneself again, never too far.</summary>
+/// <summary>
+/// Decides which messages a bridge relays. To prevent loops it drops duplicates, messages that originated in the destination network, messages that
+/// already passed this bridge, and messages at the hop limit.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgePolicy
 {
@@ -62,7 +65,7 @@ public sealed class BridgePolicy
     private readonly SeenFrames _carried;
     private readonly RateLimit _toA, _toB;
 
-    /// <summary>Has carried nothing.</summary>
+    /// <summary>Creates a policy with an empty duplicate cache.</summary>
     public BridgePolicy(BridgeRules rules, BridgeGrants grants, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(rules);
@@ -73,10 +76,10 @@ public sealed class BridgePolicy
         _toB = new(rules.MessagesPerSecond, rules.Burst);
     }
 
-    /// <summary>Says what becomes of a message.</summary>
+    /// <summary>Decides whether a message is relayed.</summary>
     /// <param name="heard">The message.</param>
     /// <param name="now">The time.</param>
-    /// <param name="relay">To which end it goes and with what trail, if it is told on.</param>
+    /// <param name="relay">The destination end and the extended trail, if the message is relayed.</param>
     public BridgeVerdict Decide(BridgeHeard heard, DateTimeOffset now, out (BridgeEnd To, BridgeTrail Trail) relay)
     {
         ArgumentNullException.ThrowIfNull(heard);

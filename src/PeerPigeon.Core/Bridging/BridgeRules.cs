@@ -13,14 +13,14 @@ public sealed record BridgeEnd(NetworkName Network, PeerId Self);
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeRoute(BridgeEnd From, BridgeEnd To);
 
-/// <summary>What a bridge carries, and how much.</summary>
+/// <summary>The settings of a bridge: its ends, directions, subtypes and limits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BridgeRules
 {
-    /// <summary>The one end.</summary>
+    /// <summary>The first end.</summary>
     public required BridgeEnd A { get; init; }
 
-    /// <summary>The other.</summary>
+    /// <summary>The second end.</summary>
     public required BridgeEnd B { get; init; }
 
     /// <summary>Whether messages go from A to B.</summary>
@@ -32,19 +32,19 @@ public sealed record BridgeRules
     /// <summary>Which broadcasts are carried.</summary>
     public ImmutableSortedSet<string> Subtypes { get; init; } = [Protocol.Subtypes.Chat];
 
-    /// <summary>Bridges that a message may have passed in the end, this one included: 1 to <see cref="BridgeTrail.MostBridges"/>.</summary>
+    /// <summary>The maximum number of bridges a message may pass, including this one: 1 to <see cref="BridgeTrail.MostBridges"/>.</summary>
     public int Hops { get; init; } = 1;
 
-    /// <summary>Messages a second in each direction, in the long run.</summary>
+    /// <summary>The sustained rate in each direction, in messages per second.</summary>
     public int MessagesPerSecond { get; init; } = 20;
 
-    /// <summary>Messages at once in each direction.</summary>
+    /// <summary>The burst size in each direction, in messages.</summary>
     public int Burst { get; init; } = 40;
 
-    /// <summary>Messages remembered in each of two generations, so that none is carried twice.</summary>
+    /// <summary>The capacity of each of the duplicate cache's two generations, in messages.</summary>
     public int Remembered { get; init; } = 65_536;
 
-    /// <summary>How long one is remembered at least.</summary>
+    /// <summary>The minimum time a message stays in the duplicate cache.</summary>
     public TimeSpan RememberedFor { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The directions that are on.</summary>

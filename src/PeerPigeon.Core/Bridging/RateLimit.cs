@@ -1,8 +1,8 @@
 namespace PeerPigeon.Core;
 
-/// <summary>A token bucket that refuses: so many at once, and so many a second in the long run.</summary>
-/// <param name="perSecond">Tokens that come back in a second.</param>
-/// <param name="burst">Tokens at most, and at first.</param>
+/// <summary>A token bucket rate limiter that rejects instead of queuing.</summary>
+/// <param name="perSecond">The refill rate, in tokens per second.</param>
+/// <param name="burst">The capacity. The bucket starts full.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RateLimit(double perSecond, int burst)
 {
@@ -13,7 +13,7 @@ public sealed class RateLimit(double perSecond, int burst)
     public bool TryTake(DateTimeOffset now) => TryTake(1, now);
 
     /// <summary>
-    /// Takes so many tokens, or none. More than the burst are never there together: then a full one is enough, and the rest is owed.
+    /// Takes all the requested tokens or none. A request larger than the capacity succeeds on a full bucket and leaves a negative balance.
     /// </summary>
     public bool TryTake(double tokens, DateTimeOffset now)
     {
@@ -27,7 +27,7 @@ public sealed class RateLimit(double perSecond, int burst)
     /// <summary>How long until there is a token.</summary>
     public TimeSpan Wait(DateTimeOffset now) => Wait(1, now);
 
-    /// <summary>How long until <see cref="TryTake(double, DateTimeOffset)"/> takes so many.</summary>
+    /// <summary>How long until <see cref="TryTake(double, DateTimeOffset)"/> succeeds for this many tokens.</summary>
     public TimeSpan Wait(double tokens, DateTimeOffset now)
     {
         Refill(now);

@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Whom we know that holds records, and who of them, ourselves included, is responsible for a key.</summary>
+/// <summary>The known members that store DHT records, including the local peer. Selects the replicas responsible for a key.</summary>
 /// <remarks>
-/// Responsible are the members nearest to the key by XOR, the publisher left out: its own copy comes on top. Members know
-/// their own part of the ring well, and the rest by a sample; so the answer is right near ourselves, and a direction elsewhere.
+/// The replicas are the members nearest to the key by XOR distance, excluding the publisher, whose copy is an extra one. A member knows its own part
+/// of the ring well and only a sample of the rest, so the result is exact for nearby keys and approximate for others.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Holders
@@ -16,13 +16,13 @@ public sealed class Holders
     private readonly ImmutableArray<Member> _others;
     private IReadOnlyList<PeerId>? _otherIds;
 
-    /// <summary>Nobody but ourselves.</summary>
-    /// <param name="self">Who we are; we hold records.</param>
+    /// <summary>Creates a set that contains only the local peer.</summary>
+    /// <param name="self">The local peer, which stores records.</param>
     public Holders(PeerId self) : this(self, [])
     {
     }
 
-    /// <summary>Ourselves and these.</summary>
+    /// <summary>Creates a set of the local peer and the given members.</summary>
     public Holders(PeerId self, IEnumerable<PeerId> others)
     {
         ArgumentNullException.ThrowIfNull(others);
@@ -31,28 +31,28 @@ public sealed class Holders
         _members = _others.Add(new(self, RingPosition.OfPeer(self)));
     }
 
-    /// <summary>Who we are.</summary>
+    /// <summary>The local peer.</summary>
     public PeerId Self { get; }
 
-    /// <summary>Others that hold records.</summary>
+    /// <summary>The number of other members that store records.</summary>
     public int Count => _others.Length;
 
-    /// <summary>The others.</summary>
+    /// <summary>The other members that store records.</summary>
     public IEnumerable<PeerId> Others => _otherIds ??= [.. _others.Select(member => member.Id)];
 
-    /// <summary>Who is responsible for a key, the nearest first.</summary>
+    /// <summary>The members responsible for a key, nearest first.</summary>
     /// <param name="key">The key's position.</param>
     /// <param name="replicas">How many at most.</param>
-    /// <param name="publisher">Who wrote the record.</param>
+    /// <param name="publisher">The record's publisher, which is excluded.</param>
     public ImmutableArray<PeerId> Responsible(RingPosition key, int replicas, PeerId publisher) => Nearest(_members, key, replicas, publisher);
 
     /// <summary>The others that are nearest to a position, the nearest first.</summary>
     /// <param name="key">The position.</param>
     /// <param name="most">How many at most.</param>
-    /// <param name="except">Who asks, and need not be told of itself.</param>
+    /// <param name="except">The requesting peer, which is excluded.</param>
     public ImmutableArray<PeerId> NearestOthers(RingPosition key, int most, PeerId except) => Nearest(_others, key, most, except);
 
-    // A view is some dozens of members: to keep the best few in order beats to sort them all.
+    // A view has a few dozen members, so keeping the best few in order is faster than sorting all of them.
     private static ImmutableArray<PeerId> Nearest(ImmutableArray<Member> members, RingPosition key, int most, PeerId except)
     {
         var best = new List<Member>(most + 1);

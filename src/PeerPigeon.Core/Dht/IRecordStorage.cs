@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Where the records of a mesh are kept: all networks, all shards. A port; safe for use from any thread.</summary>
+/// <summary>The storage backend for a mesh's DHT records, across all networks and shards. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordStorage : IAsyncDisposable
 {
@@ -19,7 +19,9 @@ public interface IRecordStorage : IAsyncDisposable
     ValueTask<IRecordStore> OpenAsync(RecordRules rules, StoreBounds bounds, DateTimeOffset now, int slice = 0, int slices = 1);
 }
 
-/// <summary>Keeps nothing beyond the process. Whoever opens a store again, after a fault, finds there what it held.</summary>
+/// <summary>
+/// In-memory record storage. A store that is reopened after an actor failure keeps its records; they are lost when the process exits.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryRecordStorage : IRecordStorage
 {
@@ -44,7 +46,7 @@ public sealed class MemoryRecordStorage : IRecordStorage
     /// <summary>Whether a store of the network was opened, and the network not forgotten since.</summary>
     public bool Knows(NetworkName network) => _stores.Keys.Any(key => key.Network == network);
 
-    /// <summary>Lets the records of a network go, which the peer has left.</summary>
+    /// <summary>Discards the records of a network that the peer has left.</summary>
     public void Forget(NetworkName network)
     {
         foreach ((NetworkName Network, int Slice, int Slices) key in _stores.Keys.Where(key => key.Network == network))

@@ -3,30 +3,32 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>The records that one peer holds of one network, or of one shard of it. Used by one actor.</summary>
-/// <remarks>What was put is there at once, and durable when <see cref="CommitAsync"/> that was called afterwards says so.</remarks>
+/// <remarks>A write is visible immediately, and durable once a later <see cref="CommitAsync"/> succeeds.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecordStore
 {
-    /// <summary>Records held, tombstones and what has expired since the last sweep included.</summary>
+    /// <summary>The number of records, including tombstones and records that expired since the last sweep.</summary>
     int Count { get; }
 
-    /// <summary>What they take, as <see cref="StoreBounds.MaxBytes"/> counts.</summary>
+    /// <summary>The total size of the records, counted as for <see cref="StoreBounds.MaxBytes"/>.</summary>
     long Bytes { get; }
 
-    /// <summary>Judges a record against what is held, and keeps it if it wins and there is room.</summary>
+    /// <summary>Validates a record, and stores it if it wins over the current one and there is room.</summary>
     RecordVerdict Put(ProvenRecord incoming, DateTimeOffset now);
 
     /// <summary>The record of a key, which may be a tombstone; null if there is none that is still valid.</summary>
     ProvenRecord? Get(DhtKey key, DateTimeOffset now);
 
-    /// <summary>Lets a record go that others hold now. Not a deletion: <see cref="DhtRecord.Tombstone"/> is put for that.</summary>
+    /// <summary>
+    /// Removes the local copy of a record that other members now hold. To delete a record, put a <see cref="DhtRecord.Tombstone"/>.
+    /// </summary>
     bool Remove(DhtKey key);
 
     /// <summary>A copy of what is held, in ring order.</summary>
     IReadOnlyList<ProvenRecord> Records();
 
     /// <summary>Removes what has expired.</summary>
-    /// <returns>How many that were.</returns>
+    /// <returns>The number of records removed.</returns>
     int Sweep(DateTimeOffset now);
 
     /// <summary>Completes when everything that was put, removed and swept until now is durable; at once in memory. Never throws.</summary>
@@ -34,13 +36,13 @@ public interface IRecordStore
     ValueTask<string?> CommitAsync();
 }
 
-/// <summary>How much one store holds.</summary>
+/// <summary>The capacity limits of one store.</summary>
 /// <param name="MaxRecords">Records, tombstones included.</param>
 /// <param name="MaxBytes">UTF-8 bytes of their JSON values and keys, and <see cref="PerRecord"/> for each.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreBounds(int MaxRecords = 65_536, long MaxBytes = 64 << 20)
 {
-    /// <summary>What a record counts for beside key and value.</summary>
+    /// <summary>The overhead counted for each record in addition to its key and value.</summary>
     /// <value>Bytes: ids, numbers, signature, and its place in the index.</value>
     public const int PerRecord = 512;
 }

@@ -4,11 +4,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>One walk towards the members nearest to a key: always the nearest that were not asked yet, a few at a time.</summary>
+/// <summary>One iterative DHT lookup, as in Kademlia: queries the nearest members not yet queried, a few at a time.</summary>
 /// <remarks>
-/// Nobody knows all members. Each one that is asked names those nearest to the key that it knows, so that the walk closes in, until the
-/// nearest <see cref="LookupRules.Width"/> that answer at all have answered and named nobody nearer. Nobody is asked twice, and no
-/// more than <see cref="LookupRules.MostAsked"/> are, so it ends whatever the answers say.
+/// No member knows all others. Each queried member returns the nearest members it knows, until the nearest <see cref="LookupRules.Width"/> responsive
+/// members have answered without returning a nearer one. No member is queried twice, and at most <see cref="LookupRules.MostAsked"/> are queried, so
+/// the lookup always terminates.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Lookup
@@ -19,12 +19,12 @@ public sealed class Lookup
     private readonly List<Candidate> _candidates = [];      // the nearest first
     private int _asked;
 
-    /// <summary>Starts from whom we know.</summary>
+    /// <summary>Starts a lookup from the known members.</summary>
     /// <param name="target">The key's position.</param>
-    /// <param name="self">We are not asked.</param>
-    /// <param name="known">Whom we know that holds records.</param>
-    /// <param name="rules">Its bounds.</param>
-    /// <param name="isLeftOut">Who is not asked; null: nobody.</param>
+    /// <param name="self">The local peer, which is never queried.</param>
+    /// <param name="known">The known members that store records.</param>
+    /// <param name="rules">The limits of the lookup.</param>
+    /// <param name="isLeftOut">Selects members that must not be queried; null excludes none.</param>
     public Lookup(RingPosition target, PeerId self, IEnumerable<PeerId> known, LookupRules rules, Func<PeerId, bool>? isLeftOut = null)
     {
         ArgumentNullException.ThrowIfNull(known);
@@ -37,26 +37,26 @@ public sealed class Lookup
             Add(peer, hops: 1);
     }
 
-    /// <summary>Where it goes.</summary>
+    /// <summary>The position being looked up.</summary>
     public RingPosition Target { get; }
 
     /// <summary>Members that were asked so far.</summary>
     public int Asked => _asked;
 
-    /// <summary>How long the chain of members was over which the farthest answer came: 1 where all were known from the start.</summary>
+    /// <summary>The longest referral chain that led to an answer: 1 if all responders were known from the start.</summary>
     public int Hops { get; private set; }
 
-    /// <summary>Whether everybody who counts has answered, or cannot.</summary>
+    /// <summary>Whether all relevant members have answered or failed.</summary>
     public bool IsDone { get; private set; }
 
-    /// <summary>Whether somebody among the nearest never answered, so that what it holds was not seen.</summary>
+    /// <summary>Whether one of the nearest members never answered, so its records were not seen.</summary>
     public bool MissedSomebody =>
         !Pick(among: _rules.Width, most: 1, static candidate => candidate is { State: State.Failed, IsLeftOut: false }).IsEmpty;
 
-    /// <summary>Those among the nearest who were left out, the nearest first.</summary>
+    /// <summary>The excluded members among the nearest, nearest first.</summary>
     public ImmutableArray<PeerId> LeftOut => Pick(among: _rules.Width, most: _rules.Width, static candidate => candidate.IsLeftOut);
 
-    /// <summary>Whom to ask now; each counts as asked from here on.</summary>
+    /// <summary>Returns the members to query now, and marks them as queried.</summary>
     public ImmutableArray<PeerId> Next()
     {
         if (IsDone)
@@ -65,7 +65,7 @@ public sealed class Lookup
         int waiting = CountNearest(State.Asked), nearest = 0;
         foreach (Candidate candidate in _candidates)
         {
-            // Who is slow may not be there at all: what it holds is waited for, but whoever comes next is asked meanwhile.
+            // A slow member may be gone: keep waiting for its answer, but query the next candidate meanwhile.
             if (candidate.State is State.Failed or State.Slow)
                 continue;
             if (++nearest > _rules.Width || waiting >= _rules.Alpha || _asked >= _rules.MostAsked)
@@ -92,16 +92,16 @@ public sealed class Lookup
             Add(named, candidate.Hops + 1);
     }
 
-    /// <summary>A member takes its time; another may be asked meanwhile.</summary>
+    /// <summary>Marks a member as slow, so that another may be queried meanwhile.</summary>
     public void Slowed(PeerId peer) => Move(peer, State.Slow);
 
     /// <summary>A member did not answer, and is not waited for.</summary>
     public void Failed(PeerId peer) => Move(peer, State.Failed);
 
-    /// <summary>Goes no further.</summary>
+    /// <summary>Stops the lookup.</summary>
     public void End() => IsDone = true;
 
-    /// <summary>Those who answered, the nearest first.</summary>
+    /// <summary>The members that answered, nearest first.</summary>
     public ImmutableArray<PeerId> Nearest(int most) => Pick(among: _candidates.Count, most, static candidate => candidate.State == State.Answered);
 
     private ImmutableArray<PeerId> Pick(int among, int most, Predicate<Candidate> isWanted)
@@ -116,7 +116,7 @@ public sealed class Lookup
         return picked;
     }
 
-    // Who has failed is not among the nearest.
+    // Failed members do not count among the nearest.
     private int CountNearest(State state)
     {
         int nearest = 0, count = 0;
@@ -142,7 +142,7 @@ public sealed class Lookup
         _candidates.Insert(~index, new(peer, position, hops, isLeftOut) { State = isLeftOut ? State.Failed : State.Known });
     }
 
-    // Null: it is not waited for. Another spelling of an id has the same position, and is another peer.
+    // Returns null if no answer is expected from the peer. Another spelling of an id has the same position but is a different peer.
     private Candidate? Move(PeerId peer, State state)
     {
         int index = IndexOf(RingPosition.OfPeer(peer));
@@ -152,7 +152,7 @@ public sealed class Lookup
         return candidate;
     }
 
-    // Negative: nobody is there, and it is the complement of the index where that one belongs.
+    // If there is no candidate at the position, returns the bitwise complement of the insertion index.
     private int IndexOf(RingPosition position) => CollectionsMarshal.AsSpan(_candidates).BinarySearch(new Distance(Target, position));
 
     private enum State
@@ -175,9 +175,9 @@ public sealed class Lookup
     }
 }
 
-/// <summary>The bounds of a walk.</summary>
-/// <param name="Alpha">Members asked at once.</param>
-/// <param name="Width">How many of the nearest must have answered.</param>
-/// <param name="MostAsked">Members asked at most.</param>
+/// <summary>The limits of a DHT lookup.</summary>
+/// <param name="Alpha">The number of concurrent queries.</param>
+/// <param name="Width">How many of the nearest members must have answered.</param>
+/// <param name="MostAsked">The maximum number of members queried.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LookupRules(int Alpha, int Width, int MostAsked);

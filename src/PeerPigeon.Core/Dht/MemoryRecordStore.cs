@@ -2,20 +2,20 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Records in memory; they are gone with the process.</summary>
+/// <summary>An in-memory record store. Its records are lost when the process exits.</summary>
 /// <remarks>
 /// A full store refuses new keys (<see cref="RecordVerdict.Full"/>) and drops none, since what it holds may have been acknowledged.
 /// </remarks>
-/// <param name="rules">Who may write what.</param>
-/// <param name="bounds">How much there may be.</param>
-/// <param name="changed">Told of each key whose record is another now, with the new one or null; for whoever writes them down.</param>
+/// <param name="rules">The validation rules.</param>
+/// <param name="bounds">The capacity limits.</param>
+/// <param name="changed">Called for each changed key with its new record, or null if it was removed. Used for persistence.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Action<DhtKey, ProvenRecord?>? changed = null) : IRecordStore
 {
     private static readonly Comparer<ProvenRecord> ByExpiry = Comparer<ProvenRecord>.Create(static (left, right) =>
         left.Record.Expires != right.Record.Expires ? left.Record.Expires.CompareTo(right.Record.Expires) : InRingOrder(left, right));
 
-    // By the key's text, which .NET hashes with a secret seed once somebody makes keys collide.
+    // Keyed by string, because .NET switches to randomized hashing when it detects many collisions.
     private readonly Dictionary<string, ProvenRecord> _records = new(StringComparer.Ordinal);
     private readonly SortedSet<ProvenRecord> _expiries = new(ByExpiry);
 
@@ -43,7 +43,7 @@ public sealed class MemoryRecordStore(RecordRules rules, StoreBounds bounds, Act
     }
 
     /// <summary>
-    /// Takes a record that an earlier run had accepted, without judging it again: a clock that was set back, or a smaller bound, must not lose it.
+    /// Adds a record accepted in an earlier run without revalidating it, so that a clock set back or a smaller limit does not lose it.
     /// </summary>
     public void Restore(ProvenRecord record)
     {

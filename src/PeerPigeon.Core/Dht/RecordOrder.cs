@@ -3,13 +3,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// Which of two records of one key wins. A total order, so whoever has seen the same records holds the same one, in whatever order they came.
+/// Conflict resolution for two records with the same key. It is a total order, so peers converge regardless of arrival order.
 /// </summary>
 /// <remarks>
-/// Plain and owned keys: later write, greater publisher, better proof, later timestamp, greater version, greater fingerprint. A renewal has the
-/// time of the write that it renews, so it wins over that one alone, and whoever was cut off cannot bring back what others wrote over or deleted.
-/// The proof stands before what a stranger could choose, so nobody replaces a signed record under its own time and publisher.
-/// Frozen keys: a tombstone; else earlier creation, then smaller hash of the value; among records of the same value as above.
+/// Plain and owned keys compare by: later write, greater publisher, better proof, later timestamp, greater version, greater fingerprint. A renewal
+/// keeps the time of the write it renews, so it supersedes only that write, and a partitioned peer cannot resurrect overwritten or deleted data. The
+/// proof is compared before the fields an attacker could choose, so a signed record cannot be replaced by an unsigned one with the same time and
+/// publisher.
+/// Frozen keys compare by: tombstone, earlier creation, smaller value hash; records with the same value compare as above.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordOrder

@@ -2,20 +2,20 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Who may write what in one network. Pure: the same record, clock and rules have the same verdict everywhere.</summary>
+/// <summary>The validation and write-permission rules for a network's DHT records. Deterministic, so all peers reach the same verdict.</summary>
 /// <param name="Network">The network whose records these are.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordRules(NetworkName Network)
 {
     /// <summary>Largest value.</summary>
-    /// <value>Bytes of JSON text, default 64 KiB. Members of one network should agree: a record finds no holder where it is less.</value>
+    /// <value>Bytes of JSON text, default 64 KiB. Members of a network should agree, because those with a lower limit refuse larger records.</value>
     public int MaxValueBytes { get; init; } = 65_536;
 
     /// <summary>How far a timestamp may be ahead of our clock.</summary>
-    /// <value>Default 5 min. More: a wrong clock blocks a key for longer.</value>
+    /// <value>Default 5 min. A larger value lets a wrong clock block a key for longer.</value>
     public TimeSpan MaxAhead { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>What becomes of <paramref name="incoming"/> where <paramref name="held"/> is.</summary>
+    /// <summary>Validates <paramref name="incoming"/> and compares it with the stored record, <paramref name="held"/>.</summary>
     public RecordVerdict Judge(ProvenRecord incoming, ProvenRecord? held, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(incoming);

@@ -1,37 +1,37 @@
 namespace PeerPigeon.Core;
 
-/// <summary>What becomes of a record that arrives. Each refusal has a counter of its own.</summary>
+/// <summary>The result of offering a record to a store. Each reason for rejection has its own counter.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RecordVerdict
 {
-    /// <summary>It is kept; what was there before is gone.</summary>
+    /// <summary>The record is stored and replaces the previous one.</summary>
     Accept,
 
-    /// <summary>It is there already, perhaps with a better proof.</summary>
+    /// <summary>The record is already stored, possibly with a better proof.</summary>
     Same,
 
-    /// <summary>A later one is there.</summary>
+    /// <summary>A newer record is stored.</summary>
     Older,
 
     /// <summary>The key was deleted later than this was written.</summary>
     Tombstoned,
 
-    /// <summary>The key is frozen, and another value was first.</summary>
+    /// <summary>The key is frozen and already has a different value.</summary>
     Frozen,
 
-    /// <summary>Its signature does not hold.</summary>
+    /// <summary>The signature is invalid.</summary>
     Forged,
 
-    /// <summary>The key has an owner, whose signature this does not bear.</summary>
+    /// <summary>The key has an owner, and the record is not signed by that owner.</summary>
     NotOwner,
 
-    /// <summary>It is of another network.</summary>
+    /// <summary>The record belongs to another network.</summary>
     ForeignNetwork,
 
     /// <summary>Its timestamp is farther ahead of our clock than clocks may differ.</summary>
     TooFarAhead,
 
-    /// <summary>Its time is over.</summary>
+    /// <summary>The record has expired.</summary>
     Expired,
 
     /// <summary>Its value has more bytes than allowed.</summary>
@@ -41,13 +41,13 @@ public enum RecordVerdict
     Full,
 }
 
-/// <summary>What a verdict means to whoever sent the record.</summary>
+/// <summary>Extension methods that classify a <see cref="RecordVerdict"/> for the reply to the record's sender.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordVerdicts
 {
     /// <summary>Whether the record is held here now, so that it may be acknowledged once it is durable.</summary>
     public static bool IsHeld(this RecordVerdict verdict) => verdict is RecordVerdict.Accept or RecordVerdict.Same;
 
-    /// <summary>Whether something that wins over it is held here, which the sender should have instead.</summary>
+    /// <summary>Whether the store holds a superseding record, which the sender should receive.</summary>
     public static bool IsBeaten(this RecordVerdict verdict) => verdict is RecordVerdict.Older or RecordVerdict.Tombstoned or RecordVerdict.Frozen;
 }

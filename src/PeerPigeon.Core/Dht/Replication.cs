@@ -3,26 +3,26 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A version of a record: enough to say whether somebody holds it.</summary>
+/// <summary>Identifies one version of a record, so that peers can check whether they hold it.</summary>
 /// <param name="Key">The stored key.</param>
-/// <param name="Position">Where the key stands.</param>
-/// <param name="Timestamp">The record's.</param>
-/// <param name="Publisher">The record's.</param>
-/// <param name="Mark">Names content and proof.</param>
+/// <param name="Position">The key's position on the ring.</param>
+/// <param name="Timestamp">The record's timestamp.</param>
+/// <param name="Publisher">The record's publisher.</param>
+/// <param name="Mark">The fingerprint of content and proof.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordVersion(string Key, RingPosition Position, long Timestamp, PeerId Publisher, UInt128 Mark);
 
-/// <summary>What is to be done for the records of one shard.</summary>
-/// <param name="Tell">Members, and the versions that they should hold and have not said that they do.</param>
-/// <param name="Drop">Keys whose records are held by everybody who is responsible, which we are not.</param>
+/// <summary>The replication work for the records of one shard.</summary>
+/// <param name="Tell">For each member, the versions it should hold but has not acknowledged.</param>
+/// <param name="Drop">Keys to remove locally: this peer is not responsible for them, and all responsible members hold them.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, ImmutableArray<RecordVersion>> Tell, ImmutableArray<string> Drop);
 
-/// <summary>Who has said that it holds which record, and so whom to tell of what.</summary>
+/// <summary>Tracks which members have acknowledged which records, and plans which versions to offer to which members.</summary>
 /// <remarks>
-/// What was acknowledged is believed for a while, so that nothing is said while nothing changes. Whoever is no longer responsible, or
-/// gone, is forgotten: when it comes back, it is told again. A record that is ours neither by distance nor as its publisher goes once every
-/// responsible member holds it, and not before.
+/// An acknowledgement stays valid for a while, so there is no traffic while nothing changes. Members that have left or are no longer responsible are
+/// forgotten, and get a new offer when they return. A record for which this peer is neither replica nor publisher is dropped only after every
+/// responsible member holds it.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Replication
@@ -31,9 +31,9 @@ public sealed class Replication
     private readonly TimeSpan _believed;
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
 
-    /// <summary>Knows nothing.</summary>
-    /// <param name="replicas">Responsible members of a key.</param>
-    /// <param name="believed">How long an acknowledgement is believed.</param>
+    /// <summary>Creates a tracker with no acknowledgements.</summary>
+    /// <param name="replicas">The number of members responsible for each key.</param>
+    /// <param name="believed">How long an acknowledgement stays valid.</param>
     public Replication(int replicas, TimeSpan believed)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(replicas, 1);
@@ -41,9 +41,9 @@ public sealed class Replication
         _believed = believed;
     }
 
-    /// <summary>What is to be said and dropped now.</summary>
+    /// <summary>Computes which versions to offer and which records to drop now.</summary>
     /// <param name="records">Every record of the shard.</param>
-    /// <param name="holders">Whom we know.</param>
+    /// <param name="holders">The known members that store records.</param>
     /// <param name="now">The time.</param>
     public ReplicationPlan Plan(IEnumerable<RecordVersion> records, Holders holders, DateTimeOffset now)
     {
@@ -75,17 +75,17 @@ public sealed class Replication
         return new(tell.ToImmutableSortedDictionary(pair => pair.Key, pair => pair.Value.DrainToImmutable()), drop.DrainToImmutable());
     }
 
-    /// <summary>A member said, or showed, that it holds this version, or a newer one.</summary>
+    /// <summary>Records that a member holds this version or a newer one.</summary>
     public void Held(PeerId peer, RecordVersion record, DateTimeOffset now) => FindOrAdd(record).Add(peer, now);
 
-    /// <summary>A member begins anew: it may hold nothing of what it held.</summary>
+    /// <summary>Discards the acknowledgements of a member that restarted and may have lost its records.</summary>
     public void Forget(PeerId peer)
     {
         foreach (Entry entry in _entries.Values)
             entry.Remove(peer);
     }
 
-    /// <summary>The record is no longer here.</summary>
+    /// <summary>Stops tracking a record that is no longer stored here.</summary>
     public void Remove(string key) => _entries.Remove(key);
 
     private Entry FindOrAdd(RecordVersion record)
@@ -95,7 +95,7 @@ public sealed class Replication
         return entry;
     }
 
-    // There is one for each record, and it knows a handful of members: a list is the smallest and the fastest.
+    // The acknowledgements of one record. There are only a few, so a list is smallest and fastest.
     private sealed class Entry(UInt128 mark)
     {
         private readonly List<(PeerId Peer, DateTimeOffset At)> _acknowledged = [];
@@ -116,7 +116,7 @@ public sealed class Replication
                 _acknowledged.RemoveAt(index);
         }
 
-        // What is remembered of a record is bounded by those who are responsible for it.
+        // Keeping only the responsible members bounds the size of the list.
         public void Keep(ImmutableArray<PeerId> responsible) => _acknowledged.RemoveAll(holder => !responsible.Contains(holder.Peer));
 
         private int IndexOf(PeerId peer)

@@ -1,14 +1,14 @@
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// How many requests may be under way at once: one more for each that is answered, later one more for a whole round of them, and half as
-/// many when one is late. Members that are busy get less to do then, instead of everything once more.
+/// A congestion window for DHT requests. It grows by one per answer, later by one per full window, and halves when a request times out, so busy
+/// members receive less work instead of retries.
 /// </summary>
 /// <remarks>Slow start and congestion avoidance of TCP: RFC 5681, §3.1.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestWindow
 {
-    /// <summary>Requests that are always allowed.</summary>
+    /// <summary>The minimum window size.</summary>
     public const int Least = 16;
 
     private const int First = 4 * Least;
@@ -19,9 +19,9 @@ public sealed class RequestWindow
     private double _threshold;
     private DateTimeOffset _halvedAt = DateTimeOffset.MinValue;
 
-    /// <summary>Begins small.</summary>
-    /// <param name="most">Requests at most, at least <see cref="Least"/>.</param>
-    /// <param name="patience">How long one may take; what is late within the same time is one sign, not many.</param>
+    /// <summary>Creates a window in slow start.</summary>
+    /// <param name="most">The maximum window size, at least <see cref="Least"/>.</param>
+    /// <param name="patience">The request timeout. The window is halved at most once in this period.</param>
     public RequestWindow(int most, TimeSpan patience)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(most, Least);
@@ -31,10 +31,10 @@ public sealed class RequestWindow
     /// <summary>Requests that may be under way now.</summary>
     public int Size => (int)_size;
 
-    /// <summary>One was answered in time.</summary>
+    /// <summary>Records a request that was answered in time.</summary>
     public void Answered() => _size = Math.Min(_most, _size + (_size < _threshold ? 1 : 1 / _size));
 
-    /// <summary>One was not.</summary>
+    /// <summary>Records a request that timed out.</summary>
     public void Late(DateTimeOffset now)
     {
         if (now - _halvedAt < _patience)

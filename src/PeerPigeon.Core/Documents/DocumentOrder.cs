@@ -4,18 +4,18 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// Which of two versions of one entry wins by time and life alone, as in version 0.2.0. A total order, so peers that have seen the same versions
-/// hold the same one. Among later versions causality comes first.
+/// Conflict resolution for two versions of an entry by time and generation (<c>Life</c>) only, as in version 0.2.0. It is a total order, so peers
+/// converge. For entries written by later releases, causal order takes precedence.
 /// </summary>
 /// <remarks>
-/// A later life wins; in one life the later write. A deletion counts as one made <see cref="DeletionLead"/> later, so that nobody who was away brings
-/// back what others deleted. It is no last word, because whoever has forgotten it writes the name anew in the same life. Of a frozen document the
-/// earliest value wins, and its deletion wins over all.
+/// The later generation wins, and within a generation the later write. A deletion ranks as if made <see cref="DeletionLead"/> later, so a peer that
+/// was offline cannot resurrect deleted data. It does not win forever, because a peer that has discarded the tombstone recreates the name in the same
+/// generation. For a frozen document the earliest value wins, and a deletion wins over all values.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DocumentOrder
 {
-    /// <summary>How long after a deletion nothing that was written without knowing it wins over it. Members remember it for longer.</summary>
+    /// <summary>How long a deletion wins over writes made without knowledge of it. Members keep tombstones for longer than this.</summary>
     public static TimeSpan DeletionLead { get; } = TimeSpan.FromDays(360);
 
     /// <summary>Positive if <paramref name="left"/> wins, 0 if both have the same content.</summary>
@@ -43,7 +43,7 @@ public static class DocumentOrder
 
     private static long RankOf(Position entry) => entry.Time + (entry.IsDeleted ? (long)DeletionLead.TotalMilliseconds : 0);
 
-    /// <summary>What the order looks at.</summary>
+    /// <summary>The fields of an entry that the order compares.</summary>
     [StructLayout(LayoutKind.Auto)]
     internal readonly record struct Position(long Life, long Time, bool IsDeleted, PeerId Writer, ulong Fingerprint)
     {

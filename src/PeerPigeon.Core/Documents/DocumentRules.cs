@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Who may write what in one network. Pure: the same entry, clock and rules have the same verdict everywhere.</summary>
+/// <summary>The validation and write-permission rules for a network's documents. Deterministic, so all peers reach the same verdict.</summary>
 /// <param name="Network">The network whose documents these are.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentRules(NetworkName Network)
@@ -14,7 +14,7 @@ public sealed record DocumentRules(NetworkName Network)
     /// <summary>How far a time may be ahead of our clock.</summary>
     public TimeSpan MaxAhead { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>What becomes of <paramref name="incoming"/> where <paramref name="held"/> is.</summary>
+    /// <summary>Validates <paramref name="incoming"/> and compares it with the stored entry, <paramref name="held"/>.</summary>
     public RecordVerdict Judge(ProvenEntry incoming, DocumentEntry? held, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(incoming);
@@ -27,7 +27,7 @@ public sealed record DocumentRules(NetworkName Network)
             return RecordVerdict.Forged;
         if (entry.Key.Owner is { } owner && incoming.Proof.Signer?.SameBytes(owner) != true)
             return RecordVerdict.NotOwner;
-        // What one has counted, others can delete, and not change.
+        // Other peers can delete a peer's counter sum but cannot change it.
         if (entry is { Kind: DocumentKind.Counter, IsDeleted: false } && !IsOwnSum(entry, incoming.Proof))
             return RecordVerdict.NotOwner;
         if (entry.Time > now.ToUnixTimeMilliseconds() + (long)MaxAhead.TotalMilliseconds)

@@ -6,14 +6,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// The documents that one peer holds of one network, in a hash tree: two peers find out what differs between them without naming what does not.
+/// One peer's document entries for one network, indexed by a hash tree so that two peers can find their differences cheaply.
 /// </summary>
 /// <remarks>
-/// 64 branches with 64 leaves each. An entry is in the leaf that the first bits of its slot's hash name. A full store refuses new entries and drops
-/// none, since nobody else may have them.
+/// The tree has 64 branches of 64 leaves. The first bits of a slot's hash select its leaf. A full store rejects new entries and evicts none, because
+/// it may hold the only copy.
 /// </remarks>
-/// <param name="rules">Who may write what.</param>
-/// <param name="bounds">How much there may be.</param>
+/// <param name="rules">The validation rules.</param>
+/// <param name="bounds">The capacity limits.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
 {
@@ -24,16 +24,16 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
 
     private readonly SortedDictionary<ulong, ProvenEntry>?[] _leaves = new SortedDictionary<ulong, ProvenEntry>?[Leaves];
 
-    /// <summary>Who may write what.</summary>
+    /// <summary>The validation rules.</summary>
     public DocumentRules Rules => rules;
 
     /// <summary>Entries, deletions included.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Marks of deletions. They take bytes, and no place among the entries that there may be.</summary>
+    /// <summary>The number of tombstones. They count towards the byte limit but not the entry limit.</summary>
     public int Deletions { get; private set; }
 
-    /// <summary>What they take, as <see cref="StoreBounds.MaxBytes"/> counts.</summary>
+    /// <summary>The total size of the entries, counted as for <see cref="StoreBounds.MaxBytes"/>.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Whether more than half of the bytes are taken.</summary>
@@ -44,7 +44,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
 
     private HashTree Tree => field ??= new(InLeaf);
 
-    /// <summary>The number of a slot in the tree. Parts are in the leaf of their document, so that whoever compares it gets both.</summary>
+    /// <summary>The number of a slot in the tree. Parts share their document's leaf, so synchronizing that leaf transfers both.</summary>
     public static ulong NumberOf(DocumentSlot slot)
     {
         ulong number = BinaryPrimitives.ReadUInt64BigEndian(
@@ -55,7 +55,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         return (document >> LeafShift << LeafShift) | (number & ((1UL << LeafShift) - 1));
     }
 
-    /// <summary>Judges an entry against what is held, and keeps it if it wins and there is room.</summary>
+    /// <summary>Validates an entry, and stores it if it wins over the current one and there is room.</summary>
     public RecordVerdict Put(ProvenEntry incoming, DateTimeOffset now)
     {
         RecordVerdict verdict = Judge(incoming, now);
@@ -66,21 +66,21 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         return verdict;
     }
 
-    /// <summary>What would become of an entry if there is room. Nothing changes.</summary>
+    /// <summary>Returns the verdict for an entry, ignoring capacity, without storing it.</summary>
     public RecordVerdict Judge(ProvenEntry incoming, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(incoming);
         ulong number = NumberOf(incoming.Entry.Slot);
         ProvenEntry? held = At(number);
         if (held is not null && held.Entry.Slot != incoming.Entry.Slot)
-            return RecordVerdict.Full;      // the numbers of two names are the same, which nobody will see
+            return RecordVerdict.Full;      // a hash collision of two slots, which is practically impossible
         return rules.Judge(incoming, held?.Entry, now);
     }
 
-    /// <summary>Whether these entries fit, all together. What takes no more room than what goes for it always does.</summary>
-    /// <param name="entries">What comes.</param>
-    /// <param name="leaving">What goes then, beside what has the same slots.</param>
-    /// <param name="reserved">Bytes that are taken elsewhere.</param>
+    /// <summary>Whether all these entries fit together. A change that does not increase usage always fits.</summary>
+    /// <param name="entries">The entries to add.</param>
+    /// <param name="leaving">The entries removed by the same change, besides those replaced in the same slots.</param>
+    /// <param name="reserved">Bytes that are in use elsewhere.</param>
     public bool HasRoom(IReadOnlyCollection<DocumentEntry> entries, IReadOnlyCollection<DocumentEntry> leaving, long reserved = 0)
     {
         ArgumentNullException.ThrowIfNull(entries);
@@ -96,7 +96,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         return (more <= 0 || Count - Deletions + more <= bounds.MaxRecords) && (bytes <= 0 || Bytes + reserved + bytes <= bounds.MaxBytes);
     }
 
-    /// <summary>Takes an entry that was accepted before, without judging it again: a clock that was set back must not lose it.</summary>
+    /// <summary>Adds a previously accepted entry without revalidating it, so that a clock set back does not lose it.</summary>
     public void Restore(ProvenEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
@@ -115,7 +115,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
     /// <summary>The entry with this number.</summary>
     public ProvenEntry? At(ulong number) => _leaves[LeafOf(number)]?.GetValueOrDefault(number);
 
-    /// <summary>Lets an entry go. Not a deletion: others still have it.</summary>
+    /// <summary>Removes the local copy of an entry. This is not a deletion: other peers keep it.</summary>
     public bool Remove(DocumentSlot slot) => Remove(NumberOf(slot));
 
     /// <summary>The hashes of all branches.</summary>
@@ -139,7 +139,7 @@ public sealed class DocumentStore(DocumentRules rules, StoreBounds bounds)
         return [.. (_leaves[leaf] ?? []).Select(pair => (pair.Key, pair.Value.Entry.Fingerprint))];
     }
 
-    /// <summary>What an entry takes.</summary>
+    /// <summary>The size of an entry in bytes, including overhead.</summary>
     public static long SizeOf(DocumentEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);

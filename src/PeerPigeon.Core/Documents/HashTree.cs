@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Core;
 
-/// <summary>The hashes by which two peers find the leaves in which their entries differ. They are computed when they are asked for.</summary>
+/// <summary>A two-level Merkle tree with which two peers find the leaves whose entries differ. Hashes are computed lazily.</summary>
 /// <param name="inLeaf">The numbers and versions in a leaf, in the same order at every peer.</param>
 internal sealed class HashTree(Func<int, IReadOnlyList<(ulong Number, ulong Version)>> inLeaf)
 {

@@ -2,11 +2,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Where the documents of a mesh outlive its actors. A port; safe for use from any thread.</summary>
+/// <summary>The storage backend that keeps a mesh's documents across actor restarts. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDocumentStorage : IAsyncDisposable
 {
-    /// <summary>What an earlier run left of a network.</summary>
+    /// <summary>Loads the stored entries of a network.</summary>
     ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network);
 
     /// <summary>Writes changes, all or none. Completes when they are durable; at once in memory. Never throws.</summary>
@@ -14,14 +14,14 @@ public interface IDocumentStorage : IAsyncDisposable
     ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes);
 }
 
-/// <summary>An entry as it is kept.</summary>
-/// <param name="Slot">Which.</param>
-/// <param name="Entry">What is there; null: nothing any more.</param>
+/// <summary>A document entry with its local storage state.</summary>
+/// <param name="Slot">The entry's slot.</param>
+/// <param name="Entry">The entry; null to remove the slot.</param>
 /// <param name="IsPending">Whether it was written here, and no other member is known to have it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsPending)
 {
-    /// <summary>Whether it is the sum of a counter that was added up here. A mesh no longer sets it: each run begins a new sum.</summary>
+    /// <summary>Whether it is a counter sum accumulated by this peer. A mesh no longer sets it, because each run starts a new sum.</summary>
     public bool IsWrittenHere { get; init; }
 
     /// <summary>What an <see cref="IIndexedDocumentStorage"/> returns in place of the entry at the next start.</summary>
@@ -31,7 +31,7 @@ public sealed record StoredEntry(DocumentSlot Slot, ProvenEntry? Entry, bool IsP
     internal bool IsDeletion => Entry?.Entry is null or { IsDeleted: true } or { Kind: DocumentKind.Removal or DocumentKind.Cleared };
 }
 
-/// <summary>Keeps nothing beyond the process. Whoever loads again, after a fault, finds what was there.</summary>
+/// <summary>In-memory document storage. Entries survive an actor failure, and are lost when the process exits.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryDocumentStorage : IDocumentStorage
 {

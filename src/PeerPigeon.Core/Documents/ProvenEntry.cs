@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>An entry whose signature was looked at.</summary>
+/// <summary>A document entry with the result of its signature check.</summary>
 /// <param name="Entry">The entry.</param>
 /// <param name="Proof">What its signature proves.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Core;
 
-/// <summary>Where a peer stands between its home network and the global one.</summary>
+/// <summary>The phase of a peer's fallback from its home network to the global network.</summary>
 public enum FallbackPhase
 {
     /// <summary>In the home network, which has enough peers.</summary>
@@ -9,9 +9,9 @@ public enum FallbackPhase
     /// <summary>In the home network, which has too few peers.</summary>
     Thin,
 
-    /// <summary>In the global network, or on the way there.</summary>
+    /// <summary>In the global network, or switching to it.</summary>
     Fallback,
 
-    /// <summary>Still in the global network; home has peers again.</summary>
+    /// <summary>Still in the global network, but the home network has enough peers again.</summary>
     Returning,
 }

@@ -5,7 +5,7 @@ using Step = (PeerPigeon.Core.FallbackState Next, System.Collections.Immutable.I
 
 namespace PeerPigeon.Core;
 
-/// <summary>Decides between the home network and the global one.</summary>
+/// <summary>The state machine that decides when a peer switches between its home network and the global network.</summary>
 /// <remarks>
 /// <code>
 /// Home      -- home peers below threshold ------------------------> Thin
@@ -17,23 +17,23 @@ namespace PeerPigeon.Core;
 ///           -- dwell has passed: enter home; at its first link, or after drain --> Home
 /// Fallback, Returning -- no longer allowed -----------------------> Thin          every global link closed now
 /// </code>
-/// While home is unknown its clocks stand still and nobody leaves; a switch that was decided before still takes place at its
-/// first link. Call it whenever something changed, and at the deadline that <see cref="Evaluate"/> gives. <see cref="PendingMove"/>
-/// says which arrow is taken, and when.
+/// While the state of home is unknown, the timers are paused and the peer does not leave; a switch decided earlier still completes at its first link.
+/// Call <see cref="Evaluate"/> whenever an input changes and at the deadline it returns. <see cref="PendingMove"/> selects the transition and its due
+/// time.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FallbackPolicy
 {
-    // One move can make the next one due. It is a decision of its own, so much later.
+    // One transition can make the next one due. That is a separate decision, made after this delay.
     private static readonly TimeSpan BetweenMoves = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>The state at <paramref name="now"/>, what is to be done for it, and when to ask again.</summary>
-    /// <param name="state">The state when last looked at.</param>
+    /// <summary>Returns the state at <paramref name="now"/>, the effects to carry out, and the time of the next evaluation.</summary>
+    /// <param name="state">The state after the previous evaluation.</param>
     /// <param name="health">What is known now.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="random">Draws the jitter of the delay.</param>
     /// <param name="now">The time, not before <see cref="FallbackState.At"/>.</param>
-    /// <returns>Until <c>Deadline</c> only news changes anything; it lies after <paramref name="now"/>. Null: only news ever does.</returns>
+    /// <returns><c>Deadline</c> is after <paramref name="now"/>, and until then only new input changes the state. Null: no timer is needed.</returns>
     public static Decision Evaluate(FallbackState state, FallbackHealth health, FallbackRules rules, Random random, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -54,14 +54,14 @@ public static class FallbackPolicy
         return (next, effects);
     }
 
-    /// <summary>The deadline of a decision that led to this state; null: only news changes it.</summary>
+    /// <summary>The next deadline in this state; null if only new input can change the state.</summary>
     public static DateTimeOffset? NextCheck(FallbackState state, FallbackHealth health, FallbackRules rules)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(rules);
         if (PendingMove.Of(state, health, rules) is not { } pending)
             return null;
-        // A switch that has its first link already takes place once the hub has moved us, which is news.
+        // A switch that already has its first link completes when the hub has moved the session, which arrives as new input.
         return pending.Due > state.At ? pending.Due : state.FlipBy ?? state.At + BetweenMoves;
     }
 
@@ -92,7 +92,7 @@ public static class FallbackPolicy
         _ => throw new ArgumentOutOfRangeException(nameof(move), move, null),
     };
 
-    // A switch that was under way is over with the phase that wanted it.
+    // A phase change cancels any pending switch.
     private static FallbackState Become(FallbackState state, FallbackPhase phase, DateTimeOffset now) =>
         state with { Phase = phase, Since = now, Waited = TimeSpan.Zero, FlipBy = null };
 
@@ -104,7 +104,7 @@ public static class FallbackPolicy
             DeparturesAt = now,
         };
 
-    // Damping lengthens this delay and nothing else; chance keeps peers that lost each other from moving in step.
+    // Flap damping lengthens only this delay. Jitter keeps peers that lost each other from moving in lockstep.
     private static FallbackState BecomeThin(FallbackState state, FallbackRules rules, Random random, DateTimeOffset now)
     {
         FallbackState thin = Remembered(Become(state, FallbackPhase.Thin, now), rules, now);

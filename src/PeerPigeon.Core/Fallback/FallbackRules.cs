@@ -1,22 +1,22 @@
 namespace PeerPigeon.Core;
 
-/// <summary>The settings of fallback: <c>peerpigeon.fallback.*</c>. Each means what <c>reference.conf</c> says.</summary>
+/// <summary>The fallback settings, <c>peerpigeon.fallback.*</c>, as documented in <c>reference.conf</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackRules
 {
-    /// <summary>Shortest stay in a phase, so that no input whatever makes phases chase each other.</summary>
+    /// <summary>The minimum time in a phase, which prevents rapid oscillation for any input.</summary>
     public static readonly TimeSpan ShortestStay = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long a sighting of a peer of our home in the global network counts for the return.</summary>
     public static readonly TimeSpan SightingAge = TimeSpan.FromSeconds(60);
 
-    /// <summary>Part of the delay by which chance lengthens or shortens it.</summary>
+    /// <summary>The fraction by which the delay is randomly lengthened or shortened.</summary>
     public const double Jitter = 0.2;
 
-    /// <summary>Home peers below which home is thin. Peers, default 1.</summary>
+    /// <summary>Home is thin when it has fewer peers than this. Default 1.</summary>
     public int Threshold { get; init; } = 1;
 
-    /// <summary>Peers of home from which on the return begins. Peers, default 1, at least <see cref="Threshold"/>.</summary>
+    /// <summary>The number of home peers at which the return begins. Default 1, at least <see cref="Threshold"/>.</summary>
     public int ReturnThreshold { get; init; } = 1;
 
     /// <summary>How long home must be thin before the peer leaves. Default 10 s.</summary>
@@ -28,19 +28,19 @@ public sealed record FallbackRules
     /// <summary>How long a peer that is present may stay unlinked before it counts as unreachable. Default 20 s.</summary>
     public TimeSpan ReachTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>How long after a reconnect an empty home is not believed, if it had peers before. Default 30 s.</summary>
+    /// <summary>How long after a hub reconnect an empty home counts as unknown, if it had peers before. Default 30 s.</summary>
     public TimeSpan HubWarmup { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a switch waits for the first link in the new network. Default 15 s.</summary>
     public TimeSpan Drain { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>After so long without a departure one is forgotten; zero: none is remembered. Default 15 min.</summary>
+    /// <summary>Each period of this length without a departure reduces the departure count by one; zero disables damping. Default 15 min.</summary>
     public TimeSpan FlapWindow { get; init; } = TimeSpan.FromMinutes(15);
 
-    /// <summary>The longest that departures make the delay, before jitter. Default 5 min.</summary>
+    /// <summary>The maximum delay after flap damping, before jitter. Default 5 min.</summary>
     public TimeSpan MaxDelay { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>What contradicts what, in words; null if nothing does.</summary>
+    /// <summary>An error message if the settings conflict; otherwise null.</summary>
     public string? Contradiction =>
         ReturnThreshold < Threshold
             ? $"peerpigeon.fallback.return-threshold ({ReturnThreshold}) must be at least threshold ({Threshold})"

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Core;
 
 /// <summary>What a peer knows about its home network at one moment.</summary>
-/// <param name="IsKnown">Whether the numbers can be believed; unknown is not empty.</param>
-/// <param name="HomePeers">Others in home that can be reached; while unknown those alone with an open link.</param>
-/// <param name="ReturnPeers"><paramref name="HomePeers"/> and those of our home that are away like ourselves.</param>
+/// <param name="IsKnown">Whether the counts are reliable. An unknown home is not treated as empty.</param>
+/// <param name="HomePeers">Other reachable peers in home; while unknown, only those with an open link.</param>
+/// <param name="ReturnPeers"><paramref name="HomePeers"/> plus peers with the same home that have also fallen back.</param>
 /// <param name="MayFallBack">Whether fallback is allowed and there is another network to fall back to.</param>
 /// <param name="HasHomeLink">Whether a link is open in the home network.</param>
 /// <param name="HasGlobalLink">Whether a link is open in the global network.</param>
@@ -11,11 +11,11 @@ namespace PeerPigeon.Core;
 public readonly record struct FallbackHealth(
     bool IsKnown, int HomePeers, int ReturnPeers, bool MayFallBack, bool HasHomeLink, bool HasGlobalLink);
 
-/// <summary>Where a peer stands between its home and the global network.</summary>
+/// <summary>The immutable state of the <see cref="FallbackPolicy"/> state machine.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackState
 {
-    /// <summary>The phase, as people see it.</summary>
+    /// <summary>The phase reported to the application.</summary>
     public FallbackPhase Phase { get; init; }
 
     /// <summary>When the phase began.</summary>
@@ -24,22 +24,22 @@ public sealed record FallbackState
     /// <summary>Whether the active network is the global one. Between two flips there is exactly one active network.</summary>
     public bool IsInGlobal { get; init; }
 
-    /// <summary>A switch that waits for its first link: when it takes place without one. Null: no switch is under way.</summary>
+    /// <summary>The deadline at which a pending switch completes even without a first link; null if no switch is pending.</summary>
     public DateTimeOffset? FlipBy { get; init; }
 
-    /// <summary>How long home has been thin, or viable again; the clock stands still while unknown.</summary>
+    /// <summary>How long home has been thin, or viable again. Paused while home is unknown.</summary>
     public TimeSpan Waited { get; init; }
 
     /// <summary>The delay before leaving home, drawn when home became thin.</summary>
     public TimeSpan Delay { get; init; }
 
-    /// <summary>Departures that are remembered.</summary>
+    /// <summary>The number of recent departures, used for flap damping.</summary>
     public int Departures { get; init; }
 
-    /// <summary>The last departure, or when the last one was forgotten.</summary>
+    /// <summary>The time of the last departure, or of the last decay of the count.</summary>
     public DateTimeOffset DeparturesAt { get; init; }
 
-    /// <summary>When the state was last looked at.</summary>
+    /// <summary>The time of the last evaluation.</summary>
     public required DateTimeOffset At { get; init; }
 
     /// <summary>Whether home was known then.</summary>
@@ -48,11 +48,11 @@ public sealed record FallbackState
     /// <summary>Where the hub session belongs: the network that was entered last.</summary>
     public bool IsSessionInGlobal => Phase == FallbackPhase.Fallback || (Phase == FallbackPhase.Returning && FlipBy is null);
 
-    /// <summary>At home.</summary>
+    /// <summary>The initial state, in the home network.</summary>
     public static FallbackState Start(DateTimeOffset now) => new() { Since = now, At = now, DeparturesAt = now };
 }
 
-/// <summary>What is to be done; a closed family.</summary>
+/// <summary>An action that the fallback policy asks the actors to carry out. The set of subtypes is closed.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record FallbackEffect
 {
@@ -60,7 +60,7 @@ public abstract record FallbackEffect
     {
     }
 
-    /// <summary>Be a member of the global network, and let the hub session move there.</summary>
+    /// <summary>Join the global network, and move the hub session there.</summary>
     public sealed record EnterGlobal : FallbackEffect;
 
     /// <summary>Let the hub session move to the home network, and look for links there.</summary>
@@ -69,9 +69,9 @@ public abstract record FallbackEffect
     /// <summary>From now on the global network is the active one; the links of home are no longer needed.</summary>
     public sealed record ActivateGlobal : FallbackEffect;
 
-    /// <summary>From now on home is the active network; the global one is left when its links have sent what they took.</summary>
+    /// <summary>Make home the active network, and leave the global one once its links have sent their queued frames.</summary>
     public sealed record ActivateHome : FallbackEffect;
 
-    /// <summary>Goodbye in the global network, and every link there closed now: nothing that is queued goes out.</summary>
+    /// <summary>Send a goodbye in the global network and close all its links immediately, discarding queued frames.</summary>
     public sealed record EndGlobal : FallbackEffect;
 }

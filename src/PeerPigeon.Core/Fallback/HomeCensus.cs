@@ -2,19 +2,18 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Whom the home network has, as far as one peer can tell. Fed with facts, asked for numbers.</summary>
+/// <summary>Counts the reachable peers of the home network from hub and link events, as input for the fallback policy.</summary>
 /// <remarks>
-/// Present is who was introduced or counted in home and not reported gone. Who is present and has not been linked for
-/// <see cref="FallbackRules.ReachTimeout"/>, while the peer is in home and has no link there at all, is unreachable: left out until
-/// it is linked, comes anew, or the peer has been away for 30 s, 1 min … 5 min. With one open home link the others are reached
-/// through the mesh.
-/// What a native hub counts is exact up to eight ids; beyond that its numbers stand for those that are not known by id.
-/// docs/decisions/0007-whom-the-census-counts.md says why it counts as it does.
+/// A peer is present if it was introduced or counted in home and not reported gone. It becomes unreachable if it stays unlinked for
+/// <see cref="FallbackRules.ReachTimeout"/> while the local peer is in home with no link at all. It is then not counted until it is linked, rejoins,
+/// or the local peer has been away for a backoff of 30 s, 1 min … 5 min. With one open home link, the others count as reachable through the mesh.
+/// A native hub lists up to eight ids; beyond that, its totals are used for the peers not known by id.
+/// See docs/decisions/0007-whom-the-census-counts.md for the rationale.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HomeCensus
 {
-    /// <summary>Peers that are remembered one by one; beyond, those heard of last are not.</summary>
+    /// <summary>The maximum number of peers tracked individually; further peers are not tracked.</summary>
     public const int MostTracked = 512;
 
     private readonly TimeSpan _reachTimeout;
@@ -22,9 +21,9 @@ public sealed class HomeCensus
     private readonly HomeRoll _roll;
     private int _links;
 
-    /// <summary>Knows nobody.</summary>
-    /// <param name="self">Who is never counted.</param>
-    /// <param name="former">Ids that this peer had before; nor are they.</param>
+    /// <summary>Creates an empty census.</summary>
+    /// <param name="self">The local peer, which is never counted.</param>
+    /// <param name="former">The local peer's previous ids, which are not counted either.</param>
     /// <param name="rules">The settings.</param>
     public HomeCensus(PeerId self, IReadOnlySet<PeerId> former, FallbackRules rules)
     {
@@ -34,14 +33,14 @@ public sealed class HomeCensus
         _roll = new(self, former);
     }
 
-    /// <summary>What is known of home.</summary>
-    /// <param name="IsKnown">Whether it can be believed.</param>
-    /// <param name="Home">Others in home that can be reached; while unknown those alone with an open link.</param>
-    /// <param name="Return"><paramref name="Home"/> and those that are away like ourselves.</param>
+    /// <summary>The peer counts of the home network at one moment.</summary>
+    /// <param name="IsKnown">Whether the counts are reliable.</param>
+    /// <param name="Home">Other reachable peers in home; while unknown, only those with an open link.</param>
+    /// <param name="Return"><paramref name="Home"/> plus the peers that have also fallen back.</param>
     /// <param name="HasLink">Whether a link is open in home.</param>
     public readonly record struct Numbers(bool IsKnown, int Home, int Return, bool HasLink);
 
-    /// <summary>Peers of home, there or away like ourselves, that are left out of the numbers because no link to them opened.</summary>
+    /// <summary>Counts the home peers, present or fallen back, that are excluded because no link to them opened.</summary>
     public int CountUnreachable(DateTimeOffset now)
     {
         var moment = new Moment(now);
@@ -57,7 +56,7 @@ public sealed class HomeCensus
     /// <summary>The numbers at <paramref name="now"/>.</summary>
     public Numbers Count(DateTimeOffset now) => Count(now, out _);
 
-    /// <summary>When the numbers may change without news; null: never.</summary>
+    /// <summary>When the numbers may next change without new input; null if never.</summary>
     public DateTimeOffset? NextChange(DateTimeOffset now)
     {
         Count(now, out DateTimeOffset? nextChange);
@@ -66,7 +65,7 @@ public sealed class HomeCensus
 
     /// <summary>The numbers at <paramref name="now"/>.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="nextChange">Until when they hold if there is no news, always later than <paramref name="now"/>; null: for ever.</param>
+    /// <param name="nextChange">When they may next change without new input, always after <paramref name="now"/>; null if never.</param>
     public Numbers Count(DateTimeOffset now, out DateTimeOffset? nextChange)
     {
         var moment = new Moment(now);
@@ -76,7 +75,7 @@ public sealed class HomeCensus
         return numbers;
     }
 
-    /// <summary>The hub connection is gone: what it told no longer counts.</summary>
+    /// <summary>Records the loss of the hub connection, and discards what the hub reported.</summary>
     public void SignalingLost(DateTimeOffset now)
     {
         if (!_hub.IsConnected)
@@ -87,7 +86,7 @@ public sealed class HomeCensus
     }
 
     /// <summary>The hub has accepted us, in home or elsewhere.</summary>
-    /// <param name="hubCounts">Whether it said that it sends counts.</param>
+    /// <param name="hubCounts">Whether the hub announced that it sends peer counts.</param>
     /// <param name="inHome">Whether we are in home there.</param>
     /// <param name="now">The time.</param>
     public void SignalingGained(bool hubCounts, bool inHome, DateTimeOffset now)
@@ -96,7 +95,9 @@ public sealed class HomeCensus
         Moved(inHome, now);
     }
 
-    /// <summary>The hub session is in home from now on, or away. A hub that does not count tells nothing of home to those who are away.</summary>
+    /// <summary>
+    /// Records that the hub session moved into or out of home. A hub without peer counts reports nothing about home to peers that are away.
+    /// </summary>
     public void Moved(bool inHome, DateTimeOffset now)
     {
         if (inHome == _hub.IsInHome)
@@ -122,7 +123,7 @@ public sealed class HomeCensus
             Arrive(here, now);
     }
 
-    /// <summary>The peer said goodbye in home, or its session ended. That it was seen elsewhere before says nothing any more.</summary>
+    /// <summary>Records that the peer left home or its session ended, and discards any earlier sighting of it elsewhere.</summary>
     public void Gone(PeerId peer)
     {
         if (_roll.Find(peer) is not { } gone)
@@ -141,7 +142,7 @@ public sealed class HomeCensus
         _hub.SawSomebody();
     }
 
-    /// <summary>A link ended in home. With the last one, everybody who is present has as long as ever to be linked.</summary>
+    /// <summary>Records a closed home link. If it was the last one, the reach timeout restarts for all present peers.</summary>
     public void Unlinked(PeerId peer, DateTimeOffset now)
     {
         if (_roll.Find(peer) is not { IsLinked: true } unlinked)
@@ -153,7 +154,7 @@ public sealed class HomeCensus
             other.BePatient(now);
     }
 
-    /// <summary>The hub says how many there are.</summary>
+    /// <summary>Applies the peer counts sent by the hub.</summary>
     public void Counted(NetworkCountsData counts, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(counts);
@@ -189,7 +190,7 @@ public sealed class HomeCensus
         _hub.SawSomebody();
     }
 
-    // In home without a link: whoever is present has to be linked in time.
+    // While in home without any link, present peers must be linked within the reach timeout.
     private void GiveUpUnreachable(Moment moment)
     {
         if (!_hub.IsConnected || !_hub.IsInHome || _links > 0)
@@ -216,7 +217,7 @@ public sealed class HomeCensus
 
         if (_hub.Counts is { } counts)
         {
-            // Those beyond the ids that the hub names are somebody too.
+            // Also count the peers that the hub did not list by id.
             if (counts.Active > counts.Ids.Length)
                 here = Math.Max(here, counts.Active - (_hub.IsInHome ? 1 : 0) - hidden);
             if (counts.Away > counts.AwayIds.Length)

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What the census knows of one peer of home.</summary>
+/// <summary>The presence and reachability of one home network peer, as tracked by <see cref="HomeCensus"/>.</summary>
 /// <remarks>
 /// It is present if it was introduced or counted in home and not reported gone. It is unreachable if it was present for long enough and
 /// no link to it opened.
@@ -21,7 +21,7 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
 
     public PeerId Id => id;
 
-    /// <summary>Whether the hub counts it among those who fell back.</summary>
+    /// <summary>Whether the hub counts it among the peers that fell back.</summary>
     public bool IsAway { get; set; }
 
     public bool IsLinked { get; private set; }
@@ -30,10 +30,10 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
 
     public bool IsReachable(Moment moment) => IsLinked || moment.HasReached(_unreachableUntil);
 
-    /// <summary>Whether it is known to be in the global network, like ourselves.</summary>
+    /// <summary>Whether it is known to be in the global network.</summary>
     public bool IsElsewhere(Moment moment) => IsAway || !moment.HasReached(_sightedUntil);
 
-    /// <summary>Whether nothing would be lost with it.</summary>
+    /// <summary>Whether the entry holds no current information and can be evicted.</summary>
     public bool IsIdle(DateTimeOffset now) =>
         !_isInHome && !IsAway && !IsLinked && now >= _unreachableUntil && now >= _sightedUntil && now >= _presentUntil;
 
@@ -44,7 +44,7 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
             return;
         _isInHome = true;
         _patienceFrom = now;
-        _unreachableUntil = default;      // it came anew
+        _unreachableUntil = default;      // it rejoined
     }
 
     public void Leave() => _isInHome = false;
@@ -61,10 +61,10 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
 
     public void Sight(DateTimeOffset until) => _sightedUntil = until;
 
-    /// <summary>It has as long as ever to be linked.</summary>
+    /// <summary>Restarts the reach timeout.</summary>
     public void BePatient(DateTimeOffset now) => _patienceFrom = now;
 
-    /// <summary>We are in home again: whoever was sighted elsewhere is expected too, until then.</summary>
+    /// <summary>Called on return to home: a peer recently sighted in the global network counts as present until the given time.</summary>
     public void Expect(DateTimeOffset now, DateTimeOffset until)
     {
         _patienceFrom = now;
@@ -72,30 +72,30 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
             _presentUntil = until;
     }
 
-    /// <summary>We are away: if it was unreachable, it counts again after a pause that grows with each time in vain.</summary>
+    /// <summary>Called on leaving home: an unreachable peer counts again after an exponential backoff.</summary>
     public void TryAgainLater(DateTimeOffset now)
     {
         if (_unreachableUntil == DateTimeOffset.MaxValue)
             _unreachableUntil = now + PauseAfter(_misses);
     }
 
-    /// <summary>Gives it up if it was present for so long and could not be linked.</summary>
+    /// <summary>Marks it unreachable if it has been present without a link for the given time.</summary>
     public void GiveUpAfter(TimeSpan patience, Moment moment)
     {
         if (!IsPresent(moment) || !moment.HasReached(_unreachableUntil) || !moment.HasReached(_patienceFrom + patience))
             return;
         _misses++;
-        _unreachableUntil = DateTimeOffset.MaxValue;      // until it is linked, comes anew, or we have been away for a while
+        _unreachableUntil = DateTimeOffset.MaxValue;      // until it is linked, rejoins, or we have been away for a while
     }
 
-    /// <summary>What is known of it first hand outdates a sighting.</summary>
+    /// <summary>Discards the sighting, which direct information supersedes.</summary>
     public void ForgetSighting()
     {
         _sightedUntil = default;
         _presentUntil = default;
     }
 
-    /// <summary>What the hub told of it no longer counts.</summary>
+    /// <summary>Discards what the hub reported about it.</summary>
     public void Forget()
     {
         _isInHome = false;

@@ -2,9 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>The peers that the census remembers one by one, in the order in which they were heard of. Bounded.</summary>
-/// <param name="self">Who is never on it.</param>
-/// <param name="former">Ids that this peer had before; nor are they.</param>
+/// <summary>The bounded table of peers that <see cref="HomeCensus"/> tracks individually, in insertion order.</summary>
+/// <param name="self">The local peer, which is never added.</param>
+/// <param name="former">The local peer's previous ids, which are not added either.</param>
 internal sealed class HomeRoll(PeerId self, IReadOnlySet<PeerId> former)
 {
     private readonly Dictionary<PeerId, HomePeer> _byId = [];
@@ -17,10 +17,10 @@ internal sealed class HomeRoll(PeerId self, IReadOnlySet<PeerId> former)
 
     public HomePeer? Find(PeerId peer) => _byId.GetValueOrDefault(peer);
 
-    /// <summary>The entry of a peer, a new one if need be; null for ourselves, and if there is no room.</summary>
-    /// <param name="peer">Who.</param>
+    /// <summary>Returns a peer's entry, creating it if needed; null for the local peer or if the table is full.</summary>
+    /// <param name="peer">The peer.</param>
     /// <param name="now">The time.</param>
-    /// <param name="isLinked">Whether a link to it opened. Links are few and always remembered, if need be in place of somebody without one.</param>
+    /// <param name="isLinked">Whether a link to it opened. Linked peers are few and always added, evicting an unlinked one if needed.</param>
     public HomePeer? FindOrAdd(PeerId peer, DateTimeOffset now, bool isLinked = false)
     {
         if (peer.SameBytes(self) || former.Any(peer.SameBytes))

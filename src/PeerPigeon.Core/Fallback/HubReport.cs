@@ -2,11 +2,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What the hub session says of home as a whole, and whether an empty home can be believed.</summary>
-/// <remarks>After a reconnect the others may not be back yet. So an empty home is believed only after a while, if it had peers before.</remarks>
+/// <summary>The hub session's view of the home network, including whether an empty result can be trusted yet.</summary>
+/// <remarks>After a reconnect the other peers may not be back yet, so a home that had peers counts as empty only after a warm-up.</remarks>
 internal sealed class HubReport(TimeSpan warmup)
 {
-    // A hub that announces counts sends them at once; one that does not introduces at once.
+    // A hub sends either counts or introductions immediately after connecting.
     private static readonly TimeSpan CountsPatience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IntroductionsPatience = TimeSpan.FromMilliseconds(500);
 
@@ -21,16 +21,16 @@ internal sealed class HubReport(TimeSpan warmup)
     /// <summary>Whether our session is in home, as far as we know.</summary>
     public bool IsInHome { get; set; }
 
-    /// <summary>Whether the hub says how many there are, also to those who are away.</summary>
+    /// <summary>Whether the hub sends peer counts, including to peers that are away.</summary>
     public bool SendsCounts { get; private set; }
 
-    /// <summary>How many there are; null where the hub has not said.</summary>
+    /// <summary>The latest peer counts; null if the hub has sent none.</summary>
     public NetworkCountsData? Counts { get; set; }
 
     public bool IsHomeKnown(Moment moment) =>
         IsConnected && (_seenAgain || ((Counts is not null || moment.HasReached(_spokenBy)) && (!_hadPeers || moment.HasReached(_warmUntil))));
 
-    /// <summary>Somebody of home was seen since the connection stands.</summary>
+    /// <summary>Records that a home peer was seen on the current connection.</summary>
     public void SawSomebody() => _seenAgain = true;
 
     public void Gain(bool sendsCounts, DateTimeOffset now)
@@ -44,7 +44,7 @@ internal sealed class HubReport(TimeSpan warmup)
     }
 
     /// <summary>The connection ended.</summary>
-    /// <param name="hadPeers">Whether anybody of home was known then.</param>
+    /// <param name="hadPeers">Whether any home peer was known at that time.</param>
     /// <param name="now">The time.</param>
     public void Lose(bool hadPeers, DateTimeOffset now)
     {

@@ -1,12 +1,12 @@
 namespace PeerPigeon.Core;
 
-/// <summary>A step from one state of fallback to the next; <see cref="FallbackPolicy"/> draws them.</summary>
+/// <summary>A transition of the fallback state machine; see the diagram in <see cref="FallbackPolicy"/>.</summary>
 internal enum FallbackMove
 {
     /// <summary>Home has too few peers.</summary>
     BecomeThin,
 
-    /// <summary>Home has enough peers again, before anybody left.</summary>
+    /// <summary>Home has enough peers again, before this peer left.</summary>
     Recover,
 
     /// <summary>Leave for the global network.</summary>
@@ -21,7 +21,7 @@ internal enum FallbackMove
     /// <summary>Home has peers again: the return begins.</summary>
     BeginReturn,
 
-    /// <summary>Home has lost them again: the return ends.</summary>
+    /// <summary>Home has too few peers again: the return is cancelled.</summary>
     EndReturn,
 
     /// <summary>Look for links at home.</summary>
@@ -30,20 +30,20 @@ internal enum FallbackMove
     /// <summary>Home is the active network from now on.</summary>
     ActivateHome,
 
-    /// <summary>Home has lost its peers again, after we went to look for them.</summary>
+    /// <summary>Home has too few peers again, after this peer began to look for links there.</summary>
     TurnBack,
 
     /// <summary>Fallback is forbidden.</summary>
     EndGlobal,
 }
 
-/// <summary>The one move that a state and what is known of home ask for, and when it is due.</summary>
-/// <remarks>The decision makes it when it is due, and the timer is set for it until then. So both follow from the same rule.</remarks>
+/// <summary>The next fallback transition for a given state and home health, and its due time.</summary>
+/// <remarks>Both the transition and the timer deadline are derived from this value, so they cannot disagree.</remarks>
 internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Due)
 {
-    /// <summary>Null: nothing but news changes the state.</summary>
-    /// <param name="state">As it is at <see cref="FallbackState.At"/>.</param>
-    /// <param name="health">What is known then.</param>
+    /// <summary>Returns the next transition; null if only new input can change the state.</summary>
+    /// <param name="state">The state at <see cref="FallbackState.At"/>.</param>
+    /// <param name="health">The health of home at that time.</param>
     /// <param name="rules">The settings.</param>
     public static PendingMove? Of(FallbackState state, FallbackHealth health, FallbackRules rules)
     {
@@ -88,6 +88,6 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
         return now < flipBy && health.ReturnPeers < rules.ReturnThreshold ? new(FallbackMove.TurnBack, now) : new(FallbackMove.ActivateHome, flipBy);
     }
 
-    // The clock of the wait runs on from the moment of the state.
+    // The remaining wait is counted from the time of the state.
     private static DateTimeOffset EndOf(TimeSpan wait, FallbackState state) => state.Waited < wait ? state.At + (wait - state.Waited) : state.At;
 }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Core;
 
-/// <summary>Frames that wait until a link takes more, bounded in bytes: the oldest gossip is shed first, control frames last.</summary>
+/// <summary>A link's send queue, bounded in bytes. On overflow it drops the oldest gossip first and control frames last.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SendQueue
 {
@@ -37,14 +37,14 @@ public sealed class SendQueue
         return shed;
     }
 
-    /// <summary>The frame whose turn it is.</summary>
+    /// <summary>Returns the next frame to send.</summary>
     public bool TryPeek(out ReadOnlyMemory<byte> utf8)
     {
         utf8 = _waiting.First?.ValueRef.Utf8 ?? default;
         return !IsEmpty;
     }
 
-    /// <summary>Removes the frame whose turn it was.</summary>
+    /// <summary>Removes the frame at the head of the queue.</summary>
     public void Remove()
     {
         Bytes -= _waiting.First!.ValueRef.Utf8.Length;

@@ -2,13 +2,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>How many signatures may be checked before frames are relayed: so many a second for each neighbour, and for all of them.</summary>
+/// <summary>Rate limits for verifying signatures before frames are forwarded, per neighbour and in total.</summary>
 /// <remarks>
-/// A check costs a tenth of a millisecond of a core. Beyond the budget a frame is relayed unchecked; somebody further on, or whoever delivers it,
-/// checks it. One neighbour cannot use up what the others need, and one that forges is found within its own budget.
+/// A check costs about 0.1 ms of CPU time. Over the budget, a frame is forwarded unchecked, and a later hop or the delivering peer verifies it. One
+/// neighbour cannot exhaust the others' share, and a forging neighbour is detected within its own budget.
 /// </remarks>
-/// <param name="perNeighbour">Checks per second for one neighbour; as many again at once.</param>
-/// <param name="total">Checks per second for all; as many again at once.</param>
+/// <param name="perNeighbour">Checks per second for one neighbour; the burst is twice that.</param>
+/// <param name="total">Checks per second for all neighbours; the burst is twice that.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CheckBudget(int perNeighbour, int total)
 {

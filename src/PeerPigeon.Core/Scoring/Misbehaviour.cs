@@ -1,34 +1,34 @@
 namespace PeerPigeon.Core;
 
-/// <summary>What costs a neighbour its good name. Duplicates are none: whoever floods sends them honestly.</summary>
+/// <summary>The protocol violations that lower a neighbour's score. Duplicates do not count, because flooding produces them normally.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Misbehaviour
 {
-    /// <summary>A frame that is not of the form it claims.</summary>
+    /// <summary>A malformed frame.</summary>
     Malformed,
 
     /// <summary>A frame of another network than its link's.</summary>
     WrongNetwork,
 
-    /// <summary>A frame whose signature fails. A legacy peer relays such frames unseen, so it is not charged.</summary>
+    /// <summary>A frame with an invalid signature. Legacy peers forward frames without checking, so they are not penalized.</summary>
     ForgedSignature,
 
     /// <summary>
-    /// A frame that it advertised and did not deliver, or a tree link asked for again while it was to wait. 1.1.3 promises nothing.
+    /// An advertised frame that was not delivered, or a repeated request for a tree link during the backoff. Does not apply to legacy peers.
     /// </summary>
     BrokenPromise,
 }
 
-/// <summary>How a neighbour is treated.</summary>
+/// <summary>How a neighbour is treated, based on its score.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Standing
 {
-    /// <summary>As any other.</summary>
+    /// <summary>No restrictions.</summary>
     Good,
 
-    /// <summary>The link stays, its gossip is neither taken nor asked for.</summary>
+    /// <summary>Graylisted: the link stays open, but its gossip is neither accepted nor requested.</summary>
     Silenced,
 
-    /// <summary>No link: closed, and refused for a while.</summary>
+    /// <summary>Banned: the link is closed, and new links are refused for a while.</summary>
     Refused,
 }

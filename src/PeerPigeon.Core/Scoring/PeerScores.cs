@@ -2,8 +2,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What the neighbours of one network have earned; it outlives their links, so that nobody begins anew by coming back.</summary>
-/// <remarks>A score starts at 0, falls with every act of misbehaviour, rises a little with every frame brought first, and fades with time.</remarks>
+/// <summary>The reputation scores of one network's neighbours. They outlive links, so reconnecting does not reset a score.</summary>
+/// <remarks>A score starts at 0, falls with each violation, rises slightly for each frame the peer delivers first, and decays over time.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerScores(ScoringRules rules)
 {
@@ -15,11 +15,11 @@ public sealed class PeerScores(ScoringRules rules)
     /// <summary>The points of a peer now.</summary>
     public double PointsOf(PeerId peer, DateTimeOffset now) => _records.TryGetValue(peer, out Record? record) ? record.Faded(rules, now) : 0;
 
-    /// <summary>A peer misbehaved. <see cref="Standing.Refused"/> means: close its link now.</summary>
-    /// <param name="peer">Who.</param>
-    /// <param name="kind">How.</param>
-    /// <param name="isOurs">Whether it is a native peer, which knows better than a legacy one.</param>
-    /// <param name="times">How often.</param>
+    /// <summary>Penalizes a peer. If the result is <see cref="Standing.Refused"/>, the caller closes its link.</summary>
+    /// <param name="peer">The peer.</param>
+    /// <param name="kind">The violation.</param>
+    /// <param name="isOurs">Whether it is a native peer, which has stricter penalties than a legacy one.</param>
+    /// <param name="times">The number of violations.</param>
     /// <param name="now">The time.</param>
     public Standing Charge(PeerId peer, Misbehaviour kind, bool isOurs, int times, DateTimeOffset now)
     {
@@ -42,7 +42,7 @@ public sealed class PeerScores(ScoringRules rules)
     /// <summary>Until when a peer is refused; long past if it never was.</summary>
     public DateTimeOffset RefusedUntil(PeerId peer) => _records.TryGetValue(peer, out Record? record) ? record.RefusedUntil : default;
 
-    /// <summary>A peer brought frames first.</summary>
+    /// <summary>Rewards a peer for frames that it delivered first.</summary>
     public void Credit(PeerId peer, int frames, DateTimeOffset now)
     {
         if (!rules.Enabled || frames <= 0)

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Core;
 
-/// <summary>When to try a hub again: full jitter over an exponential bound.</summary>
+/// <summary>The backoff for reconnecting to a hub: exponential, with full jitter.</summary>
 /// <param name="Base">Bound of the first pause. Default 1 s.</param>
 /// <param name="Cap">The largest bound. Default 15 s, so that a hub that is back is found soon.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -19,8 +19,8 @@ public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
     }
 
     /// <summary>
-    /// The pause after the hub gave this peer's id to another process: both would throw each other out for ever, so it
-    /// grows further, and half of the bound always passes.
+    /// The delay after the hub gave this peer's id to another process. The two would evict each other forever, so the delay has a higher cap and is
+    /// at least half of the bound.
     /// </summary>
     /// <param name="times">How often that happened in a row, at least 1.</param>
     /// <param name="random">Where the jitter comes from.</param>
@@ -30,7 +30,7 @@ public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
         return Bound(times + 2, Cap * RivalFactor) * (1 + random.NextDouble()) / 2;
     }
 
-    /// <summary>How long a connection must have stood for what went before to be forgotten.</summary>
+    /// <summary>How long a connection must stay up before the backoff is reset.</summary>
     /// <param name="rivals">Whether the id was in use elsewhere.</param>
     public TimeSpan Steady(bool rivals) => rivals ? Cap * RivalFactor * 2 : Cap;
 

@@ -11,7 +11,7 @@ namespace PeerPigeon.Core;
 /// <param name="Component">The leader of its component, if it said so.</param>
 internal readonly record struct IncomingOffer(PeerId Peer, bool IsNative, LinkNeed Need, PeerId? Component);
 
-/// <summary>Who is let in.</summary>
+/// <summary>Decides whether an incoming link offer is accepted, and which link is closed to make room for it.</summary>
 internal static class Admission
 {
     private const int TryAtMost = 4;
@@ -71,7 +71,8 @@ internal static class Admission
             .Take(TryAtMost),
     ];
 
-    // Of two legacy peers only the greater id's offer makes a link, so they take it for granted and their own offer for a sign of need.
+    // Between legacy peers only the greater id's offer creates a link. The smaller id expects that offer, and its own only signals that it needs a
+    // link.
     private static Step OfferInstead(TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now)
     {
         int taken = state.Taken - (state.Links.ContainsKey(peer) ? 1 : 0);
@@ -87,7 +88,7 @@ internal static class Admission
         return (state, effects.ToImmutable());
     }
 
-    // Peers of whom nobody spoke but they themselves hold a share of the links at most; whoever is alone takes any.
+    // Unsolicited peers, which neither the hub nor a neighbour introduced, get only a share of the links. A peer without links accepts any.
     private static bool IsFullOfUnsolicited(TopologyState state, TopologyRules rules) =>
         !state.Links.IsEmpty && Unsolicited(state) >= Math.Max(1, (int)(rules.StrangerShare * rules.MaxPeers));
 

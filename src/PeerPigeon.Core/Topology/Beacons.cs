@@ -2,11 +2,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Which part of the network our links reach, and which of them it could do without.</summary>
+/// <summary>Handles leader beacons, which identify the peer's connected component and its redundant links.</summary>
 /// <remarks>
-/// The peer with the smallest id of a component floods a beacon every few seconds; whoever hears a smaller id than its own stops
-/// sending. The id is the component's name. The same flood tells which links are redundant: the links on which a peer first hears a
-/// beacon form a tree that spans the component, so one that brought it a second time is not part of the tree and may go.
+/// The peer with the smallest id in a component floods a beacon every few seconds; a peer that receives a smaller id than its own stops sending. That
+/// id names the component. The links on which peers first receive a beacon form a spanning tree, so a link that delivers a duplicate is redundant and
+/// can be closed.
 /// </remarks>
 internal static class Beacons
 {
@@ -19,7 +19,7 @@ internal static class Beacons
             : state with { Component = state.Component with { Leader = leader, HeardAt = now, Beacon = beacon, Parent = through } };
     }
 
-    // The smallest id leads. While we leave it to others, it is the smallest of theirs.
+    // The smallest id leads. While we yield leadership, the smallest of the other ids leads.
     private static bool IsLeader(TopologyState state, PeerId sender, DateTimeOffset now) => state.Component.IsYielding(now)
         ? sender <= state.Component.Leader || state.Component.Leader == state.Self
         : sender <= state.Component.Leader && sender < state.Self;
@@ -42,16 +42,16 @@ internal static class Beacons
         },
     };
 
-    /// <summary>Whoever does not hear its leader any more leads until it hears a smaller id again.</summary>
+    /// <summary>Takes over as leader when the leader's beacons time out, until a smaller id is received.</summary>
     public static TopologyState ForgetSilentLeader(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
         state.Component.Leader != state.Self && now >= state.Component.ExpiresAt(rules)
             ? state with { Component = Component.Alone(state.Self, now) }
             : state;
 
-    /// <summary>Whether everybody is reached without this link.</summary>
+    /// <summary>Whether the component stays connected without this link.</summary>
     /// <remarks>
-    /// A link that brought the leader's latest beacon a second time is no branch of the tree by which that beacon reached everybody, so the
-    /// component holds together without it, whatever other redundant links of the same beacon go too.
+    /// A link that delivered a duplicate of the latest beacon is not in that beacon's spanning tree. The component stays connected even if all such
+    /// links close.
     /// </remarks>
     public static bool IsRedundant(TopologyState state, PeerId peer, OpenLink link, TopologyRules rules, DateTimeOffset now) =>
         link.IsOurs

@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Which link a full peer gives up for a nearer one.</summary>
+/// <summary>Selects the link that a peer at its link limit closes in favour of a nearer peer.</summary>
 /// <remarks>
-/// 1.1.3 gives up the farthest link for a strictly nearer peer; a native peer spares random and irreplaceable links. Between native peers
-/// it is done only for one of the nearest of all: else most random links, which the other end chose, would go for distance in the end.
+/// 1.1.3 evicts the farthest link for a strictly nearer peer; a native peer keeps random and non-redundant links. A native newcomer causes an
+/// eviction only if it is among the nearest peers. Otherwise most random links chosen by the other end would eventually be evicted.
 /// </remarks>
 internal static class Eviction
 {
@@ -32,7 +32,7 @@ internal static class Eviction
         && !RelayPolicy.For(rules).IsNeeded(state, link, forNative, now)
         && !FullNeighbours.IsOneOfTheLast(state, link);
 
-    // One link of each peer is random; where chance chose none, the oldest stands in for it.
+    // Each peer keeps one random link; if none was chosen randomly, the oldest counts as random.
     private static bool IsRandom(TopologyState state, PeerId peer, OpenLink link) =>
         link.IsRandom
         || (!state.Links.Values.Any(other => other.IsRandom) && !state.Links.Any(

@@ -1,17 +1,17 @@
 namespace PeerPigeon.Core;
 
-/// <summary>Neighbours that relay everything we say. Everybody keeps two of them beside those that relay less.</summary>
+/// <summary>Ensures that a peer keeps two full neighbours, which forward every kind of frame, in addition to partial ones.</summary>
 /// <remarks>
-/// A native peer may relay less because it is older, or says so, and a legacy peer relays what 1.1.3 knows. Whoever has such neighbours alone hears
-/// of no member, and nobody hears its acknowledgements. Their links keep the component together all the same, and so hide that nothing else comes.
+/// A native peer is partial if it is older or declares so, and a legacy peer forwards only what 1.1.3 knows. A peer with only such neighbours
+/// receives no member announcements, and its acknowledgements are lost. These links still keep the component connected, which hides the problem.
 /// </remarks>
 internal static class FullNeighbours
 {
     public const int Wanted = 2;
 
     /// <summary>
-    /// Links that do not count towards <see cref="Wanted"/>: none, unless a native peer that relays less is among the neighbours, or nobody who
-    /// relays everything is, though somebody is known who does.
+    /// The number of links that do not count towards <see cref="Wanted"/>. Zero unless a neighbour is a partial native peer, or no neighbour is full
+    /// although a full peer is known.
     /// </summary>
     public static int Others(TopologyState state)
     {

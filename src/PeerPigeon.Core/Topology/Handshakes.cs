@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Handshakes of a network: who may be offered to, and what becomes of it.</summary>
+/// <summary>Tracks a network's link handshakes: when an offer is allowed, timeouts, and the backoff after failures.</summary>
 internal static class Handshakes
 {
     /// <summary>Whether an offer to this peer has a chance now, and it is our turn to make it.</summary>
@@ -56,7 +56,7 @@ internal static class Handshakes
         if (next.Known.TryGetValue(peer, out KnownPeer? known))
             next = next with { Known = next.Known.SetItem(peer, AfterFailure(known, rules, now)) };
 
-        // In a full network everybody refuses; one of many is asked at a time.
+        // In a full network every peer refuses, so pause between offers.
         if (reason == LinkReasons.MaxPeersReached && Seeking.HasEnough(next, rules))
             next = next with { NextSpareOffer = now + rules.SparePause };
         if (wasMerge && reason == LinkReasons.SameComponent)
@@ -87,7 +87,7 @@ internal static class Handshakes
             : isGreater && heardFor >= rules.JavaScriptPatience;
     }
 
-    // Who let go of us on purpose is left alone for a while, but not by somebody who has no link at all.
+    // A peer that closed its link on purpose gets no offer for a while, unless we have no link at all.
     private static bool IsLastResort(TopologyState state, KnownPeer known, TopologyRules rules, DateTimeOffset now) =>
         state.Links.IsEmpty && known.Failures == 0 && now - known.LastHeard >= rules.RetryBase;
 }

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Who is known in a network, linked or not, and who is refused. Both are bounded.</summary>
+/// <summary>Maintains a network's bounded tables of discovered peers and banned peers.</summary>
 internal static class KnownPeers
 {
     public static TopologyState Discovered(

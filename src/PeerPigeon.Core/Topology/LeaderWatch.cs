@@ -2,7 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Which beacons travel on: those of the smallest id heard lately. A greater one leads nobody whom the smaller one reaches.</summary>
+/// <summary>
+/// Filters the beacons to forward: only those of the smallest id received recently, since it is the leader of all peers it reaches.
+/// </summary>
 /// <remarks>Without it every peer's first beacon floods the whole network while it forms, and again after its leader went.</remarks>
 /// <param name="expiry">Silence after which a leader is taken for gone (<see cref="TopologyRules.BeaconExpiry"/>).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What the leader of a component does: it sends beacons, and looks for other components to join them with its own.</summary>
+/// <summary>The duties of a component's leader: sending beacons, and probing for other components to merge with.</summary>
 /// <remarks>It offers a link to peers that it has none with, and names its component. A peer of another one accepts, even when full.</remarks>
 internal static class Leading
 {
@@ -17,10 +17,10 @@ internal static class Leading
         return rules.AutoDiscovery && now >= state.Component.ProbeDue(rules) ? Probe(state, rules, random, now, effects) : state;
     }
 
-    /// <summary>Asks a peer whether it belongs to another component. Where there is no room for the link that joins the two, room is made.</summary>
+    /// <summary>Probes whether a peer belongs to another component. If there is no room for the merging link, begins to make room.</summary>
     /// <remarks>
-    /// Whoever leads never hears which of its links are redundant, and keeps them all. So a full leader is silent until another one leads, whose
-    /// beacons show it.
+    /// A leader cannot learn which of its links are redundant, so it keeps them all. A leader at its link limit therefore stops sending beacons until
+    /// another peer leads, whose beacons reveal them.
     /// </remarks>
     public static TopologyState Ask(
         TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
@@ -34,7 +34,7 @@ internal static class Leading
             : state with { Component = state.Component with { YieldsUntil = now + rules.BeaconExpiry + (3 * rules.BeaconInterval) } };
     }
 
-    /// <summary>When the leader speaks or probes next, or has been silent for too long.</summary>
+    /// <summary>The time of the next beacon or probe, or of the leader timeout if another peer leads.</summary>
     public static DateTimeOffset NextDeadline(TopologyState state, TopologyRules rules, DateTimeOffset now)
     {
         Component component = state.Component;

@@ -3,17 +3,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Keeps legacy peers in touch with native ones.</summary>
+/// <summary>Offers links to legacy peers, so that they stay connected to the native peers.</summary>
 /// <remarks>
-/// Legacy peers with links enough among themselves seek nobody, and hear no beacon: a few that are all linked with each other would stay
-/// alone for ever. Whoever has none of them for a neighbour knocks at the nearest. Now and then everybody knocks at one to whom no other
-/// native peer is nearer: it makes room for who is nearer than its farthest.
+/// Legacy peers with enough links seek no more and ignore beacons, so a fully linked group of them would stay isolated. A native peer without a
+/// legacy neighbour therefore offers to the nearest one. Every peer also occasionally offers to a legacy peer to which it is the nearest native peer,
+/// because a legacy peer evicts its farthest link for a nearer one.
 /// </remarks>
 internal static class LegacyContact
 {
     private const int TriedAtMost = 4;
 
-    /// <summary>Whether there are legacy peers to knock at.</summary>
+    /// <summary>Whether there are legacy peers to offer links to.</summary>
     public static bool IsSought(TopologyState state, TopologyRules rules)
     {
         if (!rules.AutoDiscovery || !rules.OffersToJavaScript)

@@ -4,7 +4,7 @@ using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.I
 
 namespace PeerPigeon.Core;
 
-/// <summary>What open links let a peer know: that they opened and ended, and what their remotes say.</summary>
+/// <summary>Applies link events to the topology state: links that opened or closed, and reports from neighbours.</summary>
 internal static class LinkEvents
 {
     public static TopologyState Opened(TopologyState state, PeerId peer, DateTimeOffset now)

@@ -1,10 +1,10 @@
 namespace PeerPigeon.Core;
 
-/// <summary>Why a link is refused or closed, as it stands on the wire and in events.</summary>
+/// <summary>The reasons for refusing or closing a link, as they appear on the wire and in events.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LinkReasons
 {
-    /// <summary>An actor failed; what it held begins anew.</summary>
+    /// <summary>An actor failed and is restarted.</summary>
     public const string InternalFault = "internal fault";
 
     /// <summary>All links are taken.</summary>
@@ -19,7 +19,7 @@ public static class LinkReasons
     /// <summary>A legacy peer offered to a greater id, which is to offer itself.</summary>
     public const string OffersItself = "the greater id offers";
 
-    /// <summary>The peer came after the offer, which so never reached it.</summary>
+    /// <summary>The peer connected after the offer was sent, so it never received it.</summary>
     public const string OfferedTooEarly = "the peer came after the offer";
 
     /// <summary>The handshake took too long.</summary>
@@ -34,7 +34,7 @@ public static class LinkReasons
     /// <summary>A nearer peer took the link.</summary>
     public const string Evicted = "incoming closer peer";
 
-    /// <summary>The link brought nothing that others brought.</summary>
+    /// <summary>The link was idle: it forwarded none of the gossip that arrived on other links.</summary>
     public const string Barren = "brings nothing";
 
     /// <summary>The peer misbehaved too often.</summary>

@@ -3,13 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>The defence against idle links: whoever wants to hold our links has to do a relay's work on them.</summary>
+/// <summary>The defence against idle links: a neighbour must forward gossip to keep its link.</summary>
 /// <remarks>
 /// <para>
-/// A neighbour that has other links hears most gossip over them too, and so it either brings us a frame, brings it a second time, or
-/// tells that it has it. One that does none of this while others do is idle: it relays nothing, or nobody but us has a link with it.
-/// That is no crime, since the last peer of a chain has nothing to bring. But its link does not count, we look for another one by
-/// chance, and where there is no room it gives way.
+/// A neighbour with other links receives most gossip over them too, so it sends us each frame, a duplicate or its id. One that sends none of these
+/// while others do is idle: it forwards nothing, or we are its only neighbour. It is not penalized, since the last peer of a chain has nothing to
+/// forward. But its link does not count, we seek a random replacement, and it is closed when room is needed.
 /// </para>
 /// <para>The settings call such a link barren, and one that relays a bearing one.</para>
 /// </remarks>
@@ -35,7 +34,7 @@ internal sealed class RelayDefence(TopologyRules rules) : RelayPolicy
         return idle;
     }
 
-    /// <summary>The one that missed most, unless another was given up a moment ago.</summary>
+    /// <summary>The idle link that missed the most frames; null if another was closed a moment ago.</summary>
     public override PeerId? WorstIdleLink(TopologyState state, DateTimeOffset now)
     {
         if (state.RelayTimes.NextGivenUp > now)
@@ -57,21 +56,22 @@ internal sealed class RelayDefence(TopologyRules rules) : RelayPolicy
         return KnownPeers.Ban(state, idle, now + rules.ShunFor, rules, now);
     }
 
-    // An idle link would make room for a peer that somebody spoke of.
+    // An idle link would be closed to make room for an introduced peer.
     public override bool RefusesUnproven(TopologyState state, bool isUnsolicited, DateTimeOffset now) =>
         Unproven(state) >= Math.Max(rules.UnprovenLinks, rules.MaxPeers / 2) && (isUnsolicited || WorstIdleLink(state, now) is null);
 
-    // Nearness can be made up, so a link that relays stays. Legacy peers seek room in no other way: one goes for them, if two others relay as well.
+    // Nearness can be faked, so a forwarding link stays. Legacy peers can get room only by eviction, so one is closed for them if two others forward
+    // too.
     public override bool IsNeeded(TopologyState state, OpenLink link, bool forNative, DateTimeOffset now) =>
         Relays(link, now) && (forNative || RelayingLinks(state, now) <= EnoughRelays);
 
-    // Whom we chose ourselves gets time to show what it relays.
+    // A peer that we chose gets a trial period to show that it forwards.
     public override bool IsOnTrial(OpenLink link, DateTimeOffset now) =>
         !link.IsIncoming && link.Relay.LastAt is null && now - link.OpenedAt < rules.BarrenAfter;
 
     /// <remarks>
-    /// Whoever is surrounded hears nothing, and cannot tell it from silence. So somebody else is tried by chance, ever more seldom if nothing is
-    /// heard at all. Where there is no room, the link that has been silent for longest gives way.
+    /// An eclipsed peer receives nothing, which looks the same as a quiet network. So a random peer is tried, with backoff while nothing arrives at
+    /// all. If there is no room, the link that has been silent longest is closed.
     /// </remarks>
     public override TopologyState SeekRelay(TopologyState state, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
@@ -93,7 +93,7 @@ internal sealed class RelayDefence(TopologyRules rules) : RelayPolicy
             state = GiveUp(state, silent, now);
         }
 
-        // Where others talk there is somebody to be found; where all is silent, it may be for lack of words.
+        // If some links carry traffic, a forwarding peer exists. If all are silent, the network may just be quiet.
         bool isSilent = RelayingLinks(state, now) == 0;
         TimeSpan pause = isSilent ? TimeSpan.FromTicks(Math.Min(2 * state.RelayTimes.TrialPause.Ticks, rules.TrialCap.Ticks)) : rules.TrialBase;
         state = WithTrial(state, now + pause, pause);

@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Whether links have to relay to keep their place; what admission, seeking and shedding ask about it. Off by default.</summary>
+/// <summary>
+/// The strategy for idle links, consulted when links are admitted, sought and shed. By default, links need not forward gossip to stay open.
+/// </summary>
 /// <remarks>docs/decisions/0014-links-have-to-bear.md says why. <see cref="RelayDefence"/> has the rules.</remarks>
 internal abstract class RelayPolicy
 {
@@ -16,16 +18,16 @@ internal abstract class RelayPolicy
     /// <summary>Links that relay.</summary>
     public abstract int RelayingLinks(TopologyState state, DateTimeOffset now);
 
-    /// <summary>Links that do not count, since others relay and they do not.</summary>
+    /// <summary>The number of idle links, which forward nothing while others do.</summary>
     public abstract int IdleLinks(TopologyState state, DateTimeOffset now);
 
-    /// <summary>The idle link that is to give way first; null: none may now.</summary>
+    /// <summary>The idle link to close first; null if none may be closed now.</summary>
     public abstract PeerId? WorstIdleLink(TopologyState state, DateTimeOffset now);
 
-    /// <summary>An idle link is closed, and its remote left alone for a while.</summary>
+    /// <summary>Removes an idle link, and bans its peer for a while.</summary>
     public abstract TopologyState GiveUp(TopologyState state, PeerId idle, DateTimeOffset now);
 
-    /// <summary>Whether too many hold a link already that have yet to show that they relay.</summary>
+    /// <summary>Whether to refuse an offer because too many incoming links have not forwarded anything yet.</summary>
     public abstract bool RefusesUnproven(TopologyState state, bool isUnsolicited, DateTimeOffset now);
 
     /// <summary>Whether a link is worth more than one to a nearer peer.</summary>
@@ -34,10 +36,10 @@ internal abstract class RelayPolicy
     /// <summary>Whether a link has time left to show that it relays.</summary>
     public abstract bool IsOnTrial(OpenLink link, DateTimeOffset now);
 
-    /// <summary>Tries somebody else while too few links relay.</summary>
+    /// <summary>Offers a link to another peer while too few links forward gossip.</summary>
     public abstract TopologyState SeekRelay(TopologyState state, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects);
 
-    /// <summary>Every link is taken for one that relays.</summary>
+    /// <summary>The default policy, which treats every link as forwarding.</summary>
     private sealed class NoDefence : RelayPolicy
     {
         public override bool IsOn => false;

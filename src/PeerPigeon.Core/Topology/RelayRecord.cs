@@ -2,19 +2,19 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What a link has relayed; kept for each link.</summary>
-/// <param name="LastAt">When it last brought, or told of, gossip that was not the remote's own; null: never.</param>
+/// <summary>The forwarding statistics of one link, used to detect idle links.</summary>
+/// <param name="LastAt">When it last delivered or announced gossip from another origin; null if never.</param>
 /// <param name="Missed">New frames of others that came over other links since then, or since it opened.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct RelayRecord(DateTimeOffset? LastAt, int Missed)
 {
-    /// <summary>More came over other links alone.</summary>
+    /// <summary>Counts frames that arrived only over other links.</summary>
     public RelayRecord Missing(int frames) => this with { Missed = (int)Math.Min((long)Missed + frames, int.MaxValue) };
 }
 
-/// <summary>What the defence against idle links remembers of a whole network.</summary>
+/// <summary>The per-network timers of the defence against idle links.</summary>
 /// <param name="NextGivenUp">When the next idle link may be given up; null: at once.</param>
-/// <param name="NextTrial">When to try somebody else; null: enough links relay.</param>
+/// <param name="NextTrial">When to try another peer; null if enough links forward gossip.</param>
 /// <param name="TrialPause">How long to wait after that.</param>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct RelayTimes(DateTimeOffset? NextGivenUp, DateTimeOffset? NextTrial, TimeSpan TrialPause);

@@ -3,21 +3,21 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Who is offered to when links are missing: the nearest peers for one link in three, others by chance.</summary>
+/// <summary>Selects the peers to offer links to when links are missing: the nearest for a third of the links, random ones for the rest.</summary>
 internal static class Seeking
 {
-    /// <summary>Whether a peer can live with the links that it has.</summary>
+    /// <summary>Whether the peer has the minimum number of links.</summary>
     public static bool HasEnough(TopologyState state, TopologyRules rules) =>
         state.Links.Count - FullNeighbours.Others(state) >= Math.Max(FullNeighbours.Wanted, rules.MinPeers);
 
-    /// <summary>Whether there is a place that somebody is sought for.</summary>
+    /// <summary>Whether the peer has fewer links than its target and seeks more.</summary>
     public static bool IsLacking(TopologyState state, TopologyRules rules) => rules.AutoDiscovery && state.Links.Count < rules.TargetLinks;
 
     /// <summary>Whether links are sought at every opportunity.</summary>
     public static bool IsInNeed(TopologyState state, TopologyRules rules) =>
         rules.AutoDiscovery && (FullNeighbours.Others(state) > 0 || (IsLacking(state, rules) && !HasEnough(state, rules)));
 
-    /// <summary>Offers to those whom a neighbour named in place of itself, above the limit if need be.</summary>
+    /// <summary>Offers links to the peers that a neighbour handed over, using reserve links if needed.</summary>
     /// <remarks>Both ends of the link that was given up were told of each other; the greater id offers at once.</remarks>
     public static TopologyState TakeHandovers(
         TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
@@ -35,7 +35,7 @@ internal static class Seeking
         return state;
     }
 
-    /// <summary>Offers for every place that is free.</summary>
+    /// <summary>Makes an offer for every free link slot.</summary>
     public static TopologyState SeekLinks(
         TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
@@ -44,10 +44,10 @@ internal static class Seeking
         if (Math.Max(places, forFull) <= 0 || Candidates(state, rules, now) is not { } candidates)
             return state;
 
-        // Above the limit only for full neighbours; a place that is free anyway may be anybody's.
+        // Exceed the target only for full neighbours; a slot that is free anyway can go to any peer.
         if (forFull > places && candidates.FindAll(peer => state.Known[peer].Traits is { IsOurs: true, IsPartial: false }) is { Count: > 0 } full)
             (candidates, places) = (full, forFull);
-        // Where links are idle already, a peer that somebody spoke of comes first.
+        // If some links are already idle, prefer introduced peers.
         if (idle > 0 && candidates.Exists(peer => state.Known[peer].IsIntroduced))
             candidates.RemoveAll(peer => !state.Known[peer].IsIntroduced);
         return OfferTo(candidates, places, state, rules, idle, random, now, effects);
@@ -65,7 +65,7 @@ internal static class Seeking
 
     private static List<PeerId>? Candidates(TopologyState state, TopologyRules rules, DateTimeOffset now)
     {
-        // Somebody refused because it was full, and there is no hurry.
+        // Skip native peers for a while after a full peer refused, provided we have enough links.
         bool sparesNative = state.NextSpareOffer > now && HasEnough(state, rules);
         List<PeerId>? candidates = null;
         foreach ((PeerId peer, KnownPeer known) in state.Known)
@@ -98,7 +98,7 @@ internal static class Seeking
         return state;
     }
 
-    // Who was let in counts as near: it may have come for that, and to look for chance once too often does no harm.
+    // Incoming links count as near: the peer may have chosen us by distance, and one extra random link does no harm.
     private static int Near(TopologyState state)
     {
         var near = 0;

@@ -3,12 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Which link is given up when there are too many.</summary>
+/// <summary>Selects and closes a link when the peer has more links than its limit.</summary>
 internal static class Shedding
 {
     public static bool IsCrowded(TopologyState state, TopologyRules rules) => state.Links.Count > rules.MaxPeers;
 
-    /// <summary>Whether it is noted that there are too many links, or no longer, and nothing has followed from it yet.</summary>
+    /// <summary>Whether the link count has crossed the limit, in either direction, and this has not been acted on yet.</summary>
     public static bool IsDelayed(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
         IsCrowded(state, rules) ? !IsDue(state, rules, now) : state.CrowdedSince is not null;
 
@@ -26,8 +26,8 @@ internal static class Shedding
 
     private static bool IsDue(TopologyState state, TopologyRules rules, DateTimeOffset now) => now - state.CrowdedSince >= rules.ShedAfter;
 
-    // The edge to the victim is split: whoever needs a link most takes our end of it. A legacy peer knows nothing of
-    // that; it is told as 1.1.3 tells it.
+    // Split the edge to the victim: the neighbour with the fewest links takes over our end. A legacy peer does not support handovers, so it gets a
+    // 1.1.3 eviction notice.
     private static void GiveUp(TopologyState state, PeerId victim, ImmutableArray<TopologyEffect>.Builder effects)
     {
         if (!state.Links[victim].IsOurs)
@@ -47,7 +47,7 @@ internal static class Shedding
 
     private static PeerId? Victim(TopologyState state, TopologyRules rules, DateTimeOffset now)
     {
-        // An idle link goes first. Where others relay, whoever came lately has to as well before another one goes for it.
+        // An idle link goes first. If other links forward gossip, a new link must do so too before another is closed for it.
         RelayPolicy relays = RelayPolicy.For(rules);
         if (relays.WorstIdleLink(state, now) is { } idle)
             return idle;
@@ -68,7 +68,7 @@ internal static class Shedding
         return best;
     }
 
-    // Rather one that relays less, rather one with many links of its own, rather not the random one, rather a far one.
+    // Prefer a partial neighbour, then one with more links, then a non-random link, then the farther peer.
     private static bool IsBetterVictim(TopologyState state, PeerId left, PeerId right)
     {
         OpenLink one = state.Links[left], other = state.Links[right];

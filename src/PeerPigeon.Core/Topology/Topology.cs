@@ -4,7 +4,7 @@ using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.I
 
 namespace PeerPigeon.Core;
 
-/// <summary>Chooses the links of one network: who is offered to, who is let in, which link is given up.</summary>
+/// <summary>The link policy of one network, as pure functions: which peers get offers, which offers are accepted, which links are closed.</summary>
 /// <remarks>
 /// <para>
 /// Three rules keep a network in one piece (docs/algorithms.md, "Links"). A full peer lets in one with fewer than two links and then
@@ -12,19 +12,19 @@ namespace PeerPigeon.Core;
 /// others whether they belong to another one, and joins the two.
 /// </para>
 /// <para>
-/// What happened is told to <see cref="KnownPeers"/>, <see cref="LinkEvents"/> and <see cref="Beacons"/>. <see cref="Admission"/> answers
-/// offers. <see cref="Decide"/> asks the others in turn.
+/// <see cref="KnownPeers"/>, <see cref="LinkEvents"/> and <see cref="Beacons"/> apply events. <see cref="Admission"/> answers offers.
+/// <see cref="Decide"/> runs the other rules in order.
 /// </para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Topology
 {
     /// <summary>
-    /// Time passed, or something changed that may call for an offer. Asked again at <see cref="NextDeadline"/>, and when something was heard.
+    /// Runs the link rules and returns their effects. Call it at <see cref="NextDeadline"/> and after each event.
     /// </summary>
     /// <param name="state">What is known.</param>
     /// <param name="rules">The settings.</param>
-    /// <param name="random">Where chance comes from.</param>
+    /// <param name="random">The random number source.</param>
     /// <param name="now">The time.</param>
     public static Step Decide(TopologyState state, TopologyRules rules, Random random, DateTimeOffset now)
     {
@@ -44,7 +44,7 @@ public static class Topology
         return (state, effects.DrainToImmutable());
     }
 
-    /// <summary>Until when nothing but news changes a decision, but that a peer with links enough may offer for one more.</summary>
+    /// <summary>The time until which only new input changes a decision, except for an optional extra offer by a peer with enough links.</summary>
     /// <param name="state">What is known.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
@@ -59,7 +59,7 @@ public static class Topology
         }
 
         DateTimeOffset deadline = Leading.NextDeadline(state, rules, now);
-        // Which link is redundant shows with each beacon, and who has room after a while.
+        // Redundant links become known with each beacon, and other peers may have room after a while.
         if (Shedding.IsCrowded(state, rules) || Seeking.IsLacking(state, rules))
             deadline = Times.Earlier(deadline, now + (rules.BeaconInterval / 2));
         return deadline > now ? deadline : nextMoment;
@@ -94,25 +94,27 @@ public static class Topology
         return (state, effects.DrainToImmutable());
     }
 
-    /// <summary>A peer of this network was introduced, announced itself or was heard of through the mesh.</summary>
+    /// <summary>Records a peer of this network that was introduced, announced itself or was discovered through the mesh.</summary>
     /// <param name="state">What is known.</param>
-    /// <param name="peer">Who was heard of.</param>
+    /// <param name="peer">The discovered peer.</param>
     /// <param name="traits">What it said that it can do.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
-    /// <param name="isIntroduced">Whether somebody else spoke of it.</param>
+    /// <param name="isIntroduced">Whether the hub or a neighbour introduced it.</param>
     public static TopologyState Discovered(
         TopologyState state, PeerId peer, PeerTraits traits, TopologyRules rules, DateTimeOffset now, bool isIntroduced = true) =>
         KnownPeers.Discovered(state, peer, traits, rules, now, isIntroduced);
 
-    /// <summary>The hub says that the peer's session ended: forget it unless a link stands, and when that ends do not offer in vain.</summary>
+    /// <summary>
+    /// Records that the peer's hub session ended. It is forgotten, or marked absent if it is still linked, to avoid useless offers.
+    /// </summary>
     public static TopologyState Vanished(TopologyState state, PeerId peer) => KnownPeers.Vanished(state, peer);
 
     /// <summary>Do not link with this peer until then.</summary>
     public static TopologyState Shun(TopologyState state, PeerId peer, DateTimeOffset until, TopologyRules rules, DateTimeOffset now) =>
         KnownPeers.Ban(state, peer, until, rules, now);
 
-    /// <summary>Whether an offer of ours is under way that cannot have reached the peer: it was not with the hub.</summary>
+    /// <summary>Whether a pending offer cannot have reached the peer, because it was not connected to the hub.</summary>
     public static bool OffersInVain(TopologyState state, PeerId peer) => Handshakes.IsInVain(state, peer);
 
     /// <summary>A handshake succeeded.</summary>
@@ -123,7 +125,7 @@ public static class Topology
         TopologyState state, PeerId peer, string reason, ImmutableArray<PeerId> tryInstead, TopologyRules rules, DateTimeOffset now) =>
         Handshakes.Failed(state, peer, reason, tryInstead, rules, now);
 
-    /// <summary>A link ended. A peer that let go of us on purpose is left alone for a while.</summary>
+    /// <summary>Records a closed link. After a deliberate close, the peer gets no offer for a while.</summary>
     /// <param name="state">What is known.</param>
     /// <param name="peer">The remote.</param>
     /// <param name="onPurpose">Whether one side chose to end it, rather than losing it.</param>
@@ -139,19 +141,19 @@ public static class Topology
     /// <param name="state">What is known.</param>
     /// <param name="peer">The neighbour.</param>
     /// <param name="links">How many.</param>
-    /// <param name="isPartial">Whether it passes on less than we say (<see cref="OpenLink.IsPartial"/>).</param>
+    /// <param name="isPartial">Whether it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</param>
     public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links, bool isPartial = false) =>
         LinkEvents.HeardLinks(state, peer, links, isPartial);
 
-    /// <summary>Links that count towards what a peer tells its neighbours: those that bear; all of them while nobody says anything.</summary>
+    /// <summary>The link count to report to neighbours: the links that forward gossip, or all links while there is no traffic.</summary>
     public static int LinksToTell(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
         RelayPolicy.For(rules).RelayingLinks(state, now) is > 0 and var relaying ? relaying : state.Links.Count;
 
-    /// <summary>New gossip came; which links brought or told of some that was not their remote's own.</summary>
+    /// <summary>Updates each link's forwarding statistics after new gossip arrived.</summary>
     /// <param name="state">What is known.</param>
-    /// <param name="passed">New frames since the last time this was told.</param>
-    /// <param name="bearing">The neighbours that brought or told of one of them.</param>
-    /// <param name="own">Those of them that a neighbour made itself, by neighbour: of them it alone need not be reminded.</param>
+    /// <param name="passed">The number of new frames since the last call.</param>
+    /// <param name="bearing">The neighbours that delivered or announced one of them from another origin.</param>
+    /// <param name="own">How many of them each neighbour originated; these do not count as missed by that neighbour.</param>
     /// <param name="now">The time.</param>
     public static TopologyState HeardYield(
         TopologyState state, int passed, ImmutableSortedSet<PeerId> bearing, ImmutableSortedDictionary<PeerId, int> own, DateTimeOffset now) =>

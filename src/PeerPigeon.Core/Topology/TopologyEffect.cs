@@ -20,7 +20,7 @@ public enum LinkNeed
     Handover,
 }
 
-/// <summary>What a network actor is to carry out.</summary>
+/// <summary>An action that the link policy asks the network actor to carry out.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TopologyEffect
 {
@@ -37,7 +37,7 @@ public abstract record TopologyEffect
     /// <summary>Decline the offer that was asked about, naming peers that may have room.</summary>
     public sealed record Refuse(PeerId Peer, string Reason, ImmutableArray<PeerId> Try) : TopologyEffect;
 
-    /// <summary>Say nothing: the other side acts on its own.</summary>
+    /// <summary>Do not reply to the offer.</summary>
     public sealed record Ignore(PeerId Peer, string Reason) : TopologyEffect;
 
     /// <summary>Give up a handshake.</summary>

@@ -28,7 +28,7 @@ public sealed record TopologyRules
     public bool OffersToJavaScript { get; init; }
 
     /// <summary>
-    /// How often, of the times that links are decided on, somebody with legacy neighbours knocks at another such peer. Default 0.2.
+    /// The probability, per evaluation, that a peer with legacy neighbours offers a link to another legacy peer. Default 0.2.
     /// </summary>
     public double MingleChance { get; init; } = 0.2;
 
@@ -39,8 +39,8 @@ public sealed record TopologyRules
     public TimeSpan OfferPatience { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a legacy peer that was just heard of is left to make its own offer, although only that of the greater id makes a link.
-    /// Default 1 s. An offer that crosses its own makes a link that it drops after ten seconds, when it takes its own for failed.
+    /// How long to wait for a newly discovered legacy peer's own offer before offering, although only the greater id's offer creates a link. Default
+    /// 1 s. If the offers cross, the legacy peer drops the link after ten seconds, when its own offer times out.
     /// </summary>
     public TimeSpan JavaScriptPatience { get; init; } = TimeSpan.FromSeconds(1);
 
@@ -56,7 +56,7 @@ public sealed record TopologyRules
     /// </summary>
     public TimeSpan SparePause { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often the peer that leads its component says so. Default 4 s.</summary>
+    /// <summary>The interval between a leader's beacons. Default 4 s.</summary>
     public TimeSpan BeaconInterval { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <summary>Silence after which the leader of a component is taken for gone. Default 10 s.</summary>
@@ -74,34 +74,36 @@ public sealed record TopologyRules
     /// <summary>How long a peer that is not linked is remembered without being heard of. Default 5 min, as in 1.1.3.</summary>
     public TimeSpan KnownAge { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Frames that come over other links alone after which a link is barren; 0: none ever is.</summary>
+    /// <summary>The number of frames arriving only over other links after which a link is idle; 0 disables the check.</summary>
     public int BarrenFrames { get; init; }
 
     /// <summary>Whether links have to relay to keep their place: the defence against idle links is on.</summary>
     public bool RequiresRelaying => BarrenFrames > 0;
 
-    /// <summary>How long a link must have brought nothing before it is barren. Default 10 s.</summary>
+    /// <summary>How long a link must have forwarded nothing before it is idle. Default 10 s.</summary>
     public TimeSpan BarrenAfter { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Pause between two barren links that are given up. Default 2 s.</summary>
+    /// <summary>The minimum interval between closing two idle links. Default 2 s.</summary>
     public TimeSpan ReliefPause { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long the remote of a barren link that was given up is not linked with again. Default 2 min.</summary>
+    /// <summary>How long the peer of a closed idle link is banned. Default 2 min.</summary>
     public TimeSpan ShunFor { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long a link counts as bearing after it brought something. Default 15 s.</summary>
+    /// <summary>How long a link counts as forwarding after it last forwarded a frame. Default 15 s.</summary>
     public TimeSpan BearingFor { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>First and longest pause between two tries to find a link that bears, while fewer than two do. Default 4 s and 16 s.</summary>
+    /// <summary>
+    /// The initial and maximum delay between attempts to find a forwarding link, while there are fewer than two. Default 4 s and 16 s.
+    /// </summary>
     public TimeSpan TrialBase { get; init; } = TimeSpan.FromSeconds(4);
 
     /// <inheritdoc cref="TrialBase" />
     public TimeSpan TrialCap { get; init; } = TimeSpan.FromSeconds(16);
 
-    /// <summary>Links taken from others at most that have not borne yet.</summary>
+    /// <summary>The maximum number of incoming links that have not forwarded anything yet.</summary>
     public int UnprovenLinks { get; init; } = 2;
 
-    /// <summary>Share of <see cref="MaxPeers"/> for peers of whom nobody spoke but they themselves; one link at least.</summary>
+    /// <summary>The share of <see cref="MaxPeers"/> for unsolicited peers, which no hub or neighbour introduced; at least one link.</summary>
     public double StrangerShare { get; init; } = 0.25;
 
     /// <summary>

@@ -32,17 +32,17 @@ public sealed record TopologyState
     /// <summary>When a native peer is offered to again although there are links enough; null: no full peer has refused.</summary>
     public DateTimeOffset? NextSpareOffer { get; init; }
 
-    /// <summary>Peers that are neither offered to nor let in, and until when: they misbehaved, or a link with them brought nothing.</summary>
+    /// <summary>Banned peers and the end of each ban. They misbehaved or had an idle link.</summary>
     public ImmutableSortedDictionary<PeerId, DateTimeOffset> Shunned { get; init; } = ImmutableSortedDictionary<PeerId, DateTimeOffset>.Empty;
 
-    /// <summary>When the next link that brings nothing may be given up; null: at once.</summary>
+    /// <summary>When the next idle link may be closed; null: at once.</summary>
     public DateTimeOffset? NextRelief
     {
         get => RelayTimes.NextGivenUp;
         init => RelayTimes = RelayTimes with { NextGivenUp = value };
     }
 
-    /// <summary>When to try somebody else while fewer than two links bear, and how long to wait after that.</summary>
+    /// <summary>When to try another peer while fewer than two links forward gossip, and how long to wait after that.</summary>
     public DateTimeOffset? NextTrial
     {
         get => RelayTimes.NextTrial;
@@ -59,7 +59,7 @@ public sealed record TopologyState
     /// <summary>What <see cref="RelayPolicy"/> remembers.</summary>
     internal RelayTimes RelayTimes { get; init; }
 
-    /// <summary>Places that are taken, by links and by handshakes that may become one.</summary>
+    /// <summary>The number of link slots in use, by open links and pending handshakes.</summary>
     internal int Taken
     {
         get
@@ -73,28 +73,28 @@ public sealed record TopologyState
         }
     }
 
-    /// <summary>A network that knows nobody yet.</summary>
+    /// <summary>The initial state, with no known peers.</summary>
     public static TopologyState Start(PeerId self, DateTimeOffset now) => new() { Self = self, Component = Component.Alone(self, now) };
 }
 
-/// <summary>What a remote peer can do, as far as it said so.</summary>
+/// <summary>The capabilities that a remote peer has reported.</summary>
 /// <param name="IsOurs">Whether it understands the frames between native peers.</param>
 /// <param name="CanLink">Whether we have a kind of link that it has too.</param>
 [StructLayout(LayoutKind.Auto)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 {
-    /// <summary>Whether it said that it passes on less than we say (<see cref="OpenLink.IsPartial"/>).</summary>
+    /// <summary>Whether it reported that it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</summary>
     public bool IsPartial { get; init; }
 
     /// <summary>A native peer that we can link with.</summary>
     public static PeerTraits Ours { get; } = new(IsOurs: true, CanLink: true);
 
-    /// <summary>What either of two accounts says.</summary>
+    /// <summary>The union of two reports.</summary>
     public PeerTraits Or(PeerTraits other) => new(IsOurs || other.IsOurs, CanLink || other.CanLink) { IsPartial = IsPartial || other.IsPartial };
 }
 
-/// <summary>A peer that was heard of.</summary>
+/// <summary>A discovered peer, with its retry state.</summary>
 /// <param name="Traits">What it can do.</param>
 /// <param name="FirstHeard">When it was first heard of, or heard of again after it had been given up.</param>
 /// <param name="LastHeard">When it was last heard of.</param>
@@ -103,34 +103,34 @@ public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, DateTimeOffset LastHeard, DateTimeOffset RetryAt, int Failures)
 {
-    /// <summary>Whether the hub or a neighbour spoke of it; else only it itself, and it chose us, not chance.</summary>
+    /// <summary>Whether the hub or a neighbour introduced it. Otherwise it is unsolicited: it chose us.</summary>
     public bool IsIntroduced { get; init; }
 
-    /// <summary>Whether the hub said that its session ended, and has not spoken of it since: no offer reaches it.</summary>
+    /// <summary>Whether the hub reported that its session ended, so that no offer can reach it.</summary>
     public bool IsAbsent { get; init; }
 }
 
 /// <summary>An open link.</summary>
 /// <param name="IsOurs">Whether the remote understands the frames between native peers.</param>
 /// <param name="OpenedAt">When it opened.</param>
-/// <param name="IsRandom">Whether chance chose it: never given up for distance.</param>
+/// <param name="IsRandom">Whether the peer was chosen randomly. Such a link is never evicted for distance.</param>
 /// <param name="RemoteLinks">Links that the remote said it has; null if it did not say.</param>
-/// <param name="Redundant">The beacon that came over this link although another way had brought it already.</param>
+/// <param name="Redundant">The last beacon that arrived on this link as a duplicate.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRandom, int? RemoteLinks, FrameId? Redundant)
 {
-    /// <summary>Whether the remote chose us, not we it.</summary>
+    /// <summary>Whether the remote peer made the offer.</summary>
     public bool IsIncoming { get; init; }
 
-    /// <summary>Whether it is incoming, and nobody but the remote itself had spoken of it.</summary>
+    /// <summary>Whether it is incoming and unsolicited: no hub or neighbour introduced the peer.</summary>
     public bool IsStranger { get; init; }
 
     /// <summary>
-    /// Whether the remote, a native peer, passes on less than we say: who is here, and what goes to one member alone, has to come another way.
+    /// Whether the remote is a native peer that forwards only some kinds of frames. Membership and routed frames then need another link.
     /// </summary>
     public bool IsPartial { get; init; }
 
-    /// <summary>When it last brought, or told of, gossip that was not the remote's own; null: never.</summary>
+    /// <summary>When it last delivered or announced gossip from another origin; null if never.</summary>
     public DateTimeOffset? BoreAt
     {
         get => Relay.LastAt;
@@ -151,12 +151,12 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
 /// <summary>A handshake under way.</summary>
 /// <param name="StartedAt">When the offer was made or accepted.</param>
 /// <param name="IsOffer">Whether we made the offer.</param>
-/// <param name="IsRandom">Whether chance chose the peer.</param>
+/// <param name="IsRandom">Whether the peer was chosen randomly.</param>
 /// <param name="IsMerge">Whether it is to join two components.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool IsRandom, bool IsMerge)
 {
-    /// <summary>Whether nobody but the remote itself had spoken of it.</summary>
+    /// <summary>Whether the offer is unsolicited: no hub or neighbour introduced the peer.</summary>
     public bool IsStranger { get; init; }
 }
 
@@ -176,14 +176,14 @@ public sealed record Component(
     public static Component Alone(PeerId self, DateTimeOffset now) =>
         new(self, now, Beacon: null, Parent: null, NextBeacon: null, NextProbe: null, Misses: 0);
 
-    /// <summary>Until when we leave it to others to lead, although our id is smaller; null: we do not.</summary>
+    /// <summary>Until when we yield leadership although our id is smaller; null if we do not.</summary>
     internal DateTimeOffset? YieldsUntil { get; init; }
 
-    /// <summary>Whether we leave it to others to lead now.</summary>
+    /// <summary>Whether we currently yield leadership.</summary>
     internal bool IsYielding(DateTimeOffset now) => now < YieldsUntil;
 
     /// <summary>When to send the next beacon, while we lead.</summary>
-    /// <remarks>Small ids speak first: most peers hear their leader before their own turn comes, and stay silent.</remarks>
+    /// <remarks>Smaller ids send first, so most peers receive their leader's beacon before their own is due and never send one.</remarks>
     public DateTimeOffset BeaconDue(TopologyRules rules)
     {
         Span<byte> id = stackalloc byte[PeerId.ByteLength];
