@@ -2,22 +2,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Tells linked tabs of PeerPigeon 1.1.3 of changes of documents that a tab has stored or asked for.</summary>
+/// <summary>Pushes document changes to linked legacy peers (PeerPigeon 1.1.3), for the documents that such a peer has stored or requested.</summary>
 /// <remarks>
-/// A tab believes its own copy, and that of another tab, before it asks anybody. So an old copy has to go, or what was deleted would return.
+/// A legacy peer uses its own copy, or that of another legacy peer, before it queries the network. Stale copies must therefore be overwritten, or
+/// deleted documents would reappear.
 /// </remarks>
-/// <param name="find">What a tab gets under a name.</param>
-/// <param name="tell">Sends it to linked tabs.</param>
+/// <param name="find">Returns the record that legacy peers get for a name.</param>
+/// <param name="tell">Sends a record to the linked legacy peers.</param>
 /// <param name="now">The wall clock.</param>
 internal sealed class TabFeed(Func<string, DhtRecord?> find, Action<DhtRecord> tell, Func<long> now) : IDocumentFeed
 {
-    // More are known to no tab for long: it forgets what is a day old.
+    // Enough in practice, because a legacy peer discards records after a day.
     private const int MostNames = 1024;
 
     private readonly Queue<string> _order = new();
     private readonly Dictionary<string, long?> _names = new(StringComparer.Ordinal);      // and when each was deleted
 
-    /// <summary>A tab knows this document.</summary>
+    /// <summary>Registers a document as known to a legacy peer.</summary>
     public void Add(string label)
     {
         if (!_names.TryAdd(label, null))
@@ -27,10 +28,10 @@ internal sealed class TabFeed(Func<string, DhtRecord?> find, Action<DhtRecord> t
             _names.Remove(_order.Dequeue());
     }
 
-    /// <summary>When a document that tabs know was deleted; the store keeps no trace of its name. Null: it was not.</summary>
+    /// <summary>When a registered document was deleted, or null. The store itself does not keep the names of deleted documents.</summary>
     public long? DeletedAt(string label) => _names.GetValueOrDefault(label);
 
-    /// <summary>Another tab is linked; it may have old copies.</summary>
+    /// <summary>Pushes all registered documents, because a newly linked legacy peer may have stale copies.</summary>
     public void TellAll()
     {
         foreach (string label in _order)

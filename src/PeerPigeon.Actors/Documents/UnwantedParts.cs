@@ -1,11 +1,11 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The last parts that were dropped or refused here. Another member may have them for a while, and need not send them again and again.
+/// Remembers the parts that were most recently dropped or rejected, so that they are not requested again from members that still have them.
 /// </summary>
 internal sealed class UnwantedParts
 {
-    // More than two versions of the largest document have.
+    // More than the parts of two versions of the largest document.
     private const int Most = 8192;
 
     private readonly HashSet<ulong> _numbers = [];

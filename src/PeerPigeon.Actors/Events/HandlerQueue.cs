@@ -5,8 +5,8 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Runs the handlers of a host's application beside the actors. One that waits for the mesh gets its answer, and one
-/// that never returns keeps no actor, and so no host, from ending.
+/// Runs the application's event handlers in order, outside the actors. A handler can therefore wait for the mesh without deadlock, and one that never
+/// returns does not block shutdown.
 /// </summary>
 internal sealed class HandlerQueue : IHandlers, IThreadPoolWorkItem
 {
@@ -17,10 +17,12 @@ internal sealed class HandlerQueue : IHandlers, IThreadPoolWorkItem
     private int _count;
     private bool _isLocal;
 
-    /// <summary>How many may wait before facts are left out (<c>peerpigeon.events.waiting</c>).</summary>
+    /// <summary>The queue length at which further events are dropped (<c>peerpigeon.events.waiting</c>).</summary>
     public int Most { get; set; } = int.MaxValue;
 
-    /// <summary>Whether handlers return at once now, so that no other thread need be woken for them. Null: nobody promises it.</summary>
+    /// <summary>
+    /// Whether handlers currently return immediately, so that they can run without waking another thread. Null if the host makes no such promise.
+    /// </summary>
     public Func<bool>? AreQuick { get; set; }
 
     public bool IsHandling => _running == this;
@@ -81,7 +83,7 @@ internal sealed class HandlerQueue : IHandlers, IThreadPoolWorkItem
     [SuppressMessage("ApiDesign", "RS0030", Justification = "An actor that ran handlers could not end before they return.")]
     private void Start()
     {
-        // On a thread that has other work too, one at a time.
+        // The local run queue shares its thread with other work, so it runs one handler at a time.
         _isLocal = AreQuick?.Invoke() == true && LocalRunQueue.Shared.TryAdd(this);
         if (!_isLocal)
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);

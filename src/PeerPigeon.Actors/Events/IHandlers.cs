@@ -1,26 +1,26 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Where handlers of the application run: one at a time, in order.</summary>
+/// <summary>Runs the application's event handlers one at a time, in order.</summary>
 internal interface IHandlers
 {
-    /// <summary>Whether this thread runs a handler now. What it waits for must not wait for the handler.</summary>
+    /// <summary>Whether the current thread is running a handler. If so, it must not wait for anything that waits for that handler.</summary>
     bool IsHandling { get; }
 
-    /// <summary>Runs it when all before it have returned.</summary>
+    /// <summary>Queues a handler to run after all earlier ones have returned.</summary>
     /// <param name="handler">Must not throw.</param>
     void Run(Action handler);
 
-    /// <summary>Runs it too, unless so many wait already that it is left out.</summary>
-    /// <returns>Whether it runs.</returns>
+    /// <summary>Queues a handler unless the queue is full.</summary>
+    /// <returns>Whether it was queued.</returns>
     bool TryRun(Action handler);
 
-    /// <summary>Waits until all that waits now has run. Not to be awaited in a handler.</summary>
-    /// <param name="bound">How long at most: a handler may be at work for ever.</param>
-    /// <returns>Whether it has.</returns>
+    /// <summary>Waits until all currently queued handlers have run. Do not await it in a handler.</summary>
+    /// <param name="bound">The timeout, since a handler may never return.</param>
+    /// <returns>Whether they ran within the timeout.</returns>
     Task<bool> SettleAsync(TimeSpan bound);
 }
 
-/// <summary>Runs each at once, on the actor that has something to tell: in virtual time there is one thread.</summary>
+/// <summary>Runs each handler inline on the calling actor. Used in virtual time, which has a single thread.</summary>
 internal sealed class HandlersAtOnce : IHandlers
 {
     public static readonly HandlersAtOnce Instance = new();

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// How a mesh ends. When its host begins to stop, nobody waits for company any more, and for an answer no longer than it takes to say a last word;
-/// then the mesh has ended, and answers nobody.
+/// Cancels pending calls during shutdown. Once the host begins to stop, calls get a short grace period; those that wait for a peer are cancelled
+/// immediately if no link is open. When the mesh has stopped, all calls are cancelled.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The timer ends with the mesh, or by itself a moment later.")]
 internal sealed class MeshEnding
@@ -16,17 +16,17 @@ internal sealed class MeshEnding
     private readonly CancellationTokenSource _end = new();
     private ITimer? _patience;
 
-    /// <summary>Whether the host stops.</summary>
+    /// <summary>Whether the host has begun to stop.</summary>
     public bool HasBegun => Volatile.Read(ref _patience) is not null;
 
-    /// <summary>Cancelled when no answer is waited for any more.</summary>
+    /// <summary>Cancelled when the grace period for replies has passed.</summary>
     public CancellationToken Answers => _answers.Token;
 
     /// <summary>Cancelled when the mesh has ended.</summary>
     public CancellationToken Ended => _end.Token;
 
-    /// <summary>The host begins to stop.</summary>
-    /// <param name="isAlone">Whether no link is open, so that nobody would take a message.</param>
+    /// <summary>Starts the grace period, because the host is stopping.</summary>
+    /// <param name="isAlone">Whether no link is open, so no message could be sent.</param>
     public void Begin(bool isAlone)
     {
         Volatile.Write(
@@ -44,9 +44,9 @@ internal sealed class MeshEnding
         Volatile.Read(ref _patience)?.Dispose();
     }
 
-    /// <summary>The end of a wait that begins now, for the caller's reason or ours.</summary>
-    /// <param name="forCompany">Whether it may have to wait until somebody comes.</param>
-    /// <param name="cancellationToken">The caller's.</param>
+    /// <summary>Creates the cancellation scope of a call, which combines the caller's token with shutdown.</summary>
+    /// <param name="forCompany">Whether the call may have to wait for a peer to connect.</param>
+    /// <param name="cancellationToken">The caller's token.</param>
     public Wait Limit(bool forCompany, CancellationToken cancellationToken)
     {
         if (HasBegun)
@@ -61,7 +61,7 @@ internal sealed class MeshEnding
         _answers.Cancel();
     }
 
-    /// <summary>Ends a wait; to be disposed when that is over.</summary>
+    /// <summary>The cancellation scope of one call. Dispose it when the call completes.</summary>
     internal readonly struct Wait : IDisposable
     {
         private readonly CancellationTokenSource? _timer;

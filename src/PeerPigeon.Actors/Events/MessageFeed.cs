@@ -4,8 +4,8 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Messages on their way to one reader of <see cref="IPeerPigeonMesh.ReadMessagesAsync"/>.</summary>
-/// <param name="capacity">Messages that wait for the reader before their links are held up.</param>
+/// <summary>Buffers messages for one reader of <see cref="IPeerPigeonMesh.ReadMessagesAsync"/>.</summary>
+/// <param name="capacity">The number of buffered messages above which their links get backpressure.</param>
 internal sealed class MessageFeed(int capacity)
 {
     private readonly Channel<(MeshMessage Message, FrameClaim? Claim)> _messages = Channel.CreateUnbounded<(MeshMessage, FrameClaim?)>(new()
@@ -14,7 +14,7 @@ internal sealed class MessageFeed(int capacity)
     });
     private int _waiting;
 
-    /// <summary>Takes a message, and its frame until the reader has caught up.</summary>
+    /// <summary>Queues a message. Above the capacity, its frame is released only when the message is read.</summary>
     public void Add(MeshMessage message, FrameClaim claim)
     {
         bool hasRoom = Interlocked.Increment(ref _waiting) <= capacity;
@@ -22,7 +22,7 @@ internal sealed class MessageFeed(int capacity)
             claim.Release();
     }
 
-    /// <summary>What waits is still read, and nothing after it.</summary>
+    /// <summary>Completes the feed; queued messages can still be read.</summary>
     public void Complete() => _messages.Writer.TryComplete();
 
     /// <summary>The messages in order, until the feed is complete.</summary>
@@ -30,7 +30,7 @@ internal sealed class MessageFeed(int capacity)
     {
         try
         {
-            // Not ReadAllAsync, which goes on in the thread pool, where virtual time is not.
+            // ReadAllAsync would continue on the thread pool, outside virtual time.
             while (await _messages.Reader.WaitToReadAsync(cancellationToken))
             {
                 while (_messages.Reader.TryRead(out (MeshMessage Message, FrameClaim? Claim) next))
@@ -50,12 +50,12 @@ internal sealed class MessageFeed(int capacity)
     }
 }
 
-/// <summary>A frame that several have to be done with before it is given back to its link.</summary>
+/// <summary>A reference count on an inbound frame. The frame is returned to its link when all consumers have released it.</summary>
 internal sealed class FrameClaim(InboundFrame frame, int claims)
 {
     private int _claims = claims;
 
-    /// <summary>One of them is.</summary>
+    /// <summary>Releases one reference.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref _claims) == 0)

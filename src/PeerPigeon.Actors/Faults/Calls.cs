@@ -3,8 +3,7 @@ using Akka.Actor;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Messages whose sender awaits an answer: the application, or a bridge. A call that nobody
-/// can answer any more is refused, so that nobody waits for ever.
+/// Recognizes calls, the messages whose sender (the application or a bridge) awaits a reply, and fails those that can no longer be answered.
 /// </summary>
 internal static class Calls
 {

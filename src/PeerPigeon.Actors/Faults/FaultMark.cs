@@ -1,9 +1,10 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Says to the actors below one whether they end because it failed, or because the mesh leaves: neighbours are told the one and not the other.
+/// A flag by which child actors know whether they are stopping because an ancestor failed or because the mesh is leaving. Only leaving is announced
+/// to neighbours as a goodbye.
 /// </summary>
-/// <param name="above">That of the actor above; null at the top.</param>
+/// <param name="above">The parent actor's flag; null at the root.</param>
 internal sealed class FaultMark(FaultMark? above = null)
 {
     private volatile bool _isSet;

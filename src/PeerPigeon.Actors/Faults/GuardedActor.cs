@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// An actor of a mesh. When one of its handlers throws, its supervisor begins it anew, and whoever called gets an answer all the same.
+/// The base class of mesh actors. If a message handler throws, the caller gets an error reply before the supervisor restarts the actor.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class GuardedActor : UntypedActor
@@ -33,7 +33,7 @@ public abstract class GuardedActor : UntypedActor
         }
     }
 
-    /// <summary>A handler threw; the actors below will end.</summary>
+    /// <summary>Called when a message handler throws, before the child actors are stopped.</summary>
     private protected virtual void OnFault()
     {
     }

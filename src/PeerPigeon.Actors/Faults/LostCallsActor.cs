@@ -4,7 +4,7 @@ using Akka.Event;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Answers calls that were on their way to an actor of a mesh when it ended: a network was left, or failed, with messages in its mailboxes.
+/// Replies with an error to calls that became dead letters because their actor stopped, for example when a network was left or failed.
 /// </summary>
 internal sealed class LostCallsActor : UntypedActor
 {

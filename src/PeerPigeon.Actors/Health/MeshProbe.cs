@@ -2,25 +2,25 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Whether the actors of a mesh still turn.</summary>
+/// <summary>The result of a liveness probe of a mesh's actors.</summary>
 /// <param name="IsAlive">Whether all of them answered.</param>
 /// <param name="Detail">Which one did not, or in which state the mesh is.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshVitality(bool IsAlive, string Detail);
 
-/// <summary>Asks the actors of a mesh for a sign of life. For health checks; it changes nothing.</summary>
+/// <summary>Probes the liveness of a mesh's actors for health checks. It has no side effects.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshProbe
 {
-    // One that is wedged does not answer, and neither does what it would have to pass the question on to.
+    // A stuck actor does not answer, and neither do its children, because the probe passes through it.
     private static readonly string[] Parts = ["signaling", "fallback", "global-router", "networks"];
 
     /// <summary>
-    /// Asks the mesh's actor, what it is made of, the router, members and records of its active network, and whether handlers of events return.
+    /// Probes the mesh actor, its children, and the router, membership and DHT of the active network, and checks that event handlers return.
     /// </summary>
     /// <param name="mesh">The mesh; one that is no <see cref="PeerPigeonMesh"/> is taken to be alive.</param>
-    /// <param name="bound">How long one may take. Not answered by then is wedged.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
+    /// <param name="bound">The timeout after which an actor counts as stuck.</param>
+    /// <param name="cancellationToken">Cancels the probe.</param>
     public static async Task<MeshVitality> AskAsync(IPeerPigeonMesh mesh, TimeSpan bound, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(mesh);
@@ -40,7 +40,7 @@ public static class MeshProbe
         List<string> silent = [
             .. paths.Where((_, i) => !answers[i])
             .Select(path => path.Length == 0 ? "mesh" : path.Replace(network, "network", StringComparison.Ordinal))];
-        // One that does not return leaves the application deaf, and in the end the links unread.
+        // A handler that never returns blocks all further events, and eventually stops the links from being read.
         if (!await handling)
             silent.Add("an event handler of the application");
         return silent.Count == 0
@@ -51,10 +51,10 @@ public static class MeshProbe
     /// <summary>Why records could not be written to disk the last time; null: they could, or are kept in memory alone.</summary>
     public static string? StorageFaultOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageFault();
 
-    /// <summary>Says that the store of documents, its file or its disk is nearly full; null: none is.</summary>
+    /// <summary>A warning if the document store, its file or its disk is nearly full; otherwise null.</summary>
     public static string? StorageShortageOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageShortage;
 
-    // Whoever is not there any more, or not yet, is not wedged; only the mesh itself must be there.
+    // An actor that does not exist, yet or any more, is not stuck; only the mesh actor must exist.
     private static async Task<bool> AnswersAsync(IActorRef mesh, string path, TimeSpan bound, CancellationToken stop)
     {
         try

@@ -5,7 +5,9 @@ using RecordLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What actors log as records of Microsoft.Extensions.Logging: category, id, sentence, and each parameter under its name.</summary>
+/// <summary>
+/// Converts Akka.NET log events to structured Microsoft.Extensions.Logging records with category, event id, template and named parameters.
+/// </summary>
 internal static class ActorLogRecord
 {
     /// <summary>

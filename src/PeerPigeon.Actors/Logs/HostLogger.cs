@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Akka.Hosting's way to the logging of the host, on which the lines of PeerPigeon keep their categories and ids (<see cref="MeshLog"/>).
+/// Extends Akka.Hosting's logger so that PeerPigeon's log events keep their categories and event ids (<see cref="MeshLog"/>).
 /// </summary>
 internal sealed class HostLogger : LoggerFactoryLogger
 {

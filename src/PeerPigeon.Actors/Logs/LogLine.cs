@@ -4,17 +4,17 @@ using LogLevel = Akka.Event.LogLevel;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One line that a mesh may log at level information or above: its number and name stay, whatever becomes of the sentence.</summary>
+/// <summary>The definition of a log event at level information or above. Its number and name are stable even if the message text changes.</summary>
 /// <param name="Id">Its number and name, unique among <see cref="MeshLog.All"/>.</param>
-/// <param name="Level">How much it matters.</param>
-/// <param name="Template">The sentence, with a named hole for each argument.</param>
+/// <param name="Level">The log level.</param>
+/// <param name="Template">The message template, with a named placeholder for each argument.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogLine(EventId Id, LogLevel Level, string Template)
 {
-    /// <summary>Logs it where its level is on. The id goes with the arguments, and needs no hole.</summary>
-    /// <param name="log">Where to.</param>
-    /// <param name="cause">What went wrong; null: nothing.</param>
-    /// <param name="arguments">One for each hole, in their order.</param>
+    /// <summary>Logs the event if its level is enabled. The id is appended to the arguments and has no placeholder.</summary>
+    /// <param name="log">The log.</param>
+    /// <param name="cause">The exception, if any.</param>
+    /// <param name="arguments">One for each placeholder, in order.</param>
     internal void To(ILoggingAdapter log, Exception? cause, params object?[] arguments)
     {
         if (log.IsEnabled(Level))

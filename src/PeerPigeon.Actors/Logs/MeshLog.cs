@@ -3,7 +3,7 @@ using LogLevel = Akka.Event.LogLevel;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Every line that meshes and bridges log at level information or above. A number is never used again for another.</summary>
+/// <summary>All events that meshes and bridges log at level information or above. Event ids are never reused.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshLog
 {
@@ -11,7 +11,7 @@ public static class MeshLog
     public static readonly LogLine HandlerThrew = new(
         new(1001, nameof(HandlerThrew)), LogLevel.ErrorLevel, "An event handler of the application threw");
 
-    /// <summary>The state directory was not as it was left.</summary>
+    /// <summary>The state directory was damaged or modified.</summary>
     public static readonly LogLine StateDamaged = new(new(1002, nameof(StateDamaged)), LogLevel.WarningLevel, "{Problem}");
 
     /// <summary>The state directory cannot be written.</summary>
@@ -22,17 +22,17 @@ public static class MeshLog
     /// <summary>The file of records was damaged.</summary>
     public static readonly LogLine RecordsDamaged = new(new(1004, nameof(RecordsDamaged)), LogLevel.WarningLevel, "{Problem}");
 
-    /// <summary>Handlers of the application keep so many events waiting that no more are raised.</summary>
+    /// <summary>The application's handler queue is full, so events are dropped.</summary>
     public static readonly LogLine EventsLeftOut = new(
         new(1005, nameof(EventsLeftOut)),
         LogLevel.WarningLevel,
         "{Waiting} events (events.waiting) wait for a handler of the application that has not returned; more are left out, messages alone are kept. Let handlers return soon");
 
-    /// <summary>An action failed that the actor system was to do at a time.</summary>
+    /// <summary>An action scheduled with the actor system threw.</summary>
     public static readonly LogLine ScheduledActionThrew = new(
         new(1006, nameof(ScheduledActionThrew)), LogLevel.ErrorLevel, "An action that was scheduled with the actor system threw");
 
-    /// <summary>A mesh whose host did not choose went to the global network.</summary>
+    /// <summary>A mesh fell back to the global network, and its host had not configured whether it may.</summary>
     public static readonly LogLine FellBackUnasked = new(
         new(1202, nameof(FellBackUnasked)),
         LogLevel.WarningLevel,
@@ -41,7 +41,7 @@ public static class MeshLog
     /// <summary>The WebRTC stack: a STUN or TURN server that fails, for example.</summary>
     public static readonly LogLine WebRtcTrouble = new(new(1101, nameof(WebRtcTrouble)), LogLevel.WarningLevel, "WebRTC: {Trouble}");
 
-    /// <summary>The fallback takes a step: thin, in global, coming home.</summary>
+    /// <summary>The fallback state changed, for example to thin, global or returning.</summary>
     public static readonly LogLine FallbackChanged = new(
         new(1201, nameof(FallbackChanged)), LogLevel.InfoLevel, "Network '{Home}': {Before} -> {After}, other peers at home: {Peers}{Known}");
 
@@ -49,7 +49,7 @@ public static class MeshLog
     public static readonly LogLine HubJoined = new(
         new(1601, nameof(HubJoined)), LogLevel.InfoLevel, "Hub {Hub} joined as {Peer} in network '{Network}'");
 
-    /// <summary>A hub cannot be reached, or its connection has ended; said once until it is found again.</summary>
+    /// <summary>A hub is unreachable or its connection ended; logged once until it reconnects.</summary>
     public static readonly LogLine HubLost = new(
         new(1602, nameof(HubLost)), LogLevel.InfoLevel, "No hub at {Hub}: {Reason}; it is tried again until it is found, and links go on without it");
 
@@ -59,7 +59,7 @@ public static class MeshLog
         LogLevel.WarningLevel,
         "Another process uses peer id {Peer}, and hub {Hub} keeps one of them alone; a copied state directory holds the same key: give each process a directory, or an id, of its own");
 
-    /// <summary>Members know this peer by a key.</summary>
+    /// <summary>Members know this peer's id by a key that this process does not have.</summary>
     public static readonly LogLine KeyMissed = new(
         new(1302, nameof(KeyMissed)),
         LogLevel.WarningLevel,
@@ -84,7 +84,7 @@ public static class MeshLog
         new(1401, nameof(BridgeNotGranted)), LogLevel.WarningLevel,
         "The bridge between {A} and {B} lacks a grant, or one has expired; nothing more is carried until it is started with new ones");
 
-    /// <summary>Commits of records fail, the disk being full for example; said once a minute.</summary>
+    /// <summary>Commits of records fail, for example because the disk is full; logged once a minute.</summary>
     public static readonly LogLine RecordsNotDurable = new(
         new(1501, nameof(RecordsNotDurable)), LogLevel.WarningLevel, "Records of '{Network}' are not durable, {Count} commits failed: {Error}");
 
@@ -101,7 +101,7 @@ public static class MeshLog
     public static readonly LogLine DocumentsUnusable = new(
         new(1504, nameof(DocumentsUnusable)), LogLevel.WarningLevel, "The documents cannot be used: {Error}");
 
-    /// <summary>Documents of others are not taken, because there is no room; said once an hour.</summary>
+    /// <summary>Documents of other members are rejected because the store is full; logged once an hour.</summary>
     public static readonly LogLine DocumentsFull = new(
         new(1505, nameof(DocumentsFull)), LogLevel.WarningLevel,
         "Documents of other members are missing here, because there is no room (storage.documents, storage.bytes): delete some, or raise the bound at every member");
@@ -111,18 +111,18 @@ public static class MeshLog
         new(1506, nameof(DocumentsDamaged)), LogLevel.WarningLevel,
         "Stored documents are damaged ({Count}); they are dropped, and fetched again from other members");
 
-    /// <summary>A peer without a state directory writes a document that it owns; said once.</summary>
+    /// <summary>A peer without a state directory writes a document that it owns; logged once.</summary>
     public static readonly LogLine DocumentsOrphaned = new(
         new(1507, nameof(DocumentsOrphaned)), LogLevel.WarningLevel,
         "Document '{Name}' belongs to an id that ends with this process, and then stays at every member with nobody able to delete it; "
         + "give the peer a state directory, or the document the shared space or a time to live");
 
-    /// <summary>A member's clock is more than two minutes off this peer's; said once an hour for each member.</summary>
+    /// <summary>A member's clock differs from this peer's by more than two minutes; logged once an hour for each member.</summary>
     public static readonly LogLine ClockDiffers = new(
         new(1508, nameof(ClockDiffers)), LogLevel.WarningLevel,
         "The clock of member {Peer} is {Seconds} s {Direction} this peer's; concurrent writes are ordered, and documents expire, by the clocks: set them");
 
-    /// <summary>A hub does not let the peer into a network, for example; said once for each reason and connection.</summary>
+    /// <summary>A hub rejected a request, for example to join a network; logged once for each reason and connection.</summary>
     public static readonly LogLine HubRefused = new(
         new(1604, nameof(HubRefused)), LogLevel.WarningLevel, "Hub {Hub} refuses what {Peer} asks for: {Reason}");
 

@@ -1,19 +1,19 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Why something that arrived, or was to be sent, went no further.</summary>
+/// <summary>The reason why an incoming or outgoing frame, signal or event was dropped.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DropReason
 {
     /// <summary>The frame names another network than its link.</summary>
     WrongNetwork,
 
-    /// <summary>The frame came before.</summary>
+    /// <summary>The frame was already received.</summary>
     Duplicate,
 
     /// <summary>The frame has no hop left.</summary>
     TtlSpent,
 
-    /// <summary>The frame was here before, by its path.</summary>
+    /// <summary>The frame's path already contains this peer.</summary>
     PathLoop,
 
     /// <summary>The frame is not JSON of the form that it claims.</summary>
@@ -31,7 +31,7 @@ public enum DropReason
     /// <summary>The link's send queue was full.</summary>
     LinkFull,
 
-    /// <summary>No link leads on.</summary>
+    /// <summary>There is no next hop.</summary>
     NoRoute,
 
     /// <summary>A signalling message is malformed.</summary>
@@ -52,7 +52,7 @@ public enum DropReason
     /// <summary>The hub connection's send queue was full, or there was none.</summary>
     SignalingUnavailable,
 
-    /// <summary>The beacon of a peer that does not lead, since a smaller id does.</summary>
+    /// <summary>The beacon is from a peer that is not the leader, because a peer with a smaller id is.</summary>
     Outranked,
 
     /// <summary>A repeated direct message that was delivered already.</summary>
@@ -64,10 +64,10 @@ public enum DropReason
     /// <summary>A bridge brought it without a grant of this network that can be checked here.</summary>
     BridgedNotGranted,
 
-    /// <summary>What it says of its way over bridges cannot be.</summary>
+    /// <summary>The message's bridge trail is invalid.</summary>
     BridgedMalformed,
 
-    /// <summary>Another bridge brought it before.</summary>
+    /// <summary>Another bridge already delivered the message.</summary>
     BridgedRepeated,
 
     /// <summary>The frame is larger than the remote takes.</summary>
@@ -79,10 +79,10 @@ public enum DropReason
     /// <summary>A frame of a stream that is not under way.</summary>
     UnknownStream,
 
-    /// <summary>A frame without a signature in the name of a peer that has shown its key: somebody else said it, or took the signature off.</summary>
+    /// <summary>An unsigned frame from a peer that is known to have a key: it was forged, or its signature was stripped.</summary>
     SignatureMissing,
 
-    /// <summary>It claims that a direct message arrived, and its addressee did not sign it though it can.</summary>
+    /// <summary>An acknowledgement of a direct message that lacks the addressee's signature, although the addressee can sign.</summary>
     ForgedAcknowledgement,
 
     /// <summary>
@@ -91,10 +91,10 @@ public enum DropReason
     /// </summary>
     DhtBusy,
 
-    /// <summary>An answer about records that nobody waits for, or from somebody else than was asked.</summary>
+    /// <summary>A DHT response that matches no pending request, or comes from another peer than the one queried.</summary>
     DhtUnasked,
 
-    /// <summary>A request or an answer about records whose signature does not hold, or is missing though its sender says that it signs.</summary>
+    /// <summary>A DHT request or response whose signature is invalid, or missing although its sender advertises signatures.</summary>
     DhtForged,
 
     /// <summary>A request, an answer or a record that is not of the form that it claims.</summary>
@@ -118,19 +118,19 @@ public enum DropReason
     /// <summary>The frame carries a signature that fails.</summary>
     ForgedSignature,
 
-    /// <summary>A signed frame from before what its origin said when its ids were forgotten: somebody said it again.</summary>
+    /// <summary>A replay: a signed frame that is older than its origin's frames whose ids have left the duplicate cache.</summary>
     Replayed,
 
-    /// <summary>The neighbour asked more often than one may for what it missed.</summary>
+    /// <summary>The neighbour exceeded the rate limit for requesting missed frames.</summary>
     Flood,
 
-    /// <summary>The neighbour that brought the frame has misbehaved (<c>scoring.no-gossip</c>).</summary>
+    /// <summary>The neighbour that delivered the frame is graylisted for misbehaviour (<c>scoring.no-gossip</c>).</summary>
     Silenced,
 
-    /// <summary>The peer that offers is refused for a while: it misbehaved, or a link with it brought nothing.</summary>
+    /// <summary>The offer is from a peer that is temporarily banned, because it misbehaved or its link stayed idle.</summary>
     OfferOfShunned,
 
-    /// <summary>An event of which the application was not told: too many wait for its handlers (<c>events.waiting</c>).</summary>
+    /// <summary>An event was not raised because the application's handler queue is full (<c>events.waiting</c>).</summary>
     EventLeftOut,
 
     /// <summary>A direct message was encrypted for a key that this peer does not have, or changed on the way.</summary>

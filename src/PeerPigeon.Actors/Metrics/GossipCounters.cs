@@ -37,10 +37,10 @@ public sealed class GossipCounters
     /// <summary>Frames that were read later, because their link brought more than <c>scoring.frames-per-second</c>.</summary>
     public long Slowed => _slowed.Count;
 
-    /// <summary>Ids told to neighbours, counted once for each.</summary>
+    /// <summary>Frame ids announced to neighbours, counted once per neighbour.</summary>
     public long IdsSent => _ids.Count;
 
-    /// <summary>Of those, ids told again.</summary>
+    /// <summary>Frame ids that were announced again.</summary>
     public long IdsRepeated => _repeated.Count;
 
     /// <summary>Frames asked for, each try counted.</summary>
@@ -52,25 +52,25 @@ public sealed class GossipCounters
     /// <summary>Frames that came because they were asked for.</summary>
     public long Repairs => _repairs.Count;
 
-    /// <summary>Links that became part of a tree at the neighbour's wish.</summary>
+    /// <summary>Links added to a broadcast tree at the neighbour's request.</summary>
     public long Grafts => _grafts.Count;
 
-    /// <summary>Links that left a tree at the neighbour's wish.</summary>
+    /// <summary>Links removed from a broadcast tree at the neighbour's request.</summary>
     public long Prunes => _prunes.Count;
 
-    /// <summary>Frames that a neighbour named and did not give.</summary>
+    /// <summary>Frames that a neighbour announced but did not deliver.</summary>
     public long BrokenPromises => _broken.Count;
 
     /// <summary>Frames not sent although asked for.</summary>
     public long PullsRefused => _refused.Count;
 
-    /// <summary>Frames let go before their time.</summary>
+    /// <summary>Frames evicted early from the history.</summary>
     public long Forgotten => _forgotten.Count;
 
-    /// <summary>Ids of missed frames that found no room.</summary>
+    /// <summary>Ids of missed frames that were dropped because their table was full.</summary>
     public long Overflows => _overflows.Count;
 
-    /// <summary>Confirmations of tracked broadcasts that went no further.</summary>
+    /// <summary>Confirmations of tracked broadcasts that were dropped.</summary>
     public long ConfirmationsShed => _unconfirmed.Count;
 
     /// <summary>Generations of frame ids forgotten before their time (<c>router.seen-capacity</c>): frames may then come twice.</summary>

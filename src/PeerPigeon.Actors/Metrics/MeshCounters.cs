@@ -38,7 +38,7 @@ public sealed class MeshCounters
     /// <summary>Publications that the home router handed to the global one.</summary>
     public long Escalated => Interlocked.Read(ref _escalated);
 
-    /// <summary>Direct messages and the ways of routed frames.</summary>
+    /// <summary>Counters for direct messages and routed frames.</summary>
     public RoutingCounters Routing { get; } = new();
 
     /// <summary>What was dropped for this reason.</summary>
@@ -49,13 +49,13 @@ public sealed class MeshCounters
         Interlocked.Increment(ref _drops[(int)reason]);
     }
 
-    /// <summary>Acts of this kind that neighbours were told off for.</summary>
+    /// <summary>Misbehaviours of this kind for which neighbours were penalized.</summary>
     public long Acts(Misbehaviour kind) => Interlocked.Read(ref _misbehaviours[(int)kind]);
 
     /// <summary>Links closed because the neighbour misbehaved.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 
-    /// <summary>Links given up because they brought nothing.</summary>
+    /// <summary>Links closed because they were idle and delivered no frames.</summary>
     public long BarrenLinks => Interlocked.Read(ref _barren);
 
     /// <summary>Signed frames that were relayed unchecked, being beyond the budget (<c>scoring.checks-per-second</c>).</summary>

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What is measured as it happens; of no cost while nobody listens.</summary>
+/// <summary>The histogram instruments of meshes. They are recorded as events happen, and cost nothing without a listener.</summary>
 internal static class MeshHistograms
 {
     private static readonly InstrumentAdvice<double> Seconds = new()

@@ -7,9 +7,9 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The metrics of the meshes and bridges that hosts of this process run, a meter per area.</summary>
 /// <remarks>
-/// They are read from the counters when somebody asks, so that counting costs what it cost before; <see cref="MeshHistograms"/> are the exception,
-/// and cost nothing while nobody listens. Meshes with the same home network are one series; beyond <see cref="MaxNetworks"/> networks the rest share
-/// <see cref="OtherNetworks"/>. Simulated meshes do not show.
+/// The instruments are observable: they read the counters on collection, so they add no cost to counting. <see cref="MeshHistograms"/> are the
+/// exception, and cost nothing without a listener. Meshes with the same home network share a series; beyond <see cref="MaxNetworks"/> networks the
+/// rest share <see cref="OtherNetworks"/>. Simulated meshes are not reported.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshMeters
@@ -20,7 +20,7 @@ public static class MeshMeters
     /// <summary>The tag of the meshes of all other networks.</summary>
     public const string OtherNetworks = "(other)";
 
-    /// <summary>Every meter of the library is called so, or so and what it is about.</summary>
+    /// <summary>The prefix of the names of all meters of this library.</summary>
     public const string Prefix = "PeerPigeon.";
 
     private static readonly Meter Mesh = new("PeerPigeon.Mesh"), Gossip = new("PeerPigeon.Gossip"), Routing = new("PeerPigeon.Routing"),
@@ -89,10 +89,10 @@ public static class MeshMeters
             "Messages that a bridge told on and the other network did not take");
     }
 
-    /// <summary>The meshes that show now.</summary>
+    /// <summary>The number of meshes currently reported.</summary>
     public static int Count => _meshes.Length;
 
-    /// <summary>Shows a mesh from now on, until the answer is disposed.</summary>
+    /// <summary>Reports a mesh until the returned registration is disposed.</summary>
     internal static IDisposable Add(MeshView view, MeshCounters counters, Func<bool> isStorageFailing)
     {
         MeteredMesh mesh = new(view, counters, isStorageFailing);
@@ -104,7 +104,7 @@ public static class MeshMeters
         });
     }
 
-    /// <summary>Shows a bridge from now on, until the answer is disposed.</summary>
+    /// <summary>Reports a bridge until the returned registration is disposed.</summary>
     internal static IDisposable Add(BridgeCounters bridge)
     {
         ImmutableInterlocked.Update(ref _bridges, static (all, one) => all.Add(one), bridge);

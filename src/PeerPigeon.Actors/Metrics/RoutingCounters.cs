@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What routers count about direct messages and the ways they take.</summary>
+/// <summary>The events that routers count for direct messages and routed frames.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RoutingEvent
 {
@@ -16,19 +16,19 @@ public enum RoutingEvent
     /// <summary>It went out again, over another link.</summary>
     DirectRetried,
 
-    /// <summary>Nobody confirmed it in time.</summary>
+    /// <summary>It was not acknowledged in time.</summary>
     DirectNotAcknowledged,
 
-    /// <summary>Nobody by that id was found.</summary>
+    /// <summary>No peer with that id was found.</summary>
     DirectUnknownPeer,
 
     /// <summary>A direct message came for this peer, copies included.</summary>
     DirectArrived,
 
-    /// <summary>A frame taught a hint.</summary>
+    /// <summary>A route hint was learned from a frame.</summary>
     HintLearned,
 
-    /// <summary>A signed announcement taught a route.</summary>
+    /// <summary>A route was learned from a signed announcement.</summary>
     RouteVerified,
 
     /// <summary>A routed frame took a verified route.</summary>
@@ -43,19 +43,19 @@ public enum RoutingEvent
     /// <summary>Nothing was known of the addressee of a routed frame.</summary>
     RouteMissed,
 
-    /// <summary>A routed frame was given to another neighbour, the one before having no way on or no word.</summary>
+    /// <summary>A routed frame was sent to another neighbour, because the previous one had no route or did not respond.</summary>
     WayChanged,
 
-    /// <summary>A routed frame was given to the same neighbour again, which had not said that it took it.</summary>
+    /// <summary>A routed frame was resent to the same neighbour, which had not acknowledged it.</summary>
     HopRepeated,
 
     /// <summary>A routed frame went out without being kept until the neighbour took it: <c>router.in-transit</c> was reached.</summary>
     TransitFull,
 
-    /// <summary>The network was asked where a peer is.</summary>
+    /// <summary>A route search for a peer was sent.</summary>
     SearchSent,
 
-    /// <summary>Somebody who was searched for is here, or next to here, and the one who asked was told.</summary>
+    /// <summary>A route search was answered, because its target is this peer or a neighbour.</summary>
     SearchAnswered,
 
     /// <summary>A message of another was handed to a legacy neighbour, its addressee.</summary>

@@ -5,7 +5,7 @@ using Akka.Event;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Counts the messages of actor systems that no actor took, all systems of the process together. Mailboxes have no bound, so none is full.
+/// Counts dead letters and dropped and unhandled messages across all actor systems of the process. Mailboxes are unbounded, so none overflows.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class UndeliveredMessages : IExtension
@@ -26,7 +26,7 @@ public sealed class UndeliveredMessages : IExtension
     {
     }
 
-    /// <summary>Counts those of a system from now on; again, it does nothing.</summary>
+    /// <summary>Starts counting for an actor system. Repeated calls have no effect.</summary>
     public static void Watch(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);

@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a mesh takes from bridges: <c>peerpigeon.bridge.accept</c> and <c>.secrets</c>.</summary>
-/// <remarks>Not a record: its text would show the secrets.</remarks>
+/// <summary>The settings for which bridged messages a mesh accepts: <c>peerpigeon.bridge.accept</c> and <c>.secrets</c>.</summary>
+/// <remarks>Not a record, because the generated <c>ToString</c> would reveal the secrets.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeAcceptance
 {

@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the bridges of a host carry: <c>peerpigeon.bridge</c>.</summary>
-/// <remarks>Not a record: its text would show the secrets.</remarks>
+/// <summary>The settings of a host's bridges: <c>peerpigeon.bridge</c>.</summary>
+/// <remarks>Not a record, because the generated <c>ToString</c> would reveal the secrets.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeSettings
 {
@@ -54,7 +54,9 @@ public sealed class BridgeSettings
         ];
     }
 
-    /// <summary>Messages that may wait at a bridge to be judged, and as many to be taken by a link; one more is dropped and counted.</summary>
+    /// <summary>
+    /// The maximum number of messages waiting for a decision, and also of those waiting for a link. Excess messages are dropped and counted.
+    /// </summary>
     public int Pending { get; }
 
     /// <summary>Reads and checks the settings.</summary>
@@ -65,7 +67,7 @@ public sealed class BridgeSettings
         return new(SettingsReader.Of(root));
     }
 
-    /// <summary>What a bridge between these ends carries, and by whose leave.</summary>
+    /// <summary>Returns the forwarding rules and the grants for a bridge between these ends.</summary>
     /// <exception cref="ConfigurationException">The ends cannot be bridged, or a network has not granted a direction that is on.</exception>
     public (BridgeRules Rules, BridgeGrants Grants) For(BridgeEnd a, BridgeEnd b, DateTimeOffset now)
     {

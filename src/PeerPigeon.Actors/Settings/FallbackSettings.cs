@@ -3,9 +3,9 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>When a mesh leaves its home network, and what goes with it: <c>peerpigeon.fallback</c>.</summary>
-/// <param name="Rules">The law.</param>
-/// <param name="CarryOver">Whether waiting messages follow the peer although they did not ask for it.</param>
+/// <summary>The settings for falling back to the global network: <c>peerpigeon.fallback</c>.</summary>
+/// <param name="Rules">The thresholds and delays.</param>
+/// <param name="CarryOver">Whether queued messages move to the new network even if they were sent without that option.</param>
 /// <param name="Sightings">Whether members of home may recognise the peer in the global network where no hub counts.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FallbackSettings(FallbackRules Rules, bool CarryOver, bool Sightings)

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary><c>peerpigeon.link</c>.</summary>
+/// <summary>The settings under <c>peerpigeon.link</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LinkSettings(TimeSpan ProbeTimeout, int PendingHeaders, long QueueBytes, TimeSpan DrainInterval, TimeSpan LeaveTimeout)
 {

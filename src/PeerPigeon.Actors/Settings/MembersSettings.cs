@@ -2,35 +2,35 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who is here, and how that is found out: <c>peerpigeon.members</c>.</summary>
+/// <summary>The settings for membership and failure detection: <c>peerpigeon.members</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MembersSettings
 {
-    /// <summary>What is remembered, when it is announced, and when it ends.</summary>
+    /// <summary>The table sizes, announcement intervals and timeouts.</summary>
     public required MemberRules Rules { get; init; }
 
     /// <summary>Signatures of notices that one neighbour may make us check in a second.</summary>
     public required int VerificationsPerSecond { get; init; }
 
-    /// <summary>The same, at once.</summary>
+    /// <summary>The burst size for those signature checks.</summary>
     public required int VerificationBurst { get; init; }
 
     /// <summary>Suspicions of one member that are heeded in a minute.</summary>
     public required int SuspicionsPerMinute { get; init; }
 
-    /// <summary>How often one neighbour is told how much is known.</summary>
+    /// <summary>The interval between membership summaries to one neighbour.</summary>
     public required TimeSpan SyncInterval { get; init; }
 
-    /// <summary>How long a link stands before the same is told there for the first time.</summary>
+    /// <summary>The delay between a link opening and its first membership summary.</summary>
     public required TimeSpan Gather { get; init; }
 
-    /// <summary>How long changes are gathered before listeners hear of them.</summary>
+    /// <summary>How long changes are batched before subscribers are notified.</summary>
     public required TimeSpan TellAfter { get; init; }
 
     /// <summary>Bytes of the largest frame that is taken for a notice.</summary>
     public required int MaxBytes { get; init; }
 
-    /// <summary>How much longer than its lease an announcement may seem to have been under way.</summary>
+    /// <summary>How far an announcement's apparent age may exceed its lease, to allow for clock skew.</summary>
     public required TimeSpan ClockTolerance { get; init; }
 
     internal static MembersSettings Read(SettingsReader read)

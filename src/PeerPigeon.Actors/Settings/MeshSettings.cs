@@ -11,13 +11,13 @@ public sealed record MeshSettings(
     TopologyRules Topology, TopologyTimes TopologyTimes, RouterSettings Router,
     LinkSettings Link, SignalingSettings Signaling, FallbackSettings Fallback)
 {
-    /// <summary>What is taken from bridges.</summary>
+    /// <summary>Which bridged messages are accepted.</summary>
     public required BridgeAcceptance Bridge { get; init; }
 
-    /// <summary>Gossip by ids.</summary>
+    /// <summary>The gossip settings.</summary>
     public required GossipRules Gossip { get; init; }
 
-    /// <summary>Who is here, and how that is found out.</summary>
+    /// <summary>The membership settings.</summary>
     public required MembersSettings Members { get; init; }
 
     /// <summary>The bounds of streams.</summary>
@@ -29,10 +29,12 @@ public sealed record MeshSettings(
     /// <summary>How documents are kept and compared.</summary>
     public DocumentSettings Documents { get => field ?? DocumentSettings.Default; init; }
 
-    /// <summary>How neighbours are judged.</summary>
+    /// <summary>The peer scoring settings.</summary>
     public required ScoringSettings Scoring { get; init; }
 
-    /// <summary>Events that may wait for the application's handlers before more are left out; messages never are.</summary>
+    /// <summary>
+    /// The number of events queued for the application's handlers above which further events are dropped. Messages are never dropped.
+    /// </summary>
     public int EventsWaiting { get; init; } = 10_000;
 
     /// <summary>The defaults that ship with this assembly.</summary>
@@ -143,19 +145,19 @@ public sealed record MeshSettings(
     }
 }
 
-/// <summary>When the choice of links is looked at again: <c>peerpigeon.topology.tick</c> and <c>.gather</c>.</summary>
+/// <summary>When the topology is re-evaluated: <c>peerpigeon.topology.tick</c> and <c>.gather</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopologyTimes(TimeSpan Tick, TimeSpan Gather);
 
-/// <summary><c>peerpigeon.signaling</c>.</summary>
+/// <summary>The settings under <c>peerpigeon.signaling</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SignalingSettings(ReconnectPolicy Reconnect, TimeSpan AnnounceAfter, TimeSpan SettleAfterClose)
 {
-    /// <summary>How often a mesh at another hub looks whether the first of its hubs is there again.</summary>
+    /// <summary>How often a mesh on a secondary hub checks whether its first hub is back.</summary>
     public TimeSpan PreferEvery { get; init; } = TimeSpan.FromMinutes(1);
 }
 
-/// <summary><c>peerpigeon.router</c>, <c>.outbox</c>, <c>.direct-message</c> and <c>.publications</c>.</summary>
+/// <summary>The settings under <c>peerpigeon.router</c>, <c>.outbox</c>, <c>.direct-message</c> and <c>.publications</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RouterSettings
 {
@@ -165,25 +167,25 @@ public sealed record RouterSettings
     /// <summary>How long an id is remembered at least.</summary>
     public required TimeSpan SeenWindow { get; init; }
 
-    /// <summary>Origins of which it is remembered until when their ids were forgotten, per generation of two.</summary>
+    /// <summary>The number of origins, in each of two generations, for which the time of their latest evicted frame id is kept.</summary>
     public required int ForgottenOrigins { get; init; }
 
-    /// <summary>Origins whose way back is remembered.</summary>
+    /// <summary>The number of origins whose reverse route is kept.</summary>
     public required int Routes { get; init; }
 
-    /// <summary>How long a way back is believed that an unverified frame taught.</summary>
+    /// <summary>The lifetime of a route learned from an unverified frame.</summary>
     public required TimeSpan RouteAge { get; init; }
 
-    /// <summary>How long a way back is believed that a signed announcement taught.</summary>
+    /// <summary>The lifetime of a route learned from a signed announcement.</summary>
     public required TimeSpan VerifiedRouteAge { get; init; }
 
-    /// <summary>How long a neighbour has to say that it took a routed frame.</summary>
+    /// <summary>How long a neighbour has to acknowledge a routed frame.</summary>
     public required TimeSpan HopTimeout { get; init; }
 
-    /// <summary>Answers to others' searches whose signature is checked, a second.</summary>
+    /// <summary>Signature checks per second for responses to other peers' route searches.</summary>
     public required int VerificationsPerSecond { get; init; }
 
-    /// <summary>Routed frames kept until they are on their way.</summary>
+    /// <summary>Routed frames that may be kept until the next hop acknowledges them.</summary>
     public required int InTransit { get; init; }
 
     /// <summary>Bytes of them.</summary>

@@ -3,10 +3,10 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary><c>peerpigeon.scoring</c>.</summary>
-/// <param name="Rules">How neighbours are judged.</param>
+/// <summary>The settings under <c>peerpigeon.scoring</c>.</summary>
+/// <param name="Rules">The rules for scoring neighbours.</param>
 /// <param name="FramesPerSecond">Gossip frames that are taken from one link, in the long run.</param>
-/// <param name="FrameBurst">The same at once.</param>
+/// <param name="FrameBurst">The burst size for those frames.</param>
 /// <param name="ChecksPerSecond">Signatures checked per second for one neighbour, before frames are relayed.</param>
 /// <param name="ChecksInTotal">The same for all neighbours of a network.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -41,7 +41,7 @@ public sealed record ScoringSettings(ScoringRules Rules, int FramesPerSecond, in
             read.Count("scoring.checks-in-total", 1, 10_000_000));
     }
 
-    /// <summary>The choice of links, with what it takes a neighbour's worth for.</summary>
+    /// <summary>Adds the scoring settings that affect link selection to the topology rules.</summary>
     internal static TopologyRules Apply(SettingsReader read, TopologyRules rules) => rules with
     {
         BarrenFrames = read.Switch("scoring.enabled") ? read.Count("scoring.barren-frames", 0, 1_000_000) : 0,

@@ -103,7 +103,7 @@ internal sealed class SettingsReader
                 $"{Root}{path} ({value}) must be one of {string.Join(", ", Enum.GetNames<T>().Select(name => name.ToLowerInvariant()))}");
     }
 
-    /// <summary>The members of an object whose names are the operator's.</summary>
+    /// <summary>The fields of an object whose keys are chosen by the operator.</summary>
     public IEnumerable<(string Name, string Value)> Entries(string path) =>
         _settings.GetValue(Root + path)?.GetObject()?.Items.Select(entry => (entry.Key, entry.Value.GetString() ?? "")) ?? [];
 

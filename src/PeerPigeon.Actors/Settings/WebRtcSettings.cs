@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary><c>peerpigeon.webrtc</c>.</summary>
+/// <summary>The settings under <c>peerpigeon.webrtc</c>.</summary>
 internal sealed record WebRtcSettings(RtcStackOptions Stack, WebRtcLinkOptions Links, NatTraversalOptions Traversal)
 {
     public static WebRtcSettings Read(SettingsReader read)

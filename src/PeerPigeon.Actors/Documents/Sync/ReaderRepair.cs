@@ -4,14 +4,14 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Keeps a restored state directory from handing a private document to a reader that was revoked after the backup.</summary>
 /// <remarks>
-/// What this peer writes for other readers stays here until it has compared with a member. If that brings concurrent versions with other readers,
-/// the versions are written again for the merged list, and only then handed out.
+/// Local writes for other readers are withheld until this peer has compared with a member. If the comparison brings concurrent versions with
+/// different readers, the versions are rewritten for the merged reader list before they are released.
 /// </remarks>
 /// <param name="book">The documents.</param>
-/// <param name="views">Withhold versions.</param>
-/// <param name="writes">Knows who may read.</param>
-/// <param name="enqueue">Carries out a write in its turn.</param>
-/// <param name="onReleased">Hears of each version that others may have from now on.</param>
+/// <param name="views">Withholds and releases versions.</param>
+/// <param name="writes">Finds versions with wrong readers.</param>
+/// <param name="enqueue">Queues a write.</param>
+/// <param name="onReleased">Called for each version that is released to other members.</param>
 internal sealed class ReaderRepair(
     DocumentBook book, DocumentViews views, DocumentWrites writes, Action<IWrite, Action<object>> enqueue, Action<EntryHead> onReleased)
 {
@@ -27,10 +27,10 @@ internal sealed class ReaderRepair(
             views.Withhold(withheld);
     }
 
-    /// <summary>An own private document has concurrent versions.</summary>
+    /// <summary>Marks a private document of this peer as needing a check of its readers.</summary>
     public void Note(ulong place) => _doubtful.Add(place);
 
-    /// <summary>Brings the readers of concurrent versions into line, and releases what is withheld. For a peer that has compared.</summary>
+    /// <summary>Reconciles the readers of concurrent versions and releases withheld ones. Call it only after this peer has compared.</summary>
     public void RepairAll()
     {
         foreach (ulong place in _doubtful.ToArray())
@@ -48,7 +48,7 @@ internal sealed class ReaderRepair(
         }
         catch (MeshException)
         {
-            return;      // a version cannot be read just now; the next comparison leads here again
+            return;      // a version is temporarily unreadable; the next comparison retries
         }
 
         if (wrong is not null)

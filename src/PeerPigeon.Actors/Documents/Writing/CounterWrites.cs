@@ -4,23 +4,25 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Counters. Each run of a writer has a sum of its own, and a clearing marks how much of each sum it has seen.</summary>
+/// <summary>
+/// Reads and writes replicated counters. Each run of a writer has its own sum; clearing a counter writes a marker with the amount seen of each sum.
+/// </summary>
 /// <remarks>A run never continues an earlier sum: its state directory may be a backup that lacks the last additions.</remarks>
-/// <param name="mesh">Who writes.</param>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
-/// <param name="names">Finds them.</param>
-/// <param name="writers">Write what is ours.</param>
-/// <param name="hasLegacyMembers">Whether members of version 0.2.0 count too. They know no marks, so sums are deleted for them.</param>
+/// <param name="names">Resolves names to keys.</param>
+/// <param name="writers">Write local entries.</param>
+/// <param name="hasLegacyMembers">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
 internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers)
 {
-    // An addition moves a sum's time on by two, and a re-encryption by one: that of a stale copy must not outrank an addition.
+    // An addition advances a sum's time by two and a re-encryption by one, so re-encrypting a stale copy cannot outrank an addition.
     private const int AdditionStep = 2;
 
-    /// <summary>Whether a mark is about the sum as it is now, or about a later version.</summary>
+    /// <summary>Whether a cleared marker covers the current version of the sum.</summary>
     public static bool IsCleared(EntryHead sum, EntryHead? mark) => mark?.Time >= sum.Time;
 
-    /// <summary>The number.</summary>
-    /// <exception cref="MeshException">The name is none, or a sum cannot be read.</exception>
+    /// <summary>Returns the counter's value.</summary>
+    /// <exception cref="MeshException">The name is invalid, or a sum cannot be read.</exception>
     public Total Get(string name)
     {
         DhtKey key = names.CollectionKey(name);
@@ -29,7 +31,7 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
         return new((long)Math.Clamp(total, long.MinValue / 2, long.MaxValue / 2));
     }
 
-    /// <summary>Adds to a counter, and ends with <see cref="Total"/>.</summary>
+    /// <summary>Adds to a counter, and replies with <see cref="Total"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Count(Count count, Action<object> end)
     {
@@ -53,7 +55,7 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
         writers.Removals.Delete(count.Name, key, spent, with: [next], refused => end(refused ?? (object)GetOr(count.Name, total + count.Amount)));
     }
 
-    /// <summary>Subtracts what is here, and ends with <see cref="Changed"/>.</summary>
+    /// <summary>Resets a counter by subtracting the locally known sums, and replies with <see cref="Changed"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Clear(string name, Action<object> end)
     {
@@ -75,7 +77,7 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
             writers.Removals.Delete(name, key, deleted, marks, refused => end(refused ?? (object)new Changed(WasThere: true)));
     }
 
-    /// <summary>Writes a sum of this peer, or any mark, again under the current network key.</summary>
+    /// <summary>Rewrites one of this peer's sums, or any cleared marker, under the current network key.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
     public void Rewrite(EntryHead head, Action<object> end)
     {
@@ -90,7 +92,7 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
     private static long AmountOf(EntryHead head, string name) =>
         head.Description.IsReadable ? head.Description.Number : throw SharedWrites.Unreadable(name);
 
-    // The addition is durable, so it is not refused for a sum that came meanwhile and cannot be read.
+    // The addition is already durable, so the call must not fail because an unreadable sum arrived meanwhile.
     private Total GetOr(string name, long total)
     {
         try

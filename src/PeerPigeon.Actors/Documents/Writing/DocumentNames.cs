@@ -3,8 +3,8 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Which document a name of the application means.</summary>
-/// <param name="mesh">Who asks.</param>
+/// <summary>Resolves the names used by the application to document keys.</summary>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
 /// <param name="clock">The time.</param>
 internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorClock clock)
@@ -14,8 +14,10 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
     /// <inheritdoc cref="DocumentBook.Current" />
     public EntryHead? Held(DhtKey key) => book.Current(key, clock.Now);
 
-    /// <summary>The document that a name means: one spelled out, one of the owner's, ours, or a shared one. Null: there is none.</summary>
-    /// <exception cref="MeshException">It is no name.</exception>
+    /// <summary>
+    /// Finds an existing document: by its full name, else the given owner's, else this peer's or the shared one. Returns null if there is none.
+    /// </summary>
+    /// <exception cref="MeshException">The name is invalid.</exception>
     public DhtKey? Find(string name, PeerId? owner, DocumentSpace? space = null)
     {
         DhtKey spelled = Parse(name);
@@ -28,30 +30,30 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
             .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentFacts.SpaceOf(held) == space));
     }
 
-    /// <summary>Reads a name as the application gives it.</summary>
-    /// <exception cref="MeshException">It is none.</exception>
+    /// <summary>Parses a name given by the application.</summary>
+    /// <exception cref="MeshException">The name is invalid.</exception>
     public DhtKey Parse(string name) =>
         DhtKey.TryName(book.Network, name, out DhtKey? key, out string? error)
             ? key
             : throw new MeshException(MeshErrors.BadKey, error.Replace("key ", "name ", StringComparison.Ordinal));
 
     /// <summary>The key of a map, a set or a counter.</summary>
-    /// <exception cref="MeshException">It is no name of one.</exception>
+    /// <exception cref="MeshException">The name is invalid or has an owner prefix.</exception>
     public DhtKey CollectionKey(string name) => Parse(name).IsOwned
         ? throw new MeshException(MeshErrors.BadKey, $"'{name}' is spelled as a document of an owner; what merges has none")
         : book.KeyOf(name, owner: null, isFrozen: false);
 
     public bool MayWrite(PeerId? owner) => owner is not { } id || _key?.Id.SameBytes(id) == true;
 
-    /// <exception cref="MeshException">It is another peer's.</exception>
+    /// <exception cref="MeshException">Another peer owns the document.</exception>
     public void RequireOwner(DhtKey key, string name)
     {
         if (!MayWrite(key.Owner))
             throw new MeshException(MeshErrors.NotOwner, $"document '{name}' belongs to peer {key.Owner}, which alone may write it");
     }
 
-    /// <summary>Where a write goes: to this peer's document that is there, unless another space is asked for.</summary>
-    /// <exception cref="MeshException">There is no such place.</exception>
+    /// <summary>Resolves the target of a write: this peer's existing document, unless another space is requested.</summary>
+    /// <exception cref="MeshException">The name and space are invalid or conflict with an existing document.</exception>
     public (DhtKey Key, string Label, DocumentSpace Space) Target(string name, StoreOptions options)
     {
         DocumentSpace? asked = options.Space;
@@ -59,7 +61,7 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
         DhtKey? found = Find(name, owner: null);
         EntryHead? held = found is null ? null : Held(found);
         bool isThere = held is { IsDeleted: false };
-        // What somebody means for itself must not become everybody's. Who names the version has read it.
+        // A value meant to be private must not end up in a shared document. A caller that passes the version has evidently read that document.
         if (asked is null && isThere && !found!.IsOwned && _key is not null && options.IfVersion != held!.Version)
             throw new MeshException(
                 MeshErrors.Conflict,

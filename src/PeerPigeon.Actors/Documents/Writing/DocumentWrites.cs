@@ -5,15 +5,15 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The application's writes and deletions of documents.</summary>
-/// <remarks>A call that writes says when it has ended, and what its asker gets.</remarks>
-/// <param name="mesh">Who writes.</param>
+/// <summary>Executes the application's writes and deletions of documents.</summary>
+/// <remarks>Each write method passes its reply to a callback when it completes.</remarks>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
-/// <param name="names">Finds them.</param>
-/// <param name="catalogue">Reads them.</param>
-/// <param name="writers">Write what is ours.</param>
+/// <param name="names">Resolves names to keys.</param>
+/// <param name="catalogue">Reads documents.</param>
+/// <param name="writers">Write local entries.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
-/// <param name="log">Hears of writes that will be orphaned.</param>
+/// <param name="log">Gets a warning about writes that will be orphaned.</param>
 internal sealed class DocumentWrites(
     MeshContext mesh, DocumentBook book, DocumentNames names, DocumentCatalogue catalogue, Writers writers, CatchUp catchUp, ILoggingAdapter log)
 {
@@ -23,7 +23,7 @@ internal sealed class DocumentWrites(
     private readonly HashSet<string> _deleted = new(StringComparer.Ordinal);
     private bool _hasWarnedOfOrphans;
 
-    /// <summary>Writes a document, and ends with <see cref="Found"/>.</summary>
+    /// <summary>Writes a document, and replies with <see cref="Found"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Store(Store store, Action<object> end)
     {
@@ -44,14 +44,14 @@ internal sealed class DocumentWrites(
             IsProvisional = !catchUp.HasCompared && (store.Options.IfVersion == "" || isOwnDefault),
             Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
         };
-        // Tabs go on reading what began as theirs.
+        // Keep the legacy format, so that legacy peers can still read a document that one of them created.
         RawJson value = held is { IsDeleted: false } && BrowserDocument.TryRead(book.Cache.Load(held).Entry.Value, out BrowserDocument? browsers)
             ? browsers.With(store.Value, writers.Run.Now)
             : store.Value;
         Write(request, label, store.Name, value, space == DocumentSpace.Private ? GrantsOf(key, store.Name) : null, end);
     }
 
-    /// <summary>Writes a private document again for other readers, and ends with <see cref="Found"/>.</summary>
+    /// <summary>Rewrites a private document with a changed reader list, and replies with <see cref="Found"/>.</summary>
     /// <exception cref="MeshException">There is none, or it cannot be written.</exception>
     public void SetReader(SetReader set, Action<object> end)
     {
@@ -70,7 +70,7 @@ internal sealed class DocumentWrites(
         }
 
         grants = set.MayRead ? grants.Grant(set.Reader, PublicKeyOf(set.Reader)) : grants.Revoke(set.Reader, writers.Run.Now);
-        // As a rewrite: the value is not the caller's, and must not win over a later one that this peer has not heard of.
+        // Written as a rewrite: the value is unchanged and must not win over a later one that this peer has not received.
         Write(VersionRequest.Again(key, held), held.Description.Label!, set.Name, ApplicationJson.Write(document.Value), grants, end);
     }
 
@@ -96,7 +96,7 @@ internal sealed class DocumentWrites(
             && (head == winner ? !grants.Keys.Keys.SequenceEqual(readers) : grants.Keys.Keys.Except(readers).Any()));
     }
 
-    /// <summary>Deletes a document, and ends with what there was.</summary>
+    /// <summary>Deletes a document, and replies with whether it existed.</summary>
     /// <exception cref="MeshException">It cannot be deleted.</exception>
     public void Delete(Delete delete, Action<object> end)
     {
@@ -171,7 +171,7 @@ internal sealed class DocumentWrites(
             $"peer {peer} has not been seen here with a key of its own, so nothing can be encrypted for it; try again when it is in the network");
     }
 
-    // Who can read what is written over a private document: what all its concurrent versions say together.
+    // The readers for a new version of a private document: the merged grants of all its concurrent versions.
     private Grants GrantsOf(DhtKey key, string name)
     {
         Grants grants = mesh.Ports.Key is { } own ? Grants.None.Grant(own.Id, own.PublicKey) : Grants.None;
@@ -203,7 +203,7 @@ internal sealed class DocumentWrites(
             document.Description = new(
                 label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
                 IsReadable: true, grants?.Keys.Count > 1);
-            // What was written, and not what is there by then.
+            // Reply with the version that was written, even if another one has replaced it by then.
             written = new(DocumentFacts.Of(book.Network, document.Entry!, new(label, "", value) { Grants = grants }));
             return [.. parts, document];
         }
@@ -226,5 +226,5 @@ internal sealed class DocumentWrites(
     }
 }
 
-/// <summary>What writes this peer's entries.</summary>
+/// <summary>Groups the components that write this peer's entries.</summary>
 internal sealed record Writers(RunClock Run, OwnEntries Entries, OwnRemovals Removals, OwnVersions Versions);

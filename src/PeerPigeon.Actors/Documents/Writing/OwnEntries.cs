@@ -3,12 +3,12 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Entries that are written here: signed, made durable, and only then shown and told to the others.</summary>
-/// <param name="mesh">Who writes.</param>
+/// <summary>Signs and commits local entries. They become visible and are published only once they are durable.</summary>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
-/// <param name="commits">Write them down.</param>
-/// <param name="publish">Hears of the entries of a write that are in the book.</param>
-/// <param name="makeRoom">Forgets what need not be kept.</param>
+/// <param name="commits">Persists the entries.</param>
+/// <param name="publish">Publishes the entries of a write once they are in the table.</param>
+/// <param name="makeRoom">Purges entries that are no longer needed.</param>
 internal sealed class OwnEntries(
     MeshContext mesh, DocumentBook book, DocumentCommits commits, Action<IReadOnlyList<EntryHead>> publish, Action makeRoom)
 {
@@ -39,10 +39,10 @@ internal sealed class OwnEntries(
     }
 
     /// <summary>Writes entries, all or none.</summary>
-    /// <param name="name">What people call the document.</param>
-    /// <param name="entries">What <see cref="Make"/> gave; the parts of a document before it.</param>
-    /// <param name="deleted">The versions that removals among them end.</param>
-    /// <param name="then">Called when they are durable, with null, or with why they are not.</param>
+    /// <param name="name">The document's name, for error messages.</param>
+    /// <param name="entries">Entries from <see cref="Make"/>, with parts before their document.</param>
+    /// <param name="deleted">The versions that the removals among them delete.</param>
+    /// <param name="then">Called with null once they are durable, or with the error.</param>
     /// <exception cref="MeshException">There is no room.</exception>
     public void Write(string name, IReadOnlyList<EntryHead> entries, IEnumerable<EntryHead> deleted, Action<MeshProtocol.Refused?> then)
     {
@@ -79,19 +79,19 @@ internal sealed class OwnEntries(
         });
     }
 
-    // The name of a parameter is no use to the caller of something else.
+    // Strips the parameter name, which means nothing to the application.
     private static string Without(ArgumentException error)
     {
         int name = error.ParamName is null ? -1 : error.Message.LastIndexOf($" (Parameter '{error.ParamName}')", StringComparison.Ordinal);
         return name < 0 ? error.Message : error.Message[..name];
     }
 
-    // A deletion that loses says nothing new. A value must not be acknowledged and then vanish.
+    // A deletion that loses is harmless, but a value must not be acknowledged and then vanish.
     private static EntryHead[] Losing(EntryHead head, string name) => head.IsDeletion
         ? []
         : throw new MeshException(MeshErrors.Conflict, $"document '{name}' was not written: a version that is here outranks it; delete it first");
 
-    // Somebody else's version may have come meanwhile, and win.
+    // Another peer's version may have arrived meanwhile and may win.
     private void Show(IReadOnlyList<EntryHead> entries)
     {
         foreach (EntryHead head in entries)

@@ -2,23 +2,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Deletes versions by ending their origins, and merges the removals of a replica into a summary as it goes.</summary>
-/// <param name="mesh">Who deletes.</param>
+/// <summary>Deletes versions by writing removals for their origins, and periodically compacts a replica's removals into a summary.</summary>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
-/// <param name="entries">Writes.</param>
+/// <param name="entries">Signs and commits entries.</param>
 /// <param name="run">Numbers the writes.</param>
 /// <param name="hasLegacyMembers">Whether members of version 0.2.0 may have a copy.</param>
 internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntries entries, RunClock run, Func<bool> hasLegacyMembers)
 {
-    // A summary of so few ranges is written with every deletion. A larger one is written after so many deletions for each of its entries.
+    // A summary of at most this many ranges is written with every deletion; a larger one after this many deletions per summary entry.
     private const int Few = 16;
 
-    private readonly Dictionary<ulong, int> _sinceSummary = [];      // by place; deletions that are under way are not in the book yet
+    private readonly Dictionary<ulong, int> _sinceSummary = [];      // by place; pending deletions are not in the table yet
 
     /// <summary>Deletes versions of one document, map, set or counter.</summary>
-    /// <param name="name">What people call it.</param>
+    /// <param name="name">Its name, for error messages.</param>
     /// <param name="key">Its key.</param>
-    /// <param name="versions">All that are in their places, or on their way there.</param>
+    /// <param name="versions">All stored and arriving versions in the affected places.</param>
     /// <param name="with">More entries for the same commit.</param>
     /// <param name="then">As in <see cref="OwnEntries.Write"/>.</param>
     /// <exception cref="MeshException">They cannot be deleted.</exception>
@@ -33,11 +33,11 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
         entries.Write(name, [.. tombstones, .. removals, .. with], versions.Where(head => !head.IsDeleted), then);
     }
 
-    /// <summary>The removals that end some origins.</summary>
-    /// <param name="name">What people call the document.</param>
-    /// <param name="owner">Whose origins they are; null: of shared entries.</param>
+    /// <summary>Creates the removals that delete the given origins.</summary>
+    /// <param name="name">The document's name, for error messages.</param>
+    /// <param name="owner">The owner of the origins; null for shared entries.</param>
     /// <param name="origins">The origins.</param>
-    /// <param name="time">When the last of the versions was written that they delete.</param>
+    /// <param name="time">The time of the latest version being deleted.</param>
     public IReadOnlyList<EntryHead> Make(string name, PeerId? owner, IEnumerable<Dot> origins, long time)
     {
         List<EntryHead> removals = [];
@@ -62,7 +62,7 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
         return removals;
     }
 
-    /// <summary>The deletion of a place as version 0.2.0 understands it.</summary>
+    /// <summary>Creates the tombstone by which version 0.2.0 deletes a place.</summary>
     public EntryHead Tombstone(string name, DhtKey key, IReadOnlyList<EntryHead> place)
     {
         // A version without causality has no origin to end, so the tombstone has to name its history.

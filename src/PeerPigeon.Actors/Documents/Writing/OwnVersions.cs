@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Writes a version of a document, a field or an element over the versions that are here, and records which those were.</summary>
+/// <summary>Writes a new version of a document, map field or set element, and records which local versions it replaces.</summary>
 /// <param name="book">The documents.</param>
-/// <param name="entries">Writes.</param>
-/// <param name="removals">Ends origins.</param>
+/// <param name="entries">Signs and commits entries.</param>
+/// <param name="removals">Creates removals for surplus origins.</param>
 /// <param name="run">Numbers the writes.</param>
 internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemovals removals, RunClock run)
 {
@@ -15,7 +15,7 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
 
     private long _lastPartsTime;
 
-    /// <summary>The history that a version over another one names. The first version stays: it identifies the history.</summary>
+    /// <summary>The history of a version that replaces the given one. The first version is always kept, because it identifies the history.</summary>
     public static ImmutableArray<PastVersion> PastOver(DocumentEntry held) => held.Kind switch
     {
         DocumentKind.Document =>
@@ -24,9 +24,9 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
         _ => [],
     };
 
-    /// <param name="name">What people call it.</param>
-    /// <param name="request">Where, and how.</param>
-    /// <param name="make">Makes the entry, its parts before it.</param>
+    /// <param name="name">The document's name, for error messages.</param>
+    /// <param name="request">The target and options of the write.</param>
+    /// <param name="make">Creates the entry, preceded by its parts.</param>
     /// <param name="then">As in <see cref="OwnEntries.Write"/>.</param>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Write(string name, VersionRequest request, Func<VersionStamp, IReadOnlyList<EntryHead>> make, Action<MeshProtocol.Refused?> then)
@@ -43,7 +43,7 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
         }
         catch (MeshException)
         {
-            run.Creations = creations;      // an origin that nobody ends would stay a gap in the removals
+            run.Creations = creations;      // an unused origin is never removed, and would leave a permanent gap in the removed ranges
             throw;
         }
     }
@@ -58,10 +58,10 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
         EntryHead[] known = [.. held, .. book.Arriving(place)];
         EntryHead[] replaced =
             [.. held.Where(head => !head.IsDeleted && (request.Rewritten is null || head == request.Rewritten || !visible.Contains(head)))];
-        // An addition to a set stands by itself, so that a removal of the earlier ones does not take it along.
+        // An addition to a set gets its own origin, so that it survives a concurrent removal of earlier additions.
         bool isAddition = request is { Kind: DocumentKind.Set, Rewritten: null };
         EntryHead? edited = request.Rewritten ?? (visible is [var winner, ..] && !isAddition ? winner : null);
-        // So does a write over what expires: the expiry is a deletion, by a writer that may not have heard of this.
+        // So does a write over an expiring version: the expiry is a deletion by a writer that may not have seen this write.
         bool isRenewal = request.Rewritten is null && replaced.Any(head => head.Causality?.Expires > 0);
 
         EntryHead? top = VersionRules.LegacyWinner(known);
@@ -137,5 +137,5 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
     };
 }
 
-/// <summary>What places a version among the others.</summary>
+/// <summary>The metadata that orders a version relative to others.</summary>
 internal sealed record VersionStamp(long Time, long Life, ImmutableArray<PastVersion> Past, Causality? Causality);

@@ -5,12 +5,12 @@ using static PeerPigeon.Actors.StorageProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Finds the versions that would become unreadable if the earlier network keys were dropped.</summary>
-/// <param name="mesh">Who we are.</param>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
 /// <param name="names">Knows who may write.</param>
 internal sealed class Reencryption(MeshContext mesh, DocumentBook book, DocumentNames names)
 {
-    /// <summary>Those of one branch of the hash tree, so that other calls get their turn in between.</summary>
+    /// <summary>Searches one branch of the hash tree, so that other calls can run between branches.</summary>
     /// <exception cref="MeshException">The newest key is not in use yet, or the disk cannot be read.</exception>
     public Stale Find(int branch)
     {

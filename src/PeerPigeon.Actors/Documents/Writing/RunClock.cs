@@ -2,10 +2,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>This run as a replica: it numbers its writes and creations, and has a hybrid logical clock. None of it is stored.</summary>
+/// <summary>
+/// The replica identity of the current run: numbers its writes and origins, and keeps a hybrid logical clock. None of it is persisted.
+/// </summary>
 /// <param name="mesh">Has the wall clock.</param>
 /// <param name="clock">The time.</param>
-/// <param name="random">Names the replica.</param>
+/// <param name="random">Generates the replica id.</param>
 internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random random)
 {
     /// <summary>How far ahead a time may be before version 0.2.0 refuses it, in milliseconds.</summary>
@@ -24,7 +26,10 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
     /// <summary>The wall clock: milliseconds since 1970.</summary>
     public long Now => mesh.Stamp(clock.Now);
 
-    /// <summary>A version has come. A clock that is far ahead is not adopted: it would decide the concurrent writes of all other entries.</summary>
+    /// <summary>
+    /// Advances the clock past a received version. A clock that is far ahead is not adopted, because it would decide the concurrent writes of all
+    /// other entries.
+    /// </summary>
     public void Observe(EntryHead head)
     {
         if (head.Clock >> Causality.LogicalBits <= Now + MaxAhead)
@@ -36,8 +41,8 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
         versions.Select(head => head.Clock + 1).Append(Math.Max(_logical + 1, Math.Min(Now, Causality.MaxClock >> 12) << Causality.LogicalBits))
             .Max();
 
-    /// <summary>Time and life by which an entry outranks another at peers of version 0.2.0.</summary>
-    /// <remarks>They take nothing that is dated far ahead. Such an entry is outranked by another life at the right time.</remarks>
+    /// <summary>Returns the time and life with which an entry outranks another on peers of version 0.2.0.</summary>
+    /// <remarks>They reject timestamps far in the future, so such an entry is outranked by a higher life with the current time.</remarks>
     public (long Time, long Life) Over(EntryHead? held)
     {
         long now = Math.Max(Now, 0);
@@ -56,7 +61,7 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
         return new(Replica, isOwned ? Creations.Owned : Creations.Shared);
     }
 
-    /// <summary>Becomes another replica if a liar has claimed to have seen or ended what this one is still to write.</summary>
+    /// <summary>Switches to a new replica id if a malicious peer claims to have seen or removed writes that this replica has not made yet.</summary>
     public void Evade(IEnumerable<EntryHead> versions, RangeSet ended, bool isOwned)
     {
         if (versions.Any(head => head.Causality?.HasSeen(new(Replica, Writes + 1)) == true)

@@ -3,21 +3,21 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Maps and sets: each item is an entry of its own, so changes of different items never collide.</summary>
-/// <param name="mesh">Who writes.</param>
+/// <summary>Reads and writes replicated maps and sets. Each item is a separate entry, so changes to different items never conflict.</summary>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="book">The documents.</param>
-/// <param name="names">Finds them.</param>
-/// <param name="writers">Write what is ours.</param>
+/// <param name="names">Resolves names to keys.</param>
+/// <param name="writers">Write local entries.</param>
 internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, DocumentNames names, Writers writers)
 {
-    /// <summary>What is said of items that are encrypted with a key that this peer lacks.</summary>
+    /// <summary>The error for items that are encrypted with a key that this peer lacks.</summary>
     public static MeshException Unreadable(string name) => new(
         MeshErrors.NotReadable,
         $"'{name}' has items that were encrypted with a network key that this peer does not have; start it with a key file that has that key, "
         + "or write them again, or clear it");
 
-    /// <summary>What is there.</summary>
-    /// <exception cref="MeshException">The name is none, or an item cannot be read.</exception>
+    /// <summary>Returns the current items.</summary>
+    /// <exception cref="MeshException">The name is invalid, or an item cannot be read.</exception>
     public Items Get(GetItems get)
     {
         DhtKey key = names.CollectionKey(get.Name);
@@ -31,8 +31,8 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
             EntryHead.PlaceOf(names.CollectionKey(get.Name), DocumentKind.Map, book.Secrecy.HideItem(get.Field)))
         .Select(head => Read(head, get.Name)).DistinctBy(item => item.Value).Skip(1)]);
 
-    /// <summary>Writes or removes an item, and ends with <see cref="Changed"/>.</summary>
-    /// <remarks>An element that is there is added again: that addition outlives a removal that this peer has not heard of.</remarks>
+    /// <summary>Writes or removes an item, and replies with <see cref="Changed"/>.</summary>
+    /// <remarks>An existing element is added again, so that the addition survives a removal that this peer has not received.</remarks>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Set(SetItem set, Action<object> end)
     {
@@ -40,7 +40,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
         IReadOnlyList<EntryHead> visible = book.Replica.Visible(place);
         Changed changed = new(WasThere: visible.Count > 0);
-        // Calls that wait for their turn together share one addition.
+        // Identical additions that were queued at the same time share one write.
         if (set is { Kind: DocumentKind.Set, Value.IsAbsent: false } && visible is [{ Causality: { Origins: [.., var origin], Dot: var dot } }]
             && dot.Replica == writers.Run.Replica && origin.Replica == dot.Replica && dot.Number > set.After)
             end(changed);
@@ -58,7 +58,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
         VersionRequest.Again(book.Cache.Load(head).Entry.Key, head), book.Open(head) ?? throw Unreadable(head.Name),
         refused => end(refused ?? (object)new Done()));
 
-    /// <summary>Removes every item, and ends with <see cref="Changed"/>.</summary>
+    /// <summary>Removes every item, and replies with <see cref="Changed"/>.</summary>
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Clear(Clear clear, Action<object> end)
     {

@@ -2,13 +2,15 @@ using static PeerPigeon.Actors.StorageProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Calls that write one name, one after another: each builds upon what the one before has made durable. Other names do not wait.</summary>
-/// <param name="run">Carries out a call whose turn has come, and calls what it gets with the answer.</param>
+/// <summary>
+/// Serializes writes to the same name, so that each builds on the durable result of the previous one. Different names run concurrently.
+/// </summary>
+/// <param name="run">Executes a write and passes its reply to the callback.</param>
 internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
 {
     private readonly Dictionary<string, Turns> _names = new(StringComparer.Ordinal);
 
-    /// <summary>Carries a call out, now or when those before it have ended.</summary>
+    /// <summary>Executes a write now, or after the earlier writes to its name.</summary>
     public void Add(string name, IWrite call, Action<object> reply)
     {
         if (!_names.TryGetValue(name, out Turns? turns))
@@ -17,7 +19,7 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
         GoOn(name, turns);
     }
 
-    /// <summary>Nothing is carried out any more: whoever waits is told.</summary>
+    /// <summary>Fails all queued writes.</summary>
     public void Refuse(MeshProtocol.Refused refused)
     {
         Turns[] all = [.. _names.Values];
@@ -29,7 +31,7 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
         }
     }
 
-    // Thousands of calls may end at once. They follow each other in this loop: one within another they would need a stack without end.
+    // Thousands of writes may complete synchronously. The loop avoids recursion, which would overflow the stack.
     private void GoOn(string name, Turns turns)
     {
         if (turns.IsGoingOn)
@@ -58,7 +60,7 @@ internal sealed class WriteTurns(Action<IWrite, Action<object>> run)
         /// <summary>Whether a call is under way.</summary>
         public bool IsBusy { get; set; }
 
-        /// <summary>Whether calls are being carried out just now.</summary>
+        /// <summary>Whether the dispatch loop is running; guards against re-entry.</summary>
         public bool IsGoingOn { get; set; }
     }
 }
