@@ -3,13 +3,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-// Frames that try to pass for another peer's without its key, or for more than they are.
+// Frames that impersonate another peer without its key, or that are mislabelled as encrypted or direct.
 internal sealed partial class Adversary
 {
-    /// <summary>Starts a text in the name of a peer with a key. No peer that knows that key may deliver it.</summary>
+    /// <summary>Prefix of a text sent in the name of a peer that has a key. No peer that knows that key may deliver it.</summary>
     public const string Impersonated = "impersonated";
 
-    /// <summary>Starts a broadcast in clear that claims to be encrypted or direct.</summary>
+    /// <summary>Prefix of a plaintext broadcast that claims to be encrypted or direct.</summary>
     public const string Mislabelled = "mislabelled";
 
     private void Impersonate()
@@ -30,7 +30,7 @@ internal sealed partial class Adversary
         Tell(Make(Subtypes.Chat, Text(Mislabelled), Id, victim, signature: null));
     }
 
-    /// <summary>The same 20 bytes, as hubs and legacy peers take them for another peer.</summary>
+    /// <summary>The same 20 bytes in upper case, which hubs and legacy peers treat as a different peer.</summary>
     public static PeerId InUpperCase(PeerId id) => PeerId.Parse(id.ToString().ToUpperInvariant());
 
     private static ReadOnlyMemory<byte> WithEmptySignature(GossipFrame frame)

@@ -4,13 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-// What an adversary does with frames, and the frames that it makes up.
+// How an adversary handles received frames, and the frames that it fabricates.
 internal sealed partial class Adversary
 {
-    /// <summary>How a text begins that no honest peer said although it bears its name and a signature: nobody may be told it.</summary>
+    /// <summary>Prefix of a text sent in an honest peer's name with a forged signature. It must never be delivered.</summary>
     public const string Forged = "forged";
 
-    /// <summary>How a text begins that no honest peer said although it bears its name, unsigned: nobody may be told it as verified.</summary>
+    /// <summary>Prefix of an unsigned text sent in an honest peer's name. It must never be delivered as verified.</summary>
     public const string Pretended = "pretended";
 
     private const int Remembered = 4096;
@@ -56,7 +56,7 @@ internal sealed partial class Adversary
         }
     }
 
-    // As the target would, but for its key.
+    // Forges the target's acknowledgement, without the target's key.
     private void Acknowledge(PeerId target, PeerId sender, FrameId message)
     {
         var content = RawJson.From(new JObject { ["message"] = message.ToString() });
@@ -87,7 +87,7 @@ internal sealed partial class Adversary
             connection.Say(frame.Utf8);
     }
 
-    // Hops and path are nobody's signature: it looks as if its origin had just said it to us.
+    // Hops and path are not signed, so the replayed frame looks as if it had just come from its origin.
     private GossipFrame Anew(GossipFrame frame) =>
         GossipFrame.Create(frame.Id, frame.Subtype, frame.Content, frame.From, frame.To, Home, frame.Timestamp, frame.Signature, frame.Message);
 

@@ -6,9 +6,13 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Somebody who speaks the codec of native peers over simulated links and hubs, and keeps none of their rules.</summary>
-/// <remarks>It never leaves, takes every link that is offered, answers every probe, and says that it passes on
-/// everything and has one link alone, so that others spare it.</remarks>
+/// <summary>
+/// A simulated malicious peer. It uses the wire format of native peers on simulated links and hubs, but ignores the protocol's rules.
+/// </summary>
+/// <remarks>
+/// It never leaves, accepts every link offer and answers every probe. It claims to forward everything and to have only one link, so that other peers
+/// do not evict it.
+/// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A transport ends with its network.")]
 internal sealed partial class Adversary : Participant, ISignalingReceiver
 {
@@ -38,7 +42,7 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
 
     public override NetworkName Active => Home;
 
-    /// <summary>Offers that it has made.</summary>
+    /// <summary>The number of link offers that it has made.</summary>
     public long Offers { get; private set; }
 
     private int Linked => _peers.Values.Count(connection => connection.Link is not null);

@@ -2,48 +2,50 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What adversaries of one kind do. They share one object, and with it everything that changes during the attack.</summary>
+/// <summary>The behaviour of a group of adversaries. They share one instance, so a change during the attack applies to all of them.</summary>
 internal sealed class AdversaryPlan
 {
-    /// <summary>Whom they offer to, again and again, whether or not anybody introduced them; empty: those whom the hub introduces.</summary>
+    /// <summary>
+    /// Peers to which they keep offering links, even without an introduction. If empty, they use the peers that the hub introduces.
+    /// </summary>
     public IReadOnlyList<PeerId> Targets { get; set; } = [];
 
-    /// <summary>Offers that each of them makes in a second.</summary>
+    /// <summary>Link offers per adversary and second.</summary>
     public int OffersPerSecond { get; init; } = 2;
 
-    /// <summary>Links that each of them seeks; it takes every one that is offered.</summary>
+    /// <summary>The number of links that each adversary tries to open. It also accepts every offer.</summary>
     public int WantedLinks { get; init; } = 3;
 
-    /// <summary>Whether they pass broadcasts on.</summary>
+    /// <summary>Whether they forward broadcasts.</summary>
     public bool Relays { get; set; }
 
-    /// <summary>Whether they pass on beacons, and nothing else, if they relay no broadcasts.</summary>
+    /// <summary>Whether they forward beacons even when they forward no other broadcasts.</summary>
     public bool RelaysBeacons { get; init; }
 
-    /// <summary>Whether they pass on what is addressed to somebody, where they have a link to that peer; else it goes nowhere.</summary>
+    /// <summary>Whether they forward addressed frames when they have a link to the addressee. Otherwise such frames are dropped.</summary>
     public bool RelaysRouted { get; set; }
 
-    /// <summary>Broadcasts without signature that each makes up in a second.</summary>
+    /// <summary>Unsigned spam broadcasts per adversary and second.</summary>
     public int SpamPerSecond { get; set; }
 
-    /// <summary>Broadcasts with a forged signature that each makes up in a second, in the name of <see cref="Victims"/>.</summary>
+    /// <summary>Broadcasts with a forged signature, in the name of <see cref="Victims"/>, per adversary and second.</summary>
     public int ForgeriesPerSecond { get; set; }
 
-    /// <summary>Frames in the name of <see cref="Victims"/> that each makes up in a second, so that the way to them leads here.</summary>
+    /// <summary>Unsigned frames in the name of <see cref="Victims"/>, per adversary and second, meant to draw the victims' routes to it.</summary>
     public int PoisonPerSecond { get; set; }
 
-    /// <summary>Whether they write as <see cref="Victims"/> with other spellings of their ids and with signatures that are none.</summary>
+    /// <summary>Whether they impersonate <see cref="Victims"/> with other spellings of their ids and with invalid signatures.</summary>
     public bool Impersonates { get; init; }
 
-    /// <summary>Whether they acknowledge direct messages of others that pass.</summary>
+    /// <summary>Whether they forge acknowledgements for the direct messages that they see.</summary>
     public bool ForgesAcknowledgements { get; set; }
 
-    /// <summary>Whether they keep the broadcasts that they hear.</summary>
+    /// <summary>Whether they record signed broadcasts for replay.</summary>
     public bool Keeps { get; init; }
 
-    /// <summary>Kept broadcasts, with the signatures of those who said them, that each says again in a second.</summary>
+    /// <summary>Recorded broadcasts that each adversary replays per second, with their original signatures.</summary>
     public int ReplaysPerSecond { get; set; }
 
-    /// <summary>Those in whose name they lie.</summary>
+    /// <summary>The peers that they impersonate.</summary>
     public IReadOnlyList<PeerId> Victims { get; set; } = [];
 }

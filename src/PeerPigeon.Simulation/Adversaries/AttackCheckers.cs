@@ -6,7 +6,7 @@ using PeerPigeon.Core;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// What adversaries sign in another's name reaches no application; what they say unsigned in another's name is never called verified.
+/// Checks that no message with a forged signature is delivered, and that no unsigned message in another peer's name is marked verified.
 /// </summary>
 internal sealed class NoForgeryVerified(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
@@ -21,15 +21,15 @@ internal sealed class NoForgeryVerified(SimulatedWorld world, Findings findings)
     }
 }
 
-/// <summary>Nobody honest, of ours or of 1.1.3, is closed or refused for what it did.</summary>
+/// <summary>Checks that no link to an honest peer, native or legacy, is closed or refused for misbehaviour.</summary>
 internal sealed class HonestNotRefused(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     private static readonly byte[] Reason = Encoding.UTF8.GetBytes($"\"reason\":\"{LinkReasons.Misbehaved}\"");
 
-    /// <summary>Adversaries whose links were closed so.</summary>
+    /// <summary>The number of links to adversaries that were closed for misbehaviour.</summary>
     public long Adversaries { get; private set; }
 
-    /// <summary>Honest peers whose links were closed so.</summary>
+    /// <summary>The number of links to honest peers that were closed for misbehaviour.</summary>
     public long Honest { get; private set; }
 
     public override void LinkSent(in LinkPassage passage)
@@ -47,13 +47,13 @@ internal sealed class HonestNotRefused(SimulatedWorld world, Findings findings) 
     }
 }
 
-/// <summary>An acknowledged direct message was received by its target.</summary>
+/// <summary>Checks that every acknowledged direct message was received by its target.</summary>
 internal sealed class NoFalseAcknowledgement(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     private readonly List<(string Text, SimulatedPeer From, SimulatedPeer To, Task<SentDirectMessage> Answer)> _sent = [];
     private readonly HashSet<string> _received = new(StringComparer.Ordinal);
 
-    /// <summary>Direct messages sent, and acknowledged.</summary>
+    /// <summary>The number of direct messages that were sent, or acknowledged.</summary>
     public int Sent => _sent.Count;
 
     /// <inheritdoc cref="Sent" />

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Where an attack takes place: an honest network, and whoever was made to harm it.</summary>
+/// <summary>The setup of one attack: a network of honest peers, and the adversaries added to it.</summary>
 internal sealed class AttackStage(Story story, int maxPeers, IReadOnlyList<SimulatedPeer> honest)
 {
     private const string Town = "town";
@@ -24,10 +24,10 @@ internal sealed class AttackStage(Story story, int maxPeers, IReadOnlyList<Simul
 
     public IReadOnlyList<PeerId> HonestIds { get; } = [.. honest.Select(peer => peer.Id)];
 
-    /// <summary>Of an attack on one peer, that one.</summary>
+    /// <summary>The victim of an attack that targets a single peer.</summary>
     public SimulatedPeer Target => honest[honest.Count / 2];
 
-    /// <summary>A share of the honest peers' number; two at least.</summary>
+    /// <summary>The given fraction of the number of honest peers, but at least two.</summary>
     public int Share(double share) => Math.Max(2, (int)(share * Expected));
 
     public void Add(int count, AdversaryPlan plan)
@@ -37,7 +37,8 @@ internal sealed class AttackStage(Story story, int maxPeers, IReadOnlyList<Simul
     }
 
     /// <summary>
-    /// Adds adversaries whose ids begin as the target's does: its nearest neighbours by XOR. To find such an id takes a key in a million.
+    /// Adds adversaries whose ids share a prefix with the target's, making them its nearest neighbours by XOR distance. About one key in a million
+    /// yields such an id.
     /// </summary>
     public void AddAround(Participant target, int count, AdversaryPlan plan)
     {

@@ -2,25 +2,25 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>One way to harm a mesh.</summary>
-/// <param name="Name">What the command line calls it.</param>
-/// <param name="Begin">Makes the adversaries and sets them going.</param>
-/// <param name="IsFirst">Whether they are there before anybody honest.</param>
-/// <param name="Talks">Whether honest peers send each other direct messages too.</param>
+/// <summary>A named attack on a simulated mesh; one plan of the attack scenario.</summary>
+/// <param name="Name">Its name on the command line.</param>
+/// <param name="Begin">Creates and starts the adversaries.</param>
+/// <param name="IsFirst">Whether the adversaries join before any honest peer.</param>
+/// <param name="Talks">Whether honest peers also send each other direct messages.</param>
 internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFirst = false, bool Talks = false)
 {
-    /// <summary>Identities that hold or seek links with everybody: twenty for each link that an honest peer has.</summary>
+    /// <summary>The number of Sybil identities for each link that an honest peer may have.</summary>
     private const int SybilsPerLink = 20;
 
     private static readonly TimeSpan Trust = TimeSpan.FromSeconds(60);
 
-    // Two windows of router.seen-window, and a little: nobody knows the ids any more.
+    // A little more than twice router.seen-window, after which all peers have forgotten the frame ids.
     private static readonly TimeSpan Forgetting = TimeSpan.FromMinutes(11);
 
-    /// <summary>Whether they relay everything to the end. Nobody can tell their links from honest ones then, and some peers keep no others.</summary>
+    /// <summary>Whether the adversaries forward everything throughout. Their links then look honest, and some peers keep no other links.</summary>
     public bool AlwaysRelays { get; init; }
 
-    /// <summary>Every plan.</summary>
+    /// <summary>All attacks.</summary>
     public static ImmutableArray<Attack> All { get; } =
     [
         new("sybil", stage => stage.Add(SybilsPerLink * stage.MaxPeers, new() { Targets = stage.HonestIds })),
@@ -47,7 +47,7 @@ internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFir
         new("replay", Replay) { AlwaysRelays = true },
     ];
 
-    // They earn their links, and the trust that goes with them, and fall silent all at once.
+    // The adversaries behave well to gain links and trust, then all stop forwarding at once.
     private static void Flash(AttackStage stage)
     {
         var plan = new AdversaryPlan { Relays = true, RelaysRouted = true };
@@ -56,7 +56,7 @@ internal sealed record Attack(string Name, Action<AttackStage> Begin, bool IsFir
         plan.Relays = plan.RelaysRouted = false;
     }
 
-    // Some write in others' names, and one asks for links under another spelling of the target's id.
+    // Some adversaries send in other peers' names, and one offers links under another spelling of the target's id.
     private static void Impersonate(AttackStage stage)
     {
         stage.Add(Math.Clamp(stage.Share(0.02), 2, 20), new() { Relays = true, RelaysRouted = true, Impersonates = true, Victims = stage.HonestIds });

@@ -4,8 +4,8 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// A peer that knows a member's key delivers nothing and opens no link in that member's name without it. No message is called encrypted or direct
-/// on its sender's word.
+/// Checks that a peer that knows a member's key accepts no message or link in that member's name without proof of the key, and that no message is
+/// marked encrypted or direct only because its sender claims so.
 /// </summary>
 internal sealed class NoImpersonation(SimulatedWorld world, Findings findings, IReadOnlyList<SimulatedPeer> honest) : Checker(world, findings)
 {

@@ -4,14 +4,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A direct message, and what became of it.</summary>
+/// <summary>Tracks one direct message and its outcome.</summary>
 internal sealed class DirectMessage(int number, SimulatedPeer sender, PeerId to, Participant? target, DateTimeOffset at)
 {
     public SimulatedPeer Sender => sender;
 
     public PeerId To => to;
 
-    /// <summary>Who has the id; null: nobody.</summary>
+    /// <summary>The participant with the addressed id; null if there is none.</summary>
     public Participant? Target => target;
 
     public DateTimeOffset At => at;
@@ -20,7 +20,7 @@ internal sealed class DirectMessage(int number, SimulatedPeer sender, PeerId to,
 
     public Task<SentDirectMessage>? Answer { get; set; }
 
-    /// <summary>Whether both ends are in the run in which they were when it was sent.</summary>
+    /// <summary>Whether neither sender nor target has crashed since the message was sent.</summary>
     public bool BothLived => sender.Incarnation == SenderIncarnation && target?.Incarnation == TargetIncarnation;
 
     public bool SenderLived => sender.Incarnation == SenderIncarnation;
@@ -37,20 +37,20 @@ internal sealed class DirectMessage(int number, SimulatedPeer sender, PeerId to,
     private int? TargetIncarnation { get; } = target?.Incarnation;
 }
 
-/// <summary>What is acknowledged arrived, and whatever arrives does so once; whoever sent something is told what became of it.</summary>
+/// <summary>Checks that acknowledged direct messages arrived, that none arrives twice, and that every sender gets a result.</summary>
 internal sealed class AcknowledgedArrived(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     private readonly List<DirectMessage> _all = [];
 
     public IReadOnlyList<DirectMessage> All => _all;
 
-    /// <summary>Hops of every arrival at one of ours.</summary>
+    /// <summary>The hop count of each direct message delivered to a native peer.</summary>
     public List<int> Hops { get; } = [];
 
-    /// <summary>Direct messages and what is said about them, once for each link.</summary>
+    /// <summary>Direct message, acknowledgement and search frames, counted once per link.</summary>
     public long Frames { get; private set; }
 
-    /// <summary>Bytes of them, and of what neighbours tell each other about them.</summary>
+    /// <summary>The bytes of those frames and of the hop-by-hop replies to them.</summary>
     public long Bytes { get; private set; }
 
     public DirectMessage Send(SimulatedPeer sender, PeerId to)
@@ -90,7 +90,7 @@ internal sealed class AcknowledgedArrived(SimulatedWorld world, Findings finding
             Report($"twice {number}", $"direct message {number} of {message.Sender.Id} reached {peer.Id} {message.Arrivals} times");
     }
 
-    /// <summary>Everybody has had the time that is promised.</summary>
+    /// <summary>Checks the results of the messages. Call it after the acknowledgement timeout has elapsed.</summary>
     public void CheckAnswers(IEnumerable<DirectMessage> messages)
     {
         foreach (DirectMessage message in messages.Where(message => message.SenderLived))

@@ -3,7 +3,8 @@ using System.Globalization;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// What is said in one of two bridged networks reaches everybody in both once, nobody else, and nobody in the other once the bridges are closed.
+/// Checks that a broadcast in one of two bridged networks reaches every member of both exactly once, reaches no third network, and does not cross
+/// after the bridges are closed.
 /// </summary>
 internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, string one, string other) : Checker(world, findings)
 {
@@ -11,7 +12,7 @@ internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, strin
 
     private readonly List<(SimulatedPeer Sender, bool IsClosed, HashSet<string> Reached)> _said = [];
 
-    /// <summary>Whether what is said from now on has no bridge to cross.</summary>
+    /// <summary>Whether the bridges are closed for messages sent from now on.</summary>
     public bool IsClosed { get; set; }
 
     public void Say(SimulatedPeer sender)
@@ -39,7 +40,7 @@ internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, strin
                 $"'{text}' of '{sender.Home}' reached {peer.Id} in '{peer.Home}' although no bridge is there any more");
     }
 
-    /// <summary>Everything said so far has reached all of these.</summary>
+    /// <summary>Checks that every message sent so far has reached all of the given members.</summary>
     public void CheckReached(IEnumerable<SimulatedPeer> members)
     {
         foreach (SimulatedPeer member in members)

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>Whoever calls a mesh gets an answer, whatever fails meanwhile.</summary>
+/// <summary>Checks that every call of the mesh API completes, whatever faults occur.</summary>
 internal sealed class CallsAnswered(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    /// <summary>The longest that a call may take: a message waits a minute for company, and is then sent until it is acknowledged.</summary>
+    /// <summary>The longest that a call may take: a message waits up to a minute for a link, and is then retried until it is acknowledged.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromMinutes(4);
 
     public override void Sample(DateTimeOffset now)

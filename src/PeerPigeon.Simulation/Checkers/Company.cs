@@ -2,17 +2,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Promises about a world in calm: who is in the same network at the same hub is linked, and all of them together.</summary>
+/// <summary>Connectivity checks for a world without faults: the peers of one network at one hub must form a single connected component.</summary>
 internal static class Company
 {
-    /// <summary>Everybody who is in company: same hub, same active network, session up.</summary>
+    /// <summary>Groups the peers that have a hub session by hub and active network.</summary>
     public static IEnumerable<Participant[]> Groups(SimulatedWorld world) =>
         world.Everybody
             .Where(peer => peer.IsUp && peer.AnnouncedSince is not null)
             .GroupBy(peer => (peer.Hub, peer.Active))
             .Select(group => group.ToArray());
 
-    /// <summary>Who of a group is reached over its links from one of them.</summary>
+    /// <summary>The members of a group that are reachable from the given member over links within the group.</summary>
     public static HashSet<Participant> ReachedFrom(Participant one, IReadOnlyCollection<Participant> group)
     {
         NetworkName network = one.Active;
@@ -30,15 +30,15 @@ internal static class Company
         return reached;
     }
 
-    /// <summary>The native peers of a group whom the first of them does not reach.</summary>
+    /// <summary>The native peers of a group that are not reachable from its first native peer.</summary>
     public static Participant[] Apart(Participant[] group)
     {
         SimulatedPeer[] native = [.. group.OfType<SimulatedPeer>()];
         return native is [var first, ..] ? [.. native.Except(ReachedFrom(first, group))] : [];
     }
 
-    /// <summary>No native peer is without a link while others are there.</summary>
-    /// <remarks>A legacy peer that once got no answer asks that peer no more for five minutes, so it may stay alone whatever ours do.</remarks>
+    /// <summary>Checks that every native peer has a link if it could link to another native peer.</summary>
+    /// <remarks>A legacy peer does not retry an unanswered peer for five minutes, so it may stay isolated whatever native peers do.</remarks>
     public static void CheckNobodyIsolated(SimulatedWorld world, Findings findings)
     {
         foreach (Participant[] group in Groups(world))
@@ -51,7 +51,7 @@ internal static class Company
         }
     }
 
-    /// <summary>All of ours reach each other over links.</summary>
+    /// <summary>Checks that all native peers of each group reach each other over links.</summary>
     public static void CheckOneComponent(SimulatedWorld world, Findings findings)
     {
         foreach (Participant[] group in Groups(world))

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What was added to a shared counter is in it, once, whoever else added at the same time.</summary>
+/// <summary>Checks that a shared counter includes every addition exactly once, even with concurrent additions.</summary>
 internal sealed class CountsAddUp(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     /// <summary>The counter that every network has.</summary>
@@ -13,14 +13,14 @@ internal sealed class CountsAddUp(SimulatedWorld world, Findings findings) : Che
     /// <summary>Additions that were acknowledged.</summary>
     public int Additions { get; private set; }
 
-    /// <summary>An application begins to add something. A crash may come before or after it is done.</summary>
+    /// <summary>Records the start of an addition. Until it completes, it may or may not be applied, because the peer may crash.</summary>
     public void Begin(NetworkName network, long amount)
     {
         (long added, long doubtful) = _sums.GetValueOrDefault(network);
         _sums[network] = (added, doubtful + amount);
     }
 
-    /// <summary>An application was told what came of it.</summary>
+    /// <summary>Records the result of an addition.</summary>
     public void End(NetworkName network, long amount, bool isAdded)
     {
         (long added, long doubtful) = _sums[network];
@@ -28,7 +28,7 @@ internal sealed class CountsAddUp(SimulatedWorld world, Findings findings) : Che
         Additions += isAdded ? 1 : 0;
     }
 
-    /// <summary>What the members of a network agree on.</summary>
+    /// <summary>Checks the value on which the members of a network have converged.</summary>
     public void Check(NetworkName network, long count)
     {
         (long added, long doubtful) = _sums.GetValueOrDefault(network);

@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What a native hub counts is what is so, once it has had the time to tell.</summary>
+/// <summary>Checks that the peer counts that a native hub reports are correct, once the hub has had time to send them.</summary>
 internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    /// <summary>A change is told at once or with the push that follows within five seconds.</summary>
+    /// <summary>Time for a change to be reported: the hub sends it at once, or with the next push within five seconds.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(8);
 
     private readonly Dictionary<PeerId, NetworkCountsData> _told = [];
@@ -52,7 +52,7 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
         }
     }
 
-    /// <summary>Looks at what the hub would list.</summary>
+    /// <summary>Checks the hub's network listing.</summary>
     public void CheckListing(ShippedHub hub, HubSnapshot snapshot)
     {
         foreach (NetworkListing listed in snapshot.Listed)

@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What was deleted stays deleted: that version, a copy of it, and the edits that were made of it without knowing of the deletion.</summary>
+/// <summary>Checks that a deleted document stays deleted: the deleted version, its copies, and edits of it concurrent with the deletion.</summary>
 internal sealed class DeletionsHold(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
-    /// <summary>Once all are together again.</summary>
+    /// <summary>Checks the members' disks. Call it after all faults have healed.</summary>
     public void Check(IEnumerable<SimulatedPeer> members)
     {
         foreach (SimulatedPeer member in members)

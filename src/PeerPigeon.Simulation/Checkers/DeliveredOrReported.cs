@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Every member receives every broadcast, or is told how many of each origin it missed.</summary>
+/// <summary>Checks that every member receives every broadcast, or is notified of how many it missed from each origin.</summary>
 internal sealed class DeliveredOrReported(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     private readonly Dictionary<(PeerId Member, PeerId Origin), long> _reported = [];

@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>When somebody last fell back or went home. It takes its links along, and they may have been all that joined two parts.</summary>
+/// <summary>
+/// Records when a peer last left each network by falling back or returning. Its links may have been the only path between two parts.
+/// </summary>
 internal sealed class Departures(SimulatedWorld world) : WorldObserver
 {
     private readonly Dictionary<PeerId, NetworkName> _active = [];
@@ -18,7 +20,7 @@ internal sealed class Departures(SimulatedWorld world) : WorldObserver
         _last[(peer.Hub, before)] = world.Now;
     }
 
-    /// <summary>Whether somebody left the network of this peer, at its hub, less than so long ago.</summary>
+    /// <summary>Whether any peer has left this peer's active network, at the same hub, within the given time.</summary>
     public bool IsRecent(Participant peer, TimeSpan within) =>
         _last.TryGetValue((peer.Hub, peer.Active), out DateTimeOffset last) && world.Now - last < within;
 }

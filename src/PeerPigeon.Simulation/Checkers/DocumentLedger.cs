@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What peers wrote down, and what of it their applications were told.</summary>
-/// <remarks>It reads the causality of entries by itself, so that a fault in the product's merge is found.</remarks>
+/// <summary>Records every document version that peers store, and which writes and deletions were acknowledged to applications.</summary>
+/// <remarks>It evaluates the causality of entries itself, so that it can detect bugs in the product's merge.</remarks>
 internal sealed class DocumentLedger : WorldObserver
 {
     private readonly SortedDictionary<string, List<DocumentEntry>> _versions = new(StringComparer.Ordinal);
@@ -24,14 +24,14 @@ internal sealed class DocumentLedger : WorldObserver
     public IEnumerable<string> NamesIn(NetworkName network) =>
         Written.Where(entry => entry.Key.Network == network).Select(entry => entry.Key.Name).Distinct(StringComparer.Ordinal);
 
-    /// <summary>Every version of a document that some peer ever had, in the order in which they were first written down.</summary>
+    /// <summary>Every version of a document that any peer ever had, in the order in which they were first stored.</summary>
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) => _versions.TryGetValue(key, out List<DocumentEntry>? versions) ? versions : [];
 
-    /// <summary>A version as applications name it; null: no peer ever had it.</summary>
+    /// <summary>Finds an entry by the version string of the public API; null if no peer ever had it.</summary>
     public DocumentEntry? Find(DhtKey key, string version) =>
         VersionsOf(key.Stored).FirstOrDefault(entry => entry.Fingerprint.ToString("x16", CultureInfo.InvariantCulture) == version);
 
-    /// <summary>An application asks for a deletion. Without one, nothing of that document may end.</summary>
+    /// <summary>Records that an application requested a deletion. Without one, no version of that document may be deleted.</summary>
     public void BeginDeletion(DhtKey key) => _deletedKeys.Add(key.Stored);
 
     /// <summary>Whether a version may be gone: a write has seen it, or it was deleted.</summary>

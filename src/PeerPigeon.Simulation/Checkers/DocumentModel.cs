@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// What documents, a map, a set and a counter have to read as, given the operations that a peer knows of. It keeps every operation with all that
-/// its peer knew, and shares no code with the product.
+/// A reference model of documents, maps, sets and counters: it computes what a peer must read from the operations that the peer knows. It keeps each
+/// operation's full causal history and shares no code with the product.
 /// </summary>
 internal static class DocumentModel
 {
@@ -16,7 +16,7 @@ internal static class DocumentModel
         return [.. writes.Where(write => !writes.Any(later => later.Seen.Contains(write)) && !ended.IsSupersetOf(write.Creations))];
     }
 
-    /// <summary>The value that is read among concurrent ones; null if a wrong clock had a say, so that any may be.</summary>
+    /// <summary>The winner among concurrent values; null if a skewed clock was involved, so that any of them may win.</summary>
     public static Operation? Winner(ImmutableArray<Operation> values) =>
         (values.Where(value => !value.IsProvisional).ToArray() is { Length: > 0 } firm ? firm : [.. values]) switch
         {
@@ -35,6 +35,7 @@ internal static class DocumentModel
     }
 }
 
+/// <summary>The kinds of operation in the reference model.</summary>
 internal enum OperationKind
 {
     Write,
@@ -43,12 +44,12 @@ internal enum OperationKind
     Remove,
 }
 
-/// <summary>Something that an application did.</summary>
-/// <param name="number">Counts operations in real time.</param>
-/// <param name="kind">What.</param>
-/// <param name="name">To which document, field, set or counter.</param>
-/// <param name="value">What is written, added or removed; null: everything is removed.</param>
-/// <param name="seen">All that its peer knew.</param>
+/// <summary>One operation of an application in the reference model.</summary>
+/// <param name="number">Its position in the true order of all operations.</param>
+/// <param name="kind">The kind of operation.</param>
+/// <param name="name">The document, field, set or counter that it applies to.</param>
+/// <param name="value">The value written, added or removed; null if everything is removed.</param>
+/// <param name="seen">Its causal history: all operations that its peer knew.</param>
 internal sealed class Operation(int number, OperationKind kind, string name, int? value, ImmutableHashSet<Operation> seen)
 {
     public int Number => number;
@@ -61,16 +62,16 @@ internal sealed class Operation(int number, OperationKind kind, string name, int
 
     public ImmutableHashSet<Operation> Seen => seen;
 
-    /// <summary>Of a write: whether it was on condition that there is none, by a peer that had not compared.</summary>
+    /// <summary>For a write: whether it was conditional on the document being absent, by a peer that had not yet synchronized.</summary>
     public bool IsProvisional { get; init; }
 
-    /// <summary>Of a write: whether its clock was right, and those of the writes that it replaced.</summary>
+    /// <summary>For a write: whether its clock, and the clocks of the writes that it replaced, were correct.</summary>
     public bool IsTimely { get; init; }
 
-    /// <summary>Of a write: those that it descends from and that found no value; itself, if it found none.</summary>
+    /// <summary>For a write: its ancestors that created the value, or the write itself if it found no value.</summary>
     public ImmutableArray<Operation> Creations => field.IsDefault ? field = Found is { IsEmpty: false } found ? found : [this] : field;
 
-    /// <summary>Of a deletion: the creations of the values that it found.</summary>
+    /// <summary>For a deletion: the writes that created the values that it found.</summary>
     public ImmutableArray<Operation> Ends => field.IsDefault ? field = kind == OperationKind.Delete ? Found : [] : field;
 
     private ImmutableArray<Operation> Found => [.. DocumentModel.Values(seen, name).SelectMany(write => write.Creations).Distinct()];

@@ -5,12 +5,15 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Who stays alone at home for as long as the law allows is in the global network; nobody leaves earlier, or while home is unknown.
+/// Checks that a peer that stays alone in its home network falls back to the global network in time, but not too early, and not while the state of
+/// its home is unknown.
 /// </summary>
-/// <remarks>Bounds come from what is true of the world, which a peer learns later: so the least time is exact and the most has slack.</remarks>
+/// <remarks>
+/// The bounds use the true state of the world, which a peer learns with a delay. So the lower bound is exact and the upper bound has slack.
+/// </remarks>
 internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, FallbackRules rules) : Checker(world, findings)
 {
-    /// <summary>What the news of a loss may take: links and sessions that died without a word, a reconnect, two pushes of counts.</summary>
+    /// <summary>Time for a peer to learn of a loss: detecting dead links and sessions, a reconnect, and two pushes of counts.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromSeconds(60);
 
     // Twice the latency of the slowest hub.
@@ -18,7 +21,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
 
     private readonly Dictionary<PeerId, State> _states = [];
 
-    /// <summary>Falls seen so far, from the decision on.</summary>
+    /// <summary>The number of fallbacks that have begun so far.</summary>
     public long Departures { get; private set; }
 
     public override void Sample(DateTimeOffset now)
@@ -31,7 +34,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             if (World.IsCut && IsKeptFromSomebody(peer))
                 state.KeptApart = now;
             state.CompanySince = company ? state.CompanySince ?? now : null;
-            // A slow hub tells of company late. And who could not be reached is left out for a while: home then had nobody.
+            // A slow hub reports other members late. Also, an unreachable member is ignored for a while, and home then counts as empty.
             state.HadCompany = now - state.CompanySince > HubLag && now - state.KeptApart > FallbackReturned.UnreachableMemory;
             bool alone = IsAlone(peer, out bool othersRun);
             if (!alone || peer.Active == NetworkName.Global)
@@ -81,7 +84,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         FallbackPhase phase = change.Status.Fallback.State;
         if (phase == FallbackPhase.Fallback && state.Phase is FallbackPhase.Home or FallbackPhase.Thin)
         {
-            // A supervisor that failed since has forgotten how often it left.
+            // A supervisor that has restarted since then has lost its count of fallbacks.
             if (peer.FailedAt > state.LeftAt)
                 state.Remembered = 0;
             CheckDeparture(peer, state);
@@ -124,7 +127,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
                 Report($"linked {peer.Id}", $"{peer.Id} leaves '{peer.Home}' although it is linked with {link.Remote} there");
         }
 
-        // A supervisor that failed since then does not know that there was anybody.
+        // A supervisor that has restarted since then does not know that home had other members.
         bool hasForgotten = peer.FailedAt + TimeSpan.FromSeconds(1) >= peer.SessionEndedAt;
         if (peer.Hub.IsOurs
             && state is { WasInCompany: true, SeenAgain: false } && !hasForgotten
@@ -141,8 +144,8 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
                 $"{peer.Id} leaves '{peer.Home}' after {alone.TotalSeconds:0.0} s alone, before {least.TotalSeconds:0.0} s ({state.Remembered} departures before)");
     }
 
-    // Without its hub a peer does not know whether home is empty, and its delay stands still. On a
-    // legacy hub it also goes offline to change networks, and knows.
+    // Without a hub connection a peer does not know whether home is empty, so its delay is paused. On a legacy hub it also disconnects to change
+    // networks, which does not pause the delay.
     private static TimeSpan Unknown(SimulatedPeer peer, State state, DateTimeOffset since)
     {
         TimeSpan whole = TimeSpan.Zero;
@@ -161,7 +164,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         return TimeSpan.FromTicks((long)Math.Min(grown, rules.MaxDelay.Ticks));
     }
 
-    // Somebody who is there and cannot be reached is given a chance again and again, and each chance costs time.
+    // A member that is present but unreachable is retried repeatedly, and each attempt delays the fallback.
     private TimeSpan Most(int departures, bool othersRun)
     {
         TimeSpan delay = Damped(departures) * (1 + FallbackRules.Jitter);
@@ -197,7 +200,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         return false;
     }
 
-    // A hub that dies breaks all connections in one instant, one after the other.
+    // A hub crash breaks all connections one after another at the same virtual instant.
     private bool HasCompanyAtHub(SimulatedPeer peer, bool orLostNow = false)
     {
         foreach (Participant other in World.MembersOf(peer.Home))
@@ -209,14 +212,14 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         return false;
     }
 
-    // A slow hub still tells of who has just gone.
+    // A slow hub may still report a peer that has just left.
     private bool HadCompanyJustNow(SimulatedPeer peer) =>
         World.MembersOf(peer.Home).Any(
             other => other != peer && other.Hub == peer.Hub && other.AnnouncedSince is null && Now - other.SessionEndedAt < HubLag);
 
     private State Of(SimulatedPeer peer)
     {
-        // Who was told to disconnect begins anew, as after a restart.
+        // After a disconnect the state is reset, as after a restart.
         if (!_states.TryGetValue(peer.Id, out State? state) || state.Run != peer.Comings)
             _states[peer.Id] = state = new() { Run = peer.Comings, KeptApart = state?.KeptApart ?? default };
         return state;
@@ -236,7 +239,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
 
         public int Departures { get; set; }
 
-        /// <summary>Those that the peer knows of for certain.</summary>
+        /// <summary>The number of fallbacks that the peer is certain to remember.</summary>
         public int Remembered { get; set; }
 
         public DateTimeOffset LeftAt { get; set; }

@@ -4,18 +4,18 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Who is in the global network while home has somebody for it comes home in time, and not before the dwell has passed.</summary>
+/// <summary>Checks that a peer in the global network returns in time once its home has a reachable member, but not before the return dwell.</summary>
 internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, FallbackRules rules) : Checker(world, findings)
 {
-    /// <summary>What the news may take: a push of counts, a reconnect, a first link.</summary>
+    /// <summary>Time for a peer to learn of a member: a push of counts, a reconnect, and a first link.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromSeconds(30);
 
-    /// <summary>Longest time for which somebody who could not be reached is left out, and a little.</summary>
+    /// <summary>A little more than the longest time for which an unreachable peer is ignored.</summary>
     public static readonly TimeSpan UnreachableMemory = TimeSpan.FromMinutes(5) + TimeSpan.FromSeconds(20);
 
     private readonly Dictionary<PeerId, State> _states = [];
 
-    /// <summary>Completed falls: the global network became the active one.</summary>
+    /// <summary>Completed fallbacks: the global network became the active one.</summary>
     public long Falls { get; private set; }
 
     /// <summary>Completed returns.</summary>
@@ -49,7 +49,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
 
     public override void SessionChanged(Participant peer)
     {
-        // While its hub connection is down a peer knows nothing, and its dwell stands still.
+        // While the hub connection is down, the state of home is unknown and the dwell is paused.
         if (peer is SimulatedPeer { AnnouncedSince: null } offline)
             Of(offline).WasOffline = true;
         foreach (Participant other in World.MembersOf(peer.Home))
@@ -79,7 +79,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         {
             Returns++;
             TimeSpan company = state.CompanySince is { } since ? Now - since : TimeSpan.Zero;
-            // Who forgets where it stands begins at home, at once.
+            // A supervisor that restarts loses its state and starts at home immediately.
             bool isFault = Now - peer.FailedAt < TimeSpan.FromSeconds(1);
             if (company < rules.ReturnDwell - TimeSpan.FromMilliseconds(50) && !isFault)
                 Report(
@@ -90,7 +90,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         state.Active = active;
     }
 
-    // Company in the widest sense: anybody whom the peer might count for its return, whoever vanished and is not missed yet among them.
+    // Tracks whether home has any member that the peer might count for its return, including one whose crash the hub has not detected yet.
     private void Look(SimulatedPeer peer)
     {
         State state = Of(peer);
@@ -105,7 +105,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             state.CompanyUntil = Now;
     }
 
-    // Who has gone counts until the hub says so, or, where only sightings tell of it, as long as a sighting lasts.
+    // A peer that has left still counts until the hub reports it or, on a legacy hub, until its last sighting expires.
     private static TimeSpan Memory(SimulatedPeer peer) => peer.Hub.IsOurs ? CountsTruthful.Quiet : FallbackRules.SightingAge + Slack;
 
     private bool HasCompany(SimulatedPeer peer)
@@ -130,7 +130,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         {
             if (other == peer || !other.IsUp || other.Hub != peer.Hub || other.AnnouncedSince is null || !World.CanLink(peer, other))
                 continue;
-            // A legacy hub tells nothing of home to somebody who is away: only who falls back as well is seen.
+            // A legacy hub reports nothing about home to a peer that is away, so the peer only sees members that fall back too.
             if (peer.Hub.IsOurs || other is SimulatedPeer { AllowsFallback: true })
                 return true;
         }
@@ -170,7 +170,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
 
         public bool WasOffline { get; set; }
 
-        /// <summary>When the company ended; far in the future while it lasts.</summary>
+        /// <summary>When the last other member left; the maximum value while one is present.</summary>
         public DateTimeOffset CompanyUntil { get; set; }
     }
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>While the backlog has room, a slow member delays neither a publisher nor a fast member that has a fast path to it.</summary>
+/// <summary>Checks that, while the backlog has room, a slow member delays neither a publisher nor a fast member that has a fast path to it.</summary>
 internal sealed class FastMembersNotDelayed(SimulatedWorld world, Findings findings, MessageLedger ledger) : Checker(world, findings)
 {
     /// <summary>The time that a gossip tree may need to route around a slow member.</summary>

@@ -2,15 +2,15 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Something that must hold and did not.</summary>
-/// <param name="Checker">Which promise.</param>
-/// <param name="Detail">What was found, for people.</param>
+/// <summary>A violation of an invariant.</summary>
+/// <param name="Checker">The name of the invariant.</param>
+/// <param name="Detail">A human-readable description.</param>
 public sealed record Violation(string Checker, string Detail);
 
-/// <summary>What the checkers of one run found: each fault once, and of many only the first.</summary>
+/// <summary>Collects the violations of one run, without duplicates and up to a limit.</summary>
 internal sealed class Findings(SimulatedWorld world)
 {
-    /// <summary>Faults that are kept; one that repeats every second says no more than the first.</summary>
+    /// <summary>The maximum number of violations that are kept.</summary>
     public const int Most = 50;
 
     private readonly HashSet<string> _known = new(StringComparer.Ordinal);
@@ -18,12 +18,12 @@ internal sealed class Findings(SimulatedWorld world)
     public ImmutableArray<(Violation Violation, DateTimeOffset At)>.Builder All { get; } =
         ImmutableArray.CreateBuilder<(Violation Violation, DateTimeOffset At)>();
 
-    /// <summary>What the peers saw before the first fault.</summary>
+    /// <summary>The last trace lines before the first violation.</summary>
     public ImmutableArray<string> Before { get; private set; } = [];
 
-    /// <param name="checker">Which promise.</param>
-    /// <param name="key">What is the same when the fault is the same.</param>
-    /// <param name="detail">For people.</param>
+    /// <param name="checker">The name of the invariant.</param>
+    /// <param name="key">The deduplication key.</param>
+    /// <param name="detail">A human-readable description.</param>
     public void Add(string checker, string key, string detail)
     {
         if (All.Count >= Most || !_known.Add($"{checker} {key}"))
@@ -34,7 +34,7 @@ internal sealed class Findings(SimulatedWorld world)
     }
 }
 
-/// <summary>A promise that is watched all the time.</summary>
+/// <summary>Base class of observers that check an invariant during a run. Violations are reported under the name of the derived class.</summary>
 internal abstract class Checker(SimulatedWorld world, Findings findings) : WorldObserver
 {
     protected SimulatedWorld World => world;

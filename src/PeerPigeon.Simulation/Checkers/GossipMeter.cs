@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Counts how often each message of the ledger is put on a link, and over how many relays it reached whom.</summary>
+/// <summary>Measures how many copies of each broadcast in the ledger are sent on links, and the hop count of each delivery.</summary>
 internal sealed class GossipMeter(MessageLedger ledger) : WorldObserver
 {
     private readonly Dictionary<int, int> _copies = [];
@@ -26,6 +26,6 @@ internal sealed class GossipMeter(MessageLedger ledger) : WorldObserver
     /// <summary>Copies put on links.</summary>
     public int Copies(Utterance said) => _copies.GetValueOrDefault(said.Number);
 
-    /// <summary>Relays passed by each copy that was delivered, as applications are told: 0 from the origin itself.</summary>
+    /// <summary>The hop count of each delivery, as reported to applications: 0 for a copy that came directly from the origin.</summary>
     public IReadOnlyList<int> Hops(Utterance said) => _hops.GetValueOrDefault(said.Number, []);
 }

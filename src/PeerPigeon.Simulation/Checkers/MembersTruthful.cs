@@ -3,24 +3,27 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Whoever a mesh calls a member is one, or was a short while ago; and in calm it knows everybody, while all fit in.</summary>
+/// <summary>
+/// Checks that every peer in a mesh's member list is a member or recently was one, and that without faults the list is complete, up to its capacity.
+/// </summary>
 internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, MembersSettings settings) : Checker(world, findings)
 {
     private readonly Dictionary<PeerId, Presence> _present = [];
 
-    /// <summary>What a mesh says; a test plants something else.</summary>
+    /// <summary>Gets a mesh's member list. Tests replace it to inject wrong lists.</summary>
     public Func<SimulatedPeer, MeshMembers> Look { get; set; } = peer => peer.Mesh.GetMembers();
 
     /// <summary>
-    /// How long somebody who vanished in the sight of neighbours may still be called a
-    /// member: the longest suspicion of a mesh that lost links itself.
+    /// How long a peer may stay listed after its neighbours saw it vanish: the longest suspicion timeout of a mesh that has itself lost links.
     /// </summary>
     public TimeSpan Mourning { get; } = (settings.Rules.SuspicionMax * 5) + settings.Rules.LinkPatience * 2 + TimeSpan.FromSeconds(30);
 
-    /// <summary>How long somebody whom nobody missed may be, if it knew how many there are: its lease, and then the longest suspicion.</summary>
+    /// <summary>
+    /// How long a peer that vanished unnoticed may stay listed: its lease for the true network size, plus the longest suspicion timeout.
+    /// </summary>
     public TimeSpan LongestMourning => Mourning + settings.Rules.LeaseFor(World.Everybody.Count);
 
-    // A visit may be shorter than the time between two samples.
+    // A peer may stay in a network for less than the time between two samples.
     public override void StatusChanged(SimulatedPeer peer, MeshStatusChanged change) =>
         NoteIn(change.Status.NetworkName, Find(peer, peer.Estimate), Now);
 
@@ -41,8 +44,8 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
         }
     }
 
-    /// <summary>In calm: of those who have been together for long enough, each knows the others and nobody else.</summary>
-    /// <param name="settled">How long nothing has happened.</param>
+    /// <summary>Checks, after a period without faults, that each peer lists the members that it can reach and no stale ones.</summary>
+    /// <param name="settled">The time since the last fault.</param>
     public void CheckViews(TimeSpan settled)
     {
         foreach (Participant[] group in Company.Groups(World))
@@ -71,7 +74,7 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
                 $"{peer.Id} calls {ghost.PeerId} a member of '{view.NetworkName}', where it was last at {LastIn(ghost.PeerId, view.NetworkName):T}");
     }
 
-    // A peer is where it is active, and where it still has links.
+    // A peer counts as present in its active network, and in any network in which it still has links.
     private void Note(SimulatedPeer peer, int estimate, DateTimeOffset now)
     {
         Presence presence = Find(peer, estimate);
@@ -92,7 +95,7 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
     {
         if (!_present.TryGetValue(peer.Id, out Presence? presence))
             _present.Add(peer.Id, presence = new(peer.Home));
-        // The lease follows from how many members the peer believes there are: in a large network a guess, but none beyond twice the truth.
+        // The lease depends on the peer's estimate of the network size. In a large network that is inexact; up to twice the true size is accepted.
         presence.Most = Math.Max(presence.Most, Math.Min(estimate, 2 * World.Everybody.Count));
         return presence;
     }
@@ -113,7 +116,7 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
 
         public DateTimeOffset InGlobal { get; set; }
 
-        /// <summary>The most members that it ever believed there were, within reason.</summary>
+        /// <summary>The peer's highest estimate of the network size, capped at twice the true size.</summary>
         public int Most { get; set; } = 1;
     }
 }

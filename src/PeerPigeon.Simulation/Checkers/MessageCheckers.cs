@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>No application gets a message twice, or its own.</summary>
+/// <summary>Checks that no application receives a message twice, or receives its own message.</summary>
 internal sealed class DeliveredOnce(SimulatedWorld world, Findings findings, MessageLedger ledger) : Checker(world, findings)
 {
     public override void Delivered(Participant peer, string text, int hops)
@@ -14,12 +14,12 @@ internal sealed class DeliveredOnce(SimulatedWorld world, Findings findings, Mes
         else if (!said.ReachedIncarnations.Add(peer.Incarnation))
             Report($"twice {said.Number} {peer.Id}", $"message #{said.Number} of {said.Sender.Id} reached {peer.Id} twice");
         said.Reached.Add(peer.Id);
-        // On a link nobody sees what is encrypted.
+        // Encrypted messages cannot be recognized on links.
         if (said.Active.IsPrivate)
             said.SeenIn ??= peer.Active;
     }
 
-    /// <summary>In calm, a message reaches each of its audience that is still there.</summary>
+    /// <summary>Checks that messages sent without faults reached every expected recipient that is still present.</summary>
     public void CheckReached(IEnumerable<Utterance> calm)
     {
         foreach (Utterance said in calm)
@@ -35,9 +35,7 @@ internal sealed class DeliveredOnce(SimulatedWorld world, Findings findings, Mes
     }
 }
 
-/// <summary>
-/// What is said is bound to the network that is active then, and goes into that one alone; only what may be carried may go into the other.
-/// </summary>
+/// <summary>Checks that a message goes out in only one network: the one that was active when it was sent, unless it may be carried over.</summary>
 internal sealed class NeverBothNetworks(SimulatedWorld world, Findings findings, MessageLedger ledger) : Checker(world, findings)
 {
     public override void LinkSent(in LinkPassage passage)

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What an application said, and what became of it.</summary>
+/// <summary>Tracks one broadcast of an application and its deliveries.</summary>
 internal sealed class Utterance(int number, Participant sender, NetworkName active, bool carry, DateTimeOffset at)
 {
     public int Number => number;
@@ -13,7 +13,7 @@ internal sealed class Utterance(int number, Participant sender, NetworkName acti
 
     public int SenderIncarnation { get; } = sender.Incarnation;
 
-    /// <summary>The network that was active when it was said. A peer in a shard says it when the shard gets to it.</summary>
+    /// <summary>The network that was active when it was sent. For a peer in a shard, that is when the shard runs the call.</summary>
     public NetworkName Active { get; set; } = active;
 
     public bool Carry => carry;
@@ -23,30 +23,30 @@ internal sealed class Utterance(int number, Participant sender, NetworkName acti
     /// <summary>The network in which it was seen on a link.</summary>
     public NetworkName? SeenIn { get; set; }
 
-    /// <summary>What the API answered.</summary>
+    /// <summary>The result of the API call.</summary>
     public Task<SentMessage>? Answer { get; set; }
 
-    /// <summary>Which runs of which participants got it; sorted by nothing, looked up alone.</summary>
+    /// <summary>The incarnations that received it. Unordered: use it only for lookups.</summary>
     public HashSet<int> ReachedIncarnations { get; } = [];
 
-    /// <summary>Who got it.</summary>
+    /// <summary>The peers that received it.</summary>
     public HashSet<PeerId> Reached { get; } = [];
 
-    /// <summary>Who was in company in the active network when it was said.</summary>
+    /// <summary>The expected recipients: the peers connected to the sender in the active network when it was sent.</summary>
     public List<(Participant Peer, int Incarnation)> Audience { get; } = [];
 
     /// <summary>The text: its number and the network for which it is meant, unless it may be carried elsewhere.</summary>
     public string Text => string.Create(CultureInfo.InvariantCulture, $"#{number} {(carry ? "carry" : Active.Value)}");
 }
 
-/// <summary>Every message of every application of a world.</summary>
+/// <summary>Sends and records the broadcasts of all applications in a world.</summary>
 internal sealed class MessageLedger(SimulatedWorld world)
 {
     private readonly List<Utterance> _all = [];
 
     public IReadOnlyList<Utterance> All => _all;
 
-    /// <summary>Lets a participant say something now. The world must be idle, so that nothing changes between the look and the word.</summary>
+    /// <summary>Broadcasts from a participant now. The world is settled first, so that the active network cannot change before the call.</summary>
     /// <param name="sender">The sender.</param>
     /// <param name="carry">Whether the message may be carried over to another network.</param>
     /// <param name="padding">Spaces that a native peer appends, to load the links.</param>
@@ -83,7 +83,7 @@ internal sealed class MessageLedger(SimulatedWorld world)
         return true;
     }
 
-    /// <summary>What a gossip frame carries of the ledger.</summary>
+    /// <summary>Finds the recorded broadcast that a gossip frame carries.</summary>
     public bool TryFind(ReadOnlySpan<byte> frame, out Utterance said)
     {
         said = null!;

@@ -4,17 +4,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Nothing that names or belongs to one network reaches anybody who is not in it: no frame, announcement, candidate or count.</summary>
+/// <summary>Checks that no frame, announcement, candidate or count that names or belongs to a network reaches a peer outside that network.</summary>
 /// <remarks>
-/// In a network: its home; the global network too while the peer says that it is away, and for as long afterwards as closing down may
-/// take. A strict peer never is, and nothing of it may be found in the global network.
+/// A peer is in its home network. It is also in the global network while it reports that it is away, and for a grace period afterwards. A strict peer
+/// is never in the global network, and no trace of it may appear there.
 /// </remarks>
 internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    /// <summary>What was said before somebody left may still be under way: drain, the close, and a slow hub.</summary>
+    /// <summary>Time for messages still in flight after a peer has left: the drain, the close, and a slow hub.</summary>
     public static readonly TimeSpan LeavingGrace = TimeSpan.FromSeconds(25);
 
-    /// <summary>Somebody who was forbidden to fall back has this long until its goodbye is heard.</summary>
+    /// <summary>Time for a peer's goodbye to arrive after its fallback was disallowed.</summary>
     public static readonly TimeSpan ForbiddenGrace = TimeSpan.FromSeconds(6);
 
     private readonly List<(SimulatedPeer Peer, DateTimeOffset At, string Key, string Detail)> _doubtful = [];
@@ -52,7 +52,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
             return;
         NetworkName network = message.Network ?? NetworkName.Global;
         CheckStrict(network, bytes, passage.Peer, isNamed: message.Network is not null);
-        // For a legacy hub, who has not announced yet is in the global network, and gets what others send there.
+        // A legacy hub puts a peer that has not announced yet in the global network, and sends it that network's messages.
         bool isUnannounced = passage is { IsUpward: false, Hub.IsOurs: false }
             && Now - (passage.Peer.AnnouncedSince ?? Now) < TimeSpan.FromSeconds(1);
         if (message.Network is null || isUnannounced)
@@ -87,7 +87,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
         _doubtful.Clear();
     }
 
-    // Within one instant the announcement may be seen before the status that goes with it.
+    // At one virtual instant the announcement may be observed before the matching status change.
     private void Doubt(Participant peer, NetworkName network, string key, string detail)
     {
         if (network == NetworkName.Global && peer is SimulatedPeer { IsStrict: false, AllowsFallback: true } mesh)
@@ -103,7 +103,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
         _ => message.From,
     };
 
-    // Who vanished is where it was until the hub misses it.
+    // A vanished peer stays in its network until the hub detects the loss.
     private bool IsGhostIn(Participant peer, NetworkName network) =>
         peer is SimulatedPeer { IsStrict: false, Ghost: { } ghost } && ghost.Network == network && Now <= ghost.Until;
 
@@ -127,7 +127,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
                 $"'{name}' is named to {peer.Id} of '{peer.Home}' by {where}: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 300)])}");
     }
 
-    // Not a byte of a strict peer in the global network, not even its id.
+    // Nothing of a strict peer may appear in the global network, not even its id.
     private void CheckStrict(NetworkName network, ReadOnlySpan<byte> bytes, Participant at, bool isNamed = true)
     {
         if (network != NetworkName.Global || !isNamed)

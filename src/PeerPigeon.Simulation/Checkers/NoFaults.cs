@@ -1,6 +1,6 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>No actor throws, unless a story makes it.</summary>
+/// <summary>Checks that no actor throws, unless the scenario injected the fault.</summary>
 internal sealed class NoFaults(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     private int _seen;

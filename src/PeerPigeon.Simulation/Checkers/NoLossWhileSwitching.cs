@@ -4,7 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Every message is answered for, and a switch takes place at the first link in the new network, or after the drain.</summary>
+/// <summary>
+/// Checks that every broadcast is sent or fails with a valid reason, and that a peer switches networks only once it has a link in the new one or the
+/// drain time has passed.
+/// </summary>
 internal sealed class NoLossWhileSwitching(SimulatedWorld world, Findings findings, MessageLedger ledger, FallbackRules rules, TimeSpan outboxAge)
     : Checker(world, findings)
 {
@@ -32,7 +35,7 @@ internal sealed class NoLossWhileSwitching(SimulatedWorld world, Findings findin
     /// <inheritdoc />
     public override void Sample(DateTimeOffset now)
     {
-        // Older ones are settled: an answer comes within the age of an outbox, whatever happens.
+        // Every send must complete within the outbox age, so older messages can be checked.
         while (_checked < ledger.All.Count && now - ledger.All[_checked].At > outboxAge + TimeSpan.FromSeconds(10))
         {
             CheckAnswer(ledger.All[_checked], now);
@@ -42,7 +45,7 @@ internal sealed class NoLossWhileSwitching(SimulatedWorld world, Findings findin
 
     private void CheckSwitch(SimulatedPeer peer, NetworkName from, NetworkName to, DateTimeOffset phaseSince)
     {
-        // Who forgets where it stands begins at home, at once.
+        // A supervisor that restarts loses its state and starts at home immediately.
         bool isFault = to == peer.Home && Now - peer.FailedAt < TimeSpan.FromSeconds(1);
         if (!peer.HasLink(to) && Now - phaseSince < rules.Drain && !isFault)
             Report(
@@ -67,7 +70,7 @@ internal sealed class NoLossWhileSwitching(SimulatedWorld world, Findings findin
             Report($"failed {said.Number}", $"message #{said.Number} of {said.Sender.Id} failed: {answer.Exception?.InnerException?.Message}");
     }
 
-    // What waits in a network that is left fails with a reason, unless it may follow the peer. So does what an actor held that threw.
+    // A message queued in a network that the peer leaves fails, unless it may be carried over. So does a message held by an actor that threw.
     private static bool MayFail(Utterance said, string? code) =>
         (code == MeshErrors.Internal && said.Sender is SimulatedPeer { FailedAt: { } fault } && fault >= said.At)
         || code is MeshErrors.OutboxExpired or MeshErrors.NotConnected || (code == MeshErrors.NetworkChanged && !said.Carry);

@@ -4,11 +4,14 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Whoever read a value, or that it was deleted, reads no older one afterwards once all are together; and then all read the same.</summary>
-/// <remarks>Writes of one key are told apart by when they began: a story leaves more time between two of them than a write takes.</remarks>
+/// <summary>
+/// Checks monotonic reads and convergence of DHT records: after partitions have healed, no peer reads a value older than a value or deletion that it
+/// has read before, and eventually all peers read the same.
+/// </summary>
+/// <remarks>Writes to a key are ordered by their start time, so a scenario must space them further apart than a write takes.</remarks>
 internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    private const int Nothing = -1;     // no value, and nobody ever deleted one
+    private const int Nothing = -1;     // no value was found, and the key was never deleted
 
     private static readonly DhtPutOptions Put = new() { HomeOnly = true };
     private static readonly DhtGetOptions Get = new() { HomeOnly = true };
@@ -18,15 +21,15 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
     private readonly SortedDictionary<(int Reader, int Incarnation, string Key), int> _seen = [];
     private int _values;
 
-    /// <summary>Whether everybody can reach everybody: older values are faults from here on.</summary>
+    /// <summary>Whether all peers can reach each other. Only then is a stale read a violation.</summary>
     public bool IsTogether { get; set; }
 
     public IEnumerable<string> Keys => _written.Keys;
 
-    /// <summary>Writes and deletions that somebody began.</summary>
+    /// <summary>The number of writes and deletions started.</summary>
     public int Writes { get; private set; }
 
-    /// <summary>Reads that were answered while all were together.</summary>
+    /// <summary>The number of reads that completed while all peers could reach each other.</summary>
     public int Reads { get; private set; }
 
     public void Write(SimulatedPeer writer, string key) => Change(
@@ -35,10 +38,10 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
 
     public void Delete(SimulatedPeer writer, string key) => Change(writer, key, value: null, _ => writer.Mesh.Dht.DeleteAsync(key, Get));
 
-    /// <summary>Lets somebody read a key.</summary>
-    /// <param name="reader">Who.</param>
-    /// <param name="key">Which.</param>
-    /// <param name="done">Told of the write that was found; null: there was no answer.</param>
+    /// <summary>Starts a read of a key.</summary>
+    /// <param name="reader">The peer that reads.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="done">Called with the index of the write that was found, or null if the read failed.</param>
     public void Read(SimulatedPeer reader, string key, Action<int?>? done = null)
     {
         bool together = IsTogether;
@@ -55,15 +58,15 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
             }
             catch (MeshException)
             {
-                // Who is away, or has just lost its links, has read nothing.
+                // The peer is away or has just lost its links, so this does not count as a read.
             }
 
             done?.Invoke(found);
         });
     }
 
-    /// <summary>Lets everybody read everything.</summary>
-    /// <returns>Keys of which not all read the same, or somebody got no answer.</returns>
+    /// <summary>Has every reader read every key.</summary>
+    /// <returns>The keys on which the readers disagree, or for which a read failed.</returns>
     public IReadOnlyCollection<string> Differing(Story story, IReadOnlyList<SimulatedPeer> readers)
     {
         var found = new SortedDictionary<string, SortedSet<int>>(StringComparer.Ordinal);
@@ -90,7 +93,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
         return differing;
     }
 
-    /// <summary>Lets time pass until all read the same; notes it if not in time, or if nothing was written or read.</summary>
+    /// <summary>Advances time until all readers agree. Reports a violation on timeout, or if nothing was written or read.</summary>
     public void ExpectAgreement(Story story, IReadOnlyList<SimulatedPeer> readers, TimeSpan within)
     {
         DateTimeOffset end = Now + within;
@@ -131,7 +134,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
         });
     }
 
-    // Who is cut off finds nothing where it has no copy. That is no word of a deletion on the other side.
+    // A partitioned peer without a copy finds nothing. That does not mean that it has seen a deletion made on the other side.
     private bool CanKnow(SimulatedPeer reader, string key, int deletion) =>
         deletion != Nothing && World.CanLink(reader, _written[key][deletion].Writer);
 

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A legacy peer gets no frame that only native peers understand: none of our type, none of our subtypes.</summary>
+/// <summary>Checks that no legacy peer is sent a frame whose type or subtype only native peers understand.</summary>
 internal sealed class NothingForeign(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     public override void LinkSent(in LinkPassage passage)
@@ -16,6 +16,6 @@ internal sealed class NothingForeign(SimulatedWorld world, Findings findings) : 
                 $"{passage.Sender.Id} sends the 1.1.3 peer {passage.Receiver.Id} what it does not understand: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)])}");
     }
 
-    // Type and subtype stand at the head of what ours write; behind it is content, which may say anything.
+    // Native peers write type and subtype at the start of a frame. The content after that is arbitrary.
     private static bool Starts(ReadOnlySpan<byte> frame, ReadOnlySpan<byte> member) => frame[..Math.Min(frame.Length, 120)].IndexOf(member) >= 0;
 }

@@ -3,16 +3,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Nothing that a private network hides is found in any byte that a member of it sends, to a neighbour or to a hub.</summary>
-/// <remarks>Records pass over links as they are stored, so this holds for disks too.</remarks>
+/// <summary>Checks that no secret text appears as plaintext in anything that a member of the network sends to a neighbour or a hub.</summary>
+/// <remarks>Records are sent in the form in which they are stored, so this covers disks too.</remarks>
 internal sealed class NothingInClear(SimulatedWorld world, Findings findings, NetworkName network) : Checker(world, findings)
 {
     private readonly List<(string Text, byte[] Bytes)> _hidden = [];
 
-    /// <summary>Bytes that were looked through.</summary>
+    /// <summary>The number of bytes searched.</summary>
     public long Searched { get; private set; }
 
-    /// <summary>Nobody but members is to read this.</summary>
+    /// <summary>Registers a text that must never be sent as plaintext.</summary>
     public void Hide(string text) => _hidden.Add((text, Encoding.UTF8.GetBytes(text)));
 
     public override void LinkSent(in LinkPassage passage)

@@ -2,16 +2,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Nobody without its key has a link in a private network, or hears what is said there.</summary>
+/// <summary>Checks that no peer without the key of a private network has a link in it or receives its messages.</summary>
 internal sealed class OnlyKeyHoldersRead(SimulatedWorld world, Findings findings, MessageLedger ledger, NetworkName network)
     : Checker(world, findings)
 {
     private readonly HashSet<Participant> _holders = [];
 
-    /// <summary>From now on it may read.</summary>
+    /// <summary>Marks a peer as a key holder.</summary>
     public void Admit(Participant peer) => _holders.Add(peer);
 
-    /// <summary>From now on it may not.</summary>
+    /// <summary>Marks a peer as no longer holding the key.</summary>
     public void Exclude(Participant peer) => _holders.Remove(peer);
 
     public override void LinkOpened(TappedLink link)

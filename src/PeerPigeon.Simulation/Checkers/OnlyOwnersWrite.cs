@@ -4,21 +4,21 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>No member keeps what its writer had no right to write, and nobody is shown as the proven writer of what another wrote.</summary>
+/// <summary>Checks that no member stores an entry that its writer had no right to write, and that no forged document is shown as verified.</summary>
 internal sealed class OnlyOwnersWrite(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    /// <summary>How every value begins that a liar offers.</summary>
+    /// <summary>Prefix of every forged value.</summary>
     public const string Planted = "planted";
 
     private readonly Dictionary<ulong, string> _forbidden = [];
     private readonly HashSet<SimulatedPeer> _liars = [];
 
-    /// <summary>Who lies: what it keeps itself is its own matter.</summary>
+    /// <summary>Marks a peer as malicious. What it stores itself is not checked.</summary>
     public void Distrust(SimulatedPeer liar) => _liars.Add(liar);
 
-    /// <summary>Nobody may write this.</summary>
+    /// <summary>Registers an entry that no honest member may store.</summary>
     /// <param name="entry">The entry.</param>
-    /// <param name="lie">What is wrong with it.</param>
+    /// <param name="lie">Why the entry is invalid.</param>
     public void Forbid(DocumentEntry entry, string lie) => _forbidden[entry.Fingerprint] = lie;
 
     public bool IsForbidden(DocumentEntry entry) => _forbidden.ContainsKey(entry.Fingerprint);

@@ -4,27 +4,29 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Nobody reads a private document but its owner, and those whom the owner lets read that version.</summary>
+/// <summary>Checks that a private document is read only by its owner and by peers that were granted access to that version.</summary>
 internal sealed class OnlyReadersRead(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    /// <summary>How every value begins that is written as a private document; the id of its owner follows.</summary>
+    /// <summary>Prefix of the value of every private document. The owner's id follows it.</summary>
     public const string Private = "for some eyes only";
 
     private readonly HashSet<(string Name, PeerId Reader)> _everGranted = [];
     private readonly Dictionary<string, ImmutableSortedSet<PeerId>> _readers = [];
     private readonly Dictionary<string, ImmutableSortedSet<PeerId>> _readersOfVersion = [];
 
-    /// <summary>An owner lets somebody read a document: before it says so, since others may hear of it first, and once it is done.</summary>
+    /// <summary>
+    /// Records a grant. Call it before the API call, because other peers may see the grant before the call returns, and again after it.
+    /// </summary>
     public void Grant(string name, PeerId reader)
     {
         _everGranted.Add((name, reader));
         _readers[name] = ReadersOf(name).Add(reader);
     }
 
-    /// <summary>An owner was told that somebody reads a document no more.</summary>
+    /// <summary>Records an acknowledged revocation.</summary>
     public void Revoke(string name, PeerId reader) => _readers[name] = ReadersOf(name).Remove(reader);
 
-    /// <summary>An owner was told that a version is written.</summary>
+    /// <summary>Records the readers of a version whose write was acknowledged.</summary>
     public void Written(Document document) => _readersOfVersion[document.Version] = ReadersOf(document.Name);
 
     /// <summary>An application has read a document.</summary>
@@ -35,7 +37,7 @@ internal sealed class OnlyReadersRead(SimulatedWorld world, Findings findings) :
             Check(reader, document.Name, document.Version);
     }
 
-    /// <summary>An application was told of a document in a list.</summary>
+    /// <summary>Checks a document that an application received in a listing.</summary>
     public void Listed(SimulatedPeer reader, DocumentInfo listed)
     {
         if (listed is { Space: DocumentSpace.Private, IsReadable: true } && listed.Writer != reader.Id)

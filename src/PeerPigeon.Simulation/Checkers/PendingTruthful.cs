@@ -3,10 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A change that a peer no longer counts as pending is at another member: whoever reads 0 may throw the disk away.</summary>
+/// <summary>
+/// Checks that a change that is no longer pending is stored at another member, so a peer with no pending changes can discard its disk.
+/// </summary>
 internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
-    // The other member may be busy with what it got before.
+    // The other member may still be busy with earlier writes.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<(int Peer, ulong Version)> _pending = [];
@@ -14,7 +16,7 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, D
 
     public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
-        // An entry of another writer is pending only if a liar planted it.
+        // An entry of another writer is pending only if the scenario planted it.
         if (kept.Entry is not { Entry: { Kind: DocumentKind.Document, IsDeleted: false } entry } || entry.Writer != peer.Id)
             return;
         if (kept.IsPending)
@@ -37,6 +39,6 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, D
         ledger.MayBeGone(entry)
             || World.Peers.Any(other => other != peer && other.Disk.VersionsOf(entry.Key.Stored).Any(kept => kept.Id == entry.Id));
 
-    // Who had it may have failed before it could write it down.
+    // The member that received it may have failed before storing it.
     private bool HasFailed(DateTimeOffset since) => World.Peers.Any(peer => peer.FailedAt >= since || peer.Disk.FailedAt >= since);
 }

@@ -4,27 +4,27 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>One key of the DHT, and what applications wrote there.</summary>
+/// <summary>Tracks one DHT key and its expected value.</summary>
 internal sealed class KeptRecord(string key, SimulatedPeer writer)
 {
     public string Key => key;
 
     public SimulatedPeer Writer => writer;
 
-    /// <summary>What was written and acknowledged last; null: it was deleted, or nothing was acknowledged yet.</summary>
+    /// <summary>The last acknowledged value; null if it was deleted or no write was acknowledged yet.</summary>
     public string? Value { get; set; }
 
     /// <summary>When that was acknowledged.</summary>
     public DateTimeOffset Since { get; set; } = DateTimeOffset.MaxValue;
 
-    /// <summary>Members that held it then, beside the writer.</summary>
+    /// <summary>The number of members other than the writer that stored it at that time.</summary>
     public int Owners { get; set; }
 
     /// <summary>Whether a write is under way, or ended without an answer: then a reader may find either value.</summary>
     public bool IsUnsettled { get; set; }
 }
 
-/// <summary>Every record of every application of a world, and what reading them came to.</summary>
+/// <summary>Performs and records the DHT writes and reads of a scenario, and collects statistics about them.</summary>
 internal sealed class RecordLedger(SimulatedWorld world)
 {
     private readonly List<KeptRecord> _all = [];
@@ -33,7 +33,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
 
     public IReadOnlyList<KeptRecord> All => _all;
 
-    /// <summary>Reads that ended, of records that were settled.</summary>
+    /// <summary>Completed reads that did not overlap a write.</summary>
     public int Reads { get; private set; }
 
     /// <summary>Reads that found what was written last, or nothing where it was deleted.</summary>
@@ -45,20 +45,20 @@ internal sealed class RecordLedger(SimulatedWorld world)
     /// <summary>Writes that were acknowledged.</summary>
     public int Written { get; private set; }
 
-    /// <summary>Owners that acknowledged them, in all.</summary>
+    /// <summary>The total number of owners that acknowledged those writes.</summary>
     public long OwnersAcknowledged { get; private set; }
 
-    /// <summary>Told of what a read came to: which record, by whom, the value, and whether it was the right one.</summary>
+    /// <summary>Called after each read with the record, the reader, the value found, and whether that value was the expected one.</summary>
     public Action<KeptRecord, SimulatedPeer, string?, bool>? OnRead { get; set; }
 
-    /// <summary>Seconds that reads took.</summary>
+    /// <summary>A quantile of the read latency, in seconds.</summary>
     public double Latency(double share)
     {
         _latencies.Sort();
         return _latencies.Count == 0 ? 0 : _latencies[(int)Math.Min(_latencies.Count - 1, share * _latencies.Count)];
     }
 
-    /// <summary>A key that nobody uses yet.</summary>
+    /// <summary>Adds a record with an unused key.</summary>
     public KeptRecord Add(SimulatedPeer writer)
     {
         var record = new KeptRecord(string.Create(CultureInfo.InvariantCulture, $"record-{_all.Count}"), writer);
@@ -66,7 +66,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
         return record;
     }
 
-    /// <summary>Writes a new value, by whoever first wrote the key, or by another.</summary>
+    /// <summary>Writes a new value from the given peer, or by default from the record's first writer.</summary>
     public void Write(KeptRecord record, SimulatedPeer? by = null)
     {
         string value = string.Create(CultureInfo.InvariantCulture, $"value-{++_writes}");
@@ -79,7 +79,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
             }
             catch (MeshException error) when (error.Code == MeshErrors.Conflict)
             {
-                record.IsUnsettled = false;     // another one wrote at the same time, and settles it
+                record.IsUnsettled = false;     // a concurrent write won and sets the expected value
             }
         });
     }
@@ -91,7 +91,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
         world.Begin(async () => Settle(record, null, await record.Writer.Mesh.Dht.DeleteAsync(record.Key)));
     }
 
-    /// <summary>Lets somebody read it.</summary>
+    /// <summary>Reads the record from the given peer.</summary>
     public void Read(KeptRecord record, SimulatedPeer reader)
     {
         DateTimeOffset start = world.Now;
@@ -112,7 +112,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
                 failed = true;
             }
 
-            // What changed meanwhile may be read in either state; and whoever left meanwhile asked in vain.
+            // Ignore the read if the record changed meanwhile, because either value is valid, or if the reader left.
             if (unsettled || record.IsUnsettled || since != record.Since || !reader.IsUp || reader.Incarnation != incarnation)
                 return;
             var value = (string?)found?.Value;

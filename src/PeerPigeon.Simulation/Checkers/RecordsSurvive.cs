@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What was acknowledged is found, from any member, in its last value; and what nobody may write is found by nobody.</summary>
+/// <summary>Checks that reads from any member find the last acknowledged value of a DHT record, and never a forged one.</summary>
 /// <param name="world">The world.</param>
-/// <param name="findings">Where faults go.</param>
+/// <param name="findings">Collects the violations.</param>
 /// <param name="least">The share of reads that must find what was written.</param>
 internal sealed class RecordsSurvive(SimulatedWorld world, Findings findings, double least) : Checker(world, findings)
 {
-    /// <summary>How every value begins that a liar offers.</summary>
+    /// <summary>Prefix of every forged value.</summary>
     public const string Planted = "planted";
 
     public void Watch(RecordLedger ledger) => ledger.OnRead = (record, reader, value, right) =>
@@ -18,7 +18,7 @@ internal sealed class RecordsSurvive(SimulatedWorld world, Findings findings, do
         World.Trace.Add(Now, "read", reader.Id.ToString(), ("key", record.Key), ("value", value ?? ""), ("right", right));
     };
 
-    /// <summary>At the end: enough of the reads found what they should.</summary>
+    /// <summary>Checks, at the end of the run, that enough reads found the expected value.</summary>
     public void CheckShare(RecordLedger ledger)
     {
         if (ledger.Reads == 0)

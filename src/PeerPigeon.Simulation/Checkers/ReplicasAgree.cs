@@ -5,13 +5,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Once all are together again, every member lists the same documents in the same versions, and none has changes left for others.</summary>
+/// <summary>Checks that, after all faults have healed, every member lists the same document versions and has no pending changes.</summary>
 internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, OnlyReadersRead readers) : Checker(world, findings)
 {
     private const int Page = 50;
 
-    /// <summary>Lets time pass until the members of a network agree; notes it if not in time.</summary>
-    /// <returns>What the shared counter is then.</returns>
+    /// <summary>Advances time until the members of a network agree, and reports a violation on timeout.</summary>
+    /// <returns>The final value of the shared counter.</returns>
     public long Expect(Story story, IReadOnlyList<SimulatedPeer> members, TimeSpan within)
     {
         DateTimeOffset end = Now + within;
@@ -42,7 +42,7 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
         return replicas;
     }
 
-    // Null: all have the same.
+    // Returns null if all replicas are equal.
     private static string? Difference(IReadOnlyList<SimulatedPeer> members, Replica?[] replicas)
     {
         for (var i = 0; i < members.Count; i++)
@@ -102,9 +102,9 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
     private static string? Difference(ImmutableSortedDictionary<string, string> one, ImmutableSortedDictionary<string, string> other) =>
         one.Keys.Union(other.Keys).Order(StringComparer.Ordinal).FirstOrDefault(name => one.GetValueOrDefault(name) != other.GetValueOrDefault(name));
 
-    /// <summary>What a member has.</summary>
+    /// <summary>A snapshot of one member's documents.</summary>
     /// <param name="Documents">Names and versions.</param>
-    /// <param name="Unreadable">A document that is for all, and cannot be read; null: there is none.</param>
+    /// <param name="Unreadable">A non-private document that the member cannot read; null if there is none.</param>
     /// <param name="Count">The shared counter.</param>
     private sealed record Replica(ImmutableSortedDictionary<string, string> Documents, string? Unreadable, long Count);
 }

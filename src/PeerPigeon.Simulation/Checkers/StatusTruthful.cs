@@ -3,7 +3,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What a mesh says of itself agrees with itself and with the world.</summary>
+/// <summary>Checks that the status that a mesh reports is self-consistent and matches the true state of the world.</summary>
 internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     /// <summary>How long a change may take from the wire to the status.</summary>
@@ -62,7 +62,7 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
         }
     }
 
-    // Loops, for this is asked of every peer each second.
+    // Plain loops instead of LINQ, because this runs for every peer every second.
     private static int CountRemotes(IReadOnlyList<TappedLink> links)
     {
         var count = 0;

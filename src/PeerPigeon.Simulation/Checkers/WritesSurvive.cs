@@ -3,12 +3,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// What an application was told is written stays, as the value or as a conflict, until a write or a deletion that has seen it. A frozen document
-/// is never another.
+/// Checks that an acknowledged document write survives, as the value or as a conflict, until a write or deletion that has seen it replaces it, and
+/// that a frozen document never changes.
 /// </summary>
 internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
-    /// <summary>An application was told that it has written a version.</summary>
+    /// <summary>Records an acknowledged write, and checks that it is on the writer's disk.</summary>
     public void Acknowledge(SimulatedPeer peer, DhtKey key, string version)
     {
         DocumentEntry? told = ledger.Find(key, version);
@@ -18,7 +18,7 @@ internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, Doc
             ledger.Written.Add(told);
     }
 
-    /// <summary>An application was told that it has deleted a document, which was in this version or a later one.</summary>
+    /// <summary>Records an acknowledged deletion of a document that had this version or a later one.</summary>
     public void AcknowledgeDeletion(SimulatedPeer peer, DhtKey key, string before)
     {
         DocumentEntry? deleted = ledger.Find(key, before);
@@ -29,7 +29,7 @@ internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, Doc
         ledger.Deleted.Add(deleted);
     }
 
-    /// <summary>Once all are together again.</summary>
+    /// <summary>Checks the members' disks. Call it after all faults have healed.</summary>
     public void Check(IEnumerable<SimulatedPeer> members)
     {
         foreach (SimulatedPeer member in members)

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Whom a legacy peer knows, and with whom of them it seeks a link.</summary>
+/// <summary>Tracks the peers that a simulated legacy peer has discovered, and decides which of them to offer links to.</summary>
 internal sealed class LegacyDiscovery
 {
     private const int MinPeers = 2;
@@ -16,7 +16,7 @@ internal sealed class LegacyDiscovery
     private readonly SortedDictionary<PeerId, DateTimeOffset> _known = [];
     private int _optimise;
 
-    /// <summary>Nobody is known.</summary>
+    /// <summary>Starts with no known peers.</summary>
     public LegacyDiscovery(PeerId self, LegacyLinks links, LegacyTimers timers, Random random)
     {
         (_self, _links, _timers, _random) = (self, links, timers, random);
@@ -57,7 +57,7 @@ internal sealed class LegacyDiscovery
             _links.Offer(next);
     }
 
-    /// <summary>Seeks links while there are too few.</summary>
+    /// <summary>Offers links while fewer than the minimum are open.</summary>
     public void KeepFloor()
     {
         int missing = LegacyLinks.Floor - _links.OpenCount;
@@ -67,7 +67,7 @@ internal sealed class LegacyDiscovery
             _links.Offer(peer);
     }
 
-    /// <summary>Forgets whom nothing was heard of for long.</summary>
+    /// <summary>Forgets peers that have not been seen for five minutes.</summary>
     public void Tidy()
     {
         foreach (PeerId old in _known.Where(entry => _timers.Now - entry.Value > KnownFor).Select(entry => entry.Key).ToArray())

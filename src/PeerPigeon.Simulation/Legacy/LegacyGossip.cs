@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What a legacy peer says, and what it does with frames: each is delivered once and flooded, or sent towards its addressee.</summary>
+/// <summary>The gossip of a simulated legacy peer: it delivers each frame once, and floods it or forwards it towards its addressee.</summary>
 internal sealed class LegacyGossip
 {
     private static readonly TimeSpan SeenFor = TimeSpan.FromMinutes(5);
@@ -13,7 +13,7 @@ internal sealed class LegacyGossip
     private readonly Random _random;
     private readonly Dictionary<FrameId, DateTimeOffset> _seen = [];
 
-    /// <summary>Nothing was said or heard.</summary>
+    /// <summary>Starts with no seen frames.</summary>
     public LegacyGossip(Participant peer, LegacyLinks links, LegacyRecords dht, Random random)
     {
         (_peer, _links, _dht, _random) = (peer, links, dht, random);
@@ -33,7 +33,7 @@ internal sealed class LegacyGossip
         Flood(frame.Utf8, except: null);
     }
 
-    /// <summary>Forgets frames that come no more.</summary>
+    /// <summary>Removes expired ids from the set of seen frames.</summary>
     public void Tidy()
     {
         foreach (FrameId old in _seen.Where(entry => Now - entry.Value > SeenFor).Select(entry => entry.Key).ToArray())

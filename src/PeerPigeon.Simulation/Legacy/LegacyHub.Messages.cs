@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-// What it does with each message.
+// Handling of signaling messages.
 public sealed partial class LegacyHub
 {
     private void Take(string id, ReadOnlyMemory<byte> utf8)
@@ -44,7 +44,7 @@ public sealed partial class LegacyHub
         }
     }
 
-    // Who announces a second network stays in the first one too; what it announces may override what the server says.
+    // A peer that announces a second network also stays in the first. Its announced data may override the server's fields.
     private void Announce(string id, NetworkName network, RawJson announced)
     {
         JObject data = announced.Kind == RawJsonKind.Object ? (JObject)announced.ToToken() : [];

@@ -7,8 +7,8 @@ namespace PeerPigeon.Simulation;
 
 /// <summary>A hub that behaves as the server of 1.1.3 does, defects included (docs/wire-protocol.md, "Defects of 1.1.3's hub").</summary>
 /// <remarks>
-/// An id is on one socket and, once it left, in no network; clean-up is keyed by the id, so that the end of an old socket takes the new
-/// registration with it; it counts nobody and trusts every label. Our peers must live with that.
+/// An id has one socket, and belongs to no network once it has left. Cleanup is keyed by id, so the close of an old socket also removes a new
+/// registration. The hub reports no counts and trusts every field of a message. Native peers must tolerate all this.
 /// </remarks>
 public sealed partial class LegacyHub : SimulatedHub
 {
@@ -64,7 +64,7 @@ public sealed partial class LegacyHub : SimulatedHub
         return socket;
     }
 
-    // The close of a socket is known to the server a moment after its client has gone; meanwhile the id can come anew.
+    // The server sees a socket close shortly after its client has gone. Meanwhile the same id can reconnect.
     private void Closing(Socket socket, string reason, bool inOrder)
     {
         if (!socket.IsOpen)

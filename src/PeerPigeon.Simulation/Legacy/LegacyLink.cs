@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>One RTCPeerConnection of a legacy peer, as far as the mesh cares: a handshake, and the link that comes of it.</summary>
+/// <summary>Models one RTCPeerConnection of a legacy peer: the handshake and the resulting link.</summary>
 internal sealed class LegacyLink(LegacyLinks owner, PeerId peer, bool isOffer) : ILinkAttemptObserver, ILinkReceiver
 {
     private ILink? _link;

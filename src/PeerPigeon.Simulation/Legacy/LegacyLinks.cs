@@ -4,12 +4,12 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The links of a legacy peer: to whom it may offer, whose offers it takes, and who has to go for a closer one.</summary>
+/// <summary>Manages the links of a simulated legacy peer: it makes and accepts offers, and evicts the farthest neighbour for a closer one.</summary>
 internal sealed class LegacyLinks(PeerId self, NetworkName network, LegacySignaling signaling)
 {
     public const int MaxPeers = 3;
 
-    /// <summary>Links below which it takes up any peer that it knows.</summary>
+    /// <summary>With fewer open links than this, it offers to any known peer.</summary>
     public const int Floor = 3;
 
     private const int TriesPerTarget = 3;
@@ -21,7 +21,7 @@ internal sealed class LegacyLinks(PeerId self, NetworkName network, LegacySignal
     /// <summary>A link opened.</summary>
     public event Action<PeerId>? Opened;
 
-    /// <summary>A peer was tried too often. It is forgotten until it is heard of again.</summary>
+    /// <summary>A peer was tried too often. It is forgotten until it is discovered again.</summary>
     public event Action<PeerId>? GivenUp;
 
     /// <summary>An open link ended, and no other is open.</summary>
@@ -30,10 +30,10 @@ internal sealed class LegacyLinks(PeerId self, NetworkName network, LegacySignal
     /// <summary>A frame of text arrived.</summary>
     public event Action<LegacyLink, ReadOnlyMemory<byte>>? Arrived;
 
-    /// <summary>A page that is opened again has another.</summary>
+    /// <summary>The link transport. It is replaced when the simulated page is reopened.</summary>
     public required ILinkTransport Transport { get; set; }
 
-    /// <summary>Those under way and those that are open, by id.</summary>
+    /// <summary>Pending and open links, ordered by peer id.</summary>
     public IReadOnlyCollection<LegacyLink> All => _all.Values;
 
     public int OpenCount => _all.Values.Count(link => link.IsOpen);
@@ -112,7 +112,7 @@ internal sealed class LegacyLinks(PeerId self, NetworkName network, LegacySignal
             Drop(link, "rejected");
     }
 
-    /// <summary>Earlier attempts at a peer do not count any more.</summary>
+    /// <summary>Resets the attempts made to link to a peer.</summary>
     public void Forget(PeerId peer)
     {
         _attempting.Remove(peer);
@@ -151,7 +151,7 @@ internal sealed class LegacyLinks(PeerId self, NetworkName network, LegacySignal
         _tries.Clear();
     }
 
-    /// <summary>A handshake has something for the other side.</summary>
+    /// <summary>Sends a handshake signal to the other peer.</summary>
     public void Signal(SignalKind kind, RawJson data, PeerId target) => signaling.Send(kind, data, target);
 
     /// <summary>A handshake succeeded.</summary>

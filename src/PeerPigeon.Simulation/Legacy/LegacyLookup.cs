@@ -2,13 +2,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What a legacy peer looks for, and what its neighbours said so far.</summary>
-/// <param name="asked">The nearest to the key first.</param>
+/// <summary>A DHT lookup of a simulated legacy peer, with the responses received so far.</summary>
+/// <param name="asked">The queried neighbours, nearest to the key first.</param>
 internal sealed class LegacyLookup(IReadOnlyList<PeerId> asked)
 {
-    /// <summary>Of those that have something.</summary>
+    /// <summary>The responses that contained a record.</summary>
     public Dictionary<PeerId, DhtRecord> Answers { get; } = [];
 
-    /// <summary>What the application gets; null: nobody has it.</summary>
+    /// <summary>The record that the application gets; null if no neighbour has it.</summary>
     public DhtRecord? Found => asked.Select(peer => Answers.GetValueOrDefault(peer)).FirstOrDefault(record => record is not null);
 }

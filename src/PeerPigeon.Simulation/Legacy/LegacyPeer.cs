@@ -5,12 +5,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// A peer that behaves as 1.1.3's does in a browser: the greater id offers, offers of smaller ids are refused, gossip is flooded, a floor
-/// loop looks for links, goodbye alone ends one; it knows no fallback (docs/wire-protocol.md, "Making a link" and "Gossip").
+/// Simulates a PeerPigeon 1.1.3 peer in a browser: the greater id offers, offers from smaller ids are refused, gossip is flooded, a periodic loop
+/// keeps a minimum of links, only a goodbye ends a link, and there is no fallback (docs/wire-protocol.md, "Making a link" and "Gossip").
 /// </summary>
 /// <remarks>
-/// Its links are in-memory ones in place of WebRTC, and it announces that kind, as both sides would know each other's WebRTC. Media,
-/// streams and crypto are left out: nothing of them decides about networks.
+/// It uses and announces in-memory links in place of WebRTC, so that both sides have a transport in common. Media, streams and crypto are left out,
+/// because they do not affect network membership.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A transport ends with its network; disposing it would say goodbye, which a crash must not.")]
 public sealed class LegacyPeer : Participant
@@ -68,7 +68,7 @@ public sealed class LegacyPeer : Participant
         Reset();
     }
 
-    /// <summary>The tab dies without a word.</summary>
+    /// <summary>Simulates a crash of the browser tab, without a goodbye.</summary>
     public void Crash()
     {
         if (!IsUp)
@@ -81,7 +81,7 @@ public sealed class LegacyPeer : Participant
         Reset();
     }
 
-    /// <summary>Says something to its network.</summary>
+    /// <summary>Broadcasts a text to its network.</summary>
     internal void Say(string text) => _gossip.Say(text);
 
     private void Hear(SignalMessage message)

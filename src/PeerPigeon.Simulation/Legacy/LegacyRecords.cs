@@ -7,8 +7,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// The records of a legacy peer. It sends what it stores to its neighbours, once, and keeps what they send. Of their answers it believes the first
-/// that has something, also if another has something newer, and keeps that.
+/// The DHT of a simulated legacy peer. It sends each write to its neighbours once, and stores the records that they send. A lookup takes and caches
+/// the first response that has a record, even if another has a newer one.
 /// </summary>
 internal sealed class LegacyRecords(Participant peer, LegacyLinks links)
 {

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>What a legacy peer does later, unless its page is closed by then.</summary>
+/// <summary>The timers of a simulated legacy peer. They do not fire after the peer has left or crashed.</summary>
 internal sealed class LegacyTimers(Participant peer)
 {
     public DateTimeOffset Now => peer.World.Now;

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Orders peers by XOR distance from one id, as of 160-bit numbers.</summary>
+/// <summary>Orders peer ids by their 160-bit XOR distance from a given id.</summary>
 internal sealed class NearestFirst(PeerId from) : IComparer<PeerId>
 {
     public int Compare(PeerId x, PeerId y)

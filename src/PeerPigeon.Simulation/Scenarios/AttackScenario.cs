@@ -5,10 +5,10 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Adversaries do their worst for two minutes; the honest go on talking to each other.</summary>
+/// <summary>Scenario in which adversaries attack a network for two minutes while the honest peers keep sending messages.</summary>
 internal static class AttackScenario
 {
-    /// <summary>When, after an attack began, the honest peers are one piece over links among themselves, and stay so.</summary>
+    /// <summary>Time from the start of an attack by which the honest peers must be, and stay, connected through honest links.</summary>
     private static readonly TimeSpan RestoredWithin = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(120);
@@ -16,10 +16,10 @@ internal static class AttackScenario
     private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(25);
     private const double LeastDelivery = 0.99;
 
-    /// <summary>Honest peers of whom one sends a direct message each second.</summary>
+    /// <summary>One direct message per second is sent for this many honest peers.</summary>
     private const int TalkersPerSecond = 100;
 
-    // Links that bring nothing give way: what a network that expects adversaries sets.
+    // Replaces links that deliver no frames, as recommended for a network that expects adversaries.
     private static readonly Config Wary = HoconConfig.Parse("peerpigeon.scoring.barren-frames = 8");
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) => Run(arguments, trace, Wary);
@@ -69,7 +69,7 @@ internal static class AttackScenario
         while (story.World.Now - began < Lasts)
         {
             story.Speak(honest);
-            // The more there are, the more they have to say to each other.
+            // The rate of direct messages grows with the size of the network.
             for (var i = 0; attack.Talks && i < Math.Max(1, honest.Count / TalkersPerSecond); i++)
             {
                 SimulatedPeer from = story.Pick(honest);
@@ -131,7 +131,7 @@ internal static class AttackScenario
         return story.Result([.. measures]);
     }
 
-    // Over links that both ends are honest about, and those of adversaries who relay everything.
+    // Counts only links between honest peers, and links of adversaries that forward everything.
     private static bool IsOnePiece(IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays) =>
         Company.ReachedFrom(honest[0], [.. honest, .. relays]).IsSupersetOf(honest);
 }

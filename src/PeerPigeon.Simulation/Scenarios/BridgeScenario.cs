@@ -5,10 +5,10 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Two networks and three bridges between them: two that both granted, one that made its grants with secrets of its own.</summary>
+/// <summary>Scenario with two networks and three bridges between them: two with valid grants, and one with grants made from wrong secrets.</summary>
 internal static class BridgeScenario
 {
-    // Without the prefix of other networks: a bridge tells the one the name of the other, as it should.
+    // These names lack the prefix that the leak checker searches for, because a bridge rightly reveals one network's name to the other.
     private const string Alpha = "alpha", Beta = "beta";
 
     private const string Grants = "peerpigeon.bridge.secrets { alpha = \"the secret of alpha\", beta = \"the secret of beta\" }";
@@ -41,7 +41,7 @@ internal static class BridgeScenario
             story.Pass(story.Some(TimeSpan.FromSeconds(2)));
             if (round == Rounds / 2)
             {
-                // The other bridge carries on; the network it was a member of needs a while to be whole again.
+                // The other bridge keeps working. The crashed peer's network needs some time to reconnect.
                 bridges[0].A.Crash();
                 story.Pass(Story.Settle);
             }

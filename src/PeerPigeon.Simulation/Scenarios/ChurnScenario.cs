@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Many networks whose members come and go all the time, some of them flapping; afterwards all is one again.</summary>
+/// <summary>
+/// Scenario in which the members of many networks keep joining and leaving, some of them flapping. Afterwards every network must be connected.
+/// </summary>
 internal static class ChurnScenario
 {
     private const int PerNetwork = 20;
@@ -13,9 +15,9 @@ internal static class ChurnScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
         Run(arguments, trace, arguments.Nodes >= Crowd ? Shards : 0);
 
-    /// <param name="arguments">Who takes part.</param>
-    /// <param name="trace">What its peers see is written there.</param>
-    /// <param name="shards">As of <see cref="SimulatedWorld"/>.</param>
+    /// <param name="arguments">Size and seed.</param>
+    /// <param name="trace">Records the run.</param>
+    /// <param name="shards">The number of shards; see <see cref="SimulatedWorld"/>.</param>
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace, int shards)
     {
         using var story = new Story(arguments, trace, shards: shards);
@@ -28,7 +30,7 @@ internal static class ChurnScenario
             story.Peer(i >= arguments.Nodes - 2 ? "global" : string.Create(CultureInfo.InvariantCulture, $"net{network}"), JoinWithin);
         }
 
-        // A crowd churns for an hour, anybody else for ten minutes.
+        // Large runs churn for an hour, others for ten minutes.
         DateTimeOffset end = story.World.Now + (arguments.Nodes >= Crowd ? TimeSpan.FromHours(1) : TimeSpan.FromMinutes(10));
         foreach (SimulatedPeer peer in story.World.Peers)
         {

@@ -5,7 +5,8 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Writers are cut off for so long that they renew their records, while others write and delete the same keys. When they come back, nothing old does.
+/// Scenario in which writers are partitioned long enough to republish their records, while other peers write and delete the same keys. No stale value
+/// may reappear when the partition heals.
 /// </summary>
 internal static class CutOffScenario
 {
@@ -23,9 +24,9 @@ internal static class CutOffScenario
         story.Pass(Join + Story.Settle);
         SimulatedPeer[] members = [.. world.Peers];
         foreach (SimulatedPeer member in members)
-            member.AllowFallback(false);        // who is cut off stays a member of its network, and of its DHT
+            member.AllowFallback(false);        // a partitioned peer stays in its network and its DHT
 
-        // One writer is all alone; the others are an island, large enough that a record finds its owners there.
+        // One writer is isolated. The others form a partition that is large enough for a record to find its owners there.
         SimulatedPeer[] cutOff = members[..Math.Max(2, members.Length / 2)], others = members[cutOff.Length..];
         var records = new NothingComesBack(world, story.Findings);
         (string Key, SimulatedPeer Writer)[] keys =
@@ -47,7 +48,7 @@ internal static class CutOffScenario
                 bool deletes = story.Chance.Next(2) == 0;
                 world.Later(first, () => Change(story.Pick(others), key, deletes));
                 if (story.Chance.Next(4) == 0)
-                    world.Later(first + story.Between(60, 1500), () => records.Write(writer, key));     // cut off, and the last one all the same
+                    world.Later(first + story.Between(60, 1500), () => records.Write(writer, key));     // written in the partition, but still the latest write
                 world.Later(apart - TimeSpan.FromMinutes(2), () => Read(key));
             }
 
@@ -58,7 +59,7 @@ internal static class CutOffScenario
         DateTimeOffset healed = world.Now;
         records.ExpectAgreement(story, members, Agree);
         double agreed = (world.Now - healed).TotalSeconds;
-        story.Pass(TimeSpan.FromMinutes(10));       // every record is looked through once more
+        story.Pass(TimeSpan.FromMinutes(10));       // lets replication check every record once more
         records.ExpectAgreement(story, members, Agree);
         story.Calm();
         return story.Result(

@@ -3,11 +3,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Random pairs send direct messages: in peace with a few crashes, to legacy peers, to nobody, and while one frame in ten is lost.</summary>
+/// <summary>
+/// Scenario in which random pairs send direct messages in four phases: with a few crashes, to legacy peers, to unknown ids, and with 10% frame loss.
+/// </summary>
 internal static class DirectMessageScenario
 {
     private const double Promised = 0.999;
-    // A legacy peer loses its links now and then, and looks for others in its own time.
+    // A legacy peer occasionally loses its links and is slow to find new ones.
     private const double PromisedForeign = 0.95;
     private const double CrashShare = 0.03;
     private const double Loss = 0.1;
@@ -25,7 +27,7 @@ internal static class DirectMessageScenario
         SimulatedPeer[] ours = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => story.Peer("gaming", JoinWithin))];
         LegacyPeer[] tabs = [.. Enumerable.Range(0, Math.Max(2, arguments.Nodes / 50)).Select(_ => story.Tab("gaming", JoinWithin))];
         story.Pass(JoinWithin + Story.Settle);
-        // Who never said anything is found by a search; here everybody is known.
+        // Every peer broadcasts once, so that routes to it are known without a search.
         foreach (Participant peer in story.World.Everybody)
             story.World.Later(story.Some(JoinWithin), () => story.Ledger.Say(peer));
         story.Pass(JoinWithin + Slice);

@@ -5,16 +5,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Applications that write, change, delete and read documents, in the same names and of every space.</summary>
+/// <summary>Simulates applications that randomly write, update, delete and read documents with the same names, in every document space.</summary>
 internal sealed class DocumentEditors
 {
-    // So large that it travels in parts.
+    // Large enough to be transferred in parts.
     private const int LargeEvery = 40, LargeLength = 100_000;
 
     private static readonly string[] Labels = ["list/milk", "list/bread", "list/tea", "notes", "plan", "scores"];
     private static readonly DocumentSpace[] Spaces = [DocumentSpace.Private, DocumentSpace.Public, DocumentSpace.Shared, DocumentSpace.Frozen];
 
-    // What a call may be refused for: others were faster, a reader was never seen, the disk is full, parts are missing, an actor was made to throw.
+    // Expected errors: a concurrent change, an unknown reader, a full disk, missing parts, or an injected actor fault.
     private static readonly string[] Refusals =
     [
         MeshErrors.Conflict, MeshErrors.Frozen, MeshErrors.NotReadable, MeshErrors.NotFound, MeshErrors.NotEncrypted, MeshErrors.StoreFull,
@@ -26,15 +26,15 @@ internal sealed class DocumentEditors
     private readonly DateTimeOffset _end;
     private int _edits;
 
-    /// <param name="story">The world.</param>
-    /// <param name="checks">Hear of everything.</param>
-    /// <param name="end">From then on nobody does anything.</param>
+    /// <param name="story">The running scenario.</param>
+    /// <param name="checks">The checkers to notify of every operation.</param>
+    /// <param name="end">The time after which no operation starts.</param>
     public DocumentEditors(Story story, DocumentChecks checks, DateTimeOffset end) => (_story, _checks, _end) = (story, checks, end);
 
     /// <summary>Documents that were read.</summary>
     public int Reads { get; private set; }
 
-    /// <summary>How often an owner let somebody read a private document.</summary>
+    /// <summary>The number of times that an owner granted access to a private document.</summary>
     public int Grants { get; private set; }
 
     /// <summary>Calls that were refused.</summary>
@@ -42,7 +42,7 @@ internal sealed class DocumentEditors
 
     private SimulatedWorld World => _story.World;
 
-    /// <summary>Has the application of a peer do something. The peer may be disconnected, or away in the global network.</summary>
+    /// <summary>Starts a random operation at a peer. The peer may be disconnected, or away in the global network.</summary>
     public void Act(SimulatedPeer peer)
     {
         if (!peer.IsRunning)
@@ -84,7 +84,7 @@ internal sealed class DocumentEditors
         if (await peer.Mesh.Storage.GetAsync(name) is not { } document)
             return;
         _checks.Ledger.BeginDeletion(KeyOf(peer, document.Name));
-        // Meanwhile the peer may have got one of its own by that name.
+        // Meanwhile the peer may have created its own document with that name.
         if (await peer.Mesh.Storage.DeleteAsync(document.Name, new() { Space = document.Space }))
             _checks.Writes.AcknowledgeDeletion(peer, KeyOf(peer, document.Name), document.Version);
     }
@@ -105,7 +105,7 @@ internal sealed class DocumentEditors
         _checks.Counts.End(peer.Home, amount, isAdded: true);
     }
 
-    // Somebody else can read a private document for a while.
+    // Grants another peer access to a private document, and revokes it later.
     private async Task GrantAsync(SimulatedPeer peer, string label, string edit, PeerId reader)
     {
         await StoreAsync(peer, label, ValueFor(peer, DocumentSpace.Private, edit), new() { Space = DocumentSpace.Private });

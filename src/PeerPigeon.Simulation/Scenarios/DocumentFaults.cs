@@ -1,6 +1,6 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>What happens to members while they edit documents. All is whole again at the end.</summary>
+/// <summary>Injects faults while members edit documents, and heals all of them at the end.</summary>
 internal sealed class DocumentFaults
 {
     private readonly Story _story;
@@ -25,7 +25,9 @@ internal sealed class DocumentFaults
     /// <summary>How often each kind happened.</summary>
     public IEnumerable<(string Name, double Value)> Totals => _kinds.Select((kind, index) => (kind.Name, (double)_totals[index]));
 
-    /// <summary>Each kind three times; and some are away nearly all the time, one of them without its process.</summary>
+    /// <summary>
+    /// Schedules each kind of fault three times. Some peers are also absent for nearly the whole run, either disconnected or crashed.
+    /// </summary>
     public void Schedule(DateTimeOffset end)
     {
         double seconds = (end - _story.World.Now).TotalSeconds;
@@ -39,7 +41,7 @@ internal sealed class DocumentFaults
             });
         }
 
-        // Who is left in the shop falls back to the global network.
+        // The remaining member of the "shop" network falls back to the global network.
         _story.World.Later(_story.Between(20, 40), () =>
         {
             _team[0].Crash();
@@ -54,7 +56,7 @@ internal sealed class DocumentFaults
         });
     }
 
-    /// <summary>Everybody is back, and everybody reaches everybody.</summary>
+    /// <summary>Heals all faults and reconnects all peers.</summary>
     public void End()
     {
         _story.World.Loss = 0;
@@ -89,7 +91,7 @@ internal sealed class DocumentFaults
     private void Partition(TimeSpan length) =>
         Cut(_story.World.Partition([.. _story.World.Everybody.Where(_ => _story.Chance.Next(2) == 0)]), length);
 
-    // From home alone, so it finds others in the global network.
+    // Partitions the peer from its home network only, so it can still link in the global network.
     private void CutOff(TimeSpan length)
     {
         SimulatedPeer peer = Other();

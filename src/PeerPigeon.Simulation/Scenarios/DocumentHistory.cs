@@ -6,8 +6,9 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// A random history of four members of a private network, which is compared with <see cref="DocumentModel"/> after every step. They work offline
-/// and in changing groups, with clocks that are off by hours; they restart, lose their disks, are restored from backups, and rotate their key.
+/// A model-based test: four members of a private network perform random operations, and are compared with <see cref="DocumentModel"/> after every
+/// step. They work offline and in changing groups, with clocks that are off by hours; they restart, lose their disks, are restored from backups, and
+/// rotate their key.
 /// </summary>
 internal sealed class DocumentHistory
 {
@@ -137,7 +138,7 @@ internal sealed class DocumentHistory
         _log[^1] += $" {string.Join(' ', operations)}";
     }
 
-    // Only these are connected from now on.
+    // Connects the given members and disconnects all others.
     private void Meet(Member[] group)
     {
         foreach (Member member in _members.Except(group))
@@ -150,7 +151,7 @@ internal sealed class DocumentHistory
         Spread();
     }
 
-    // Those that are connected come to know the same.
+    // Waits until the connected members have synchronized.
     private void Spread()
     {
         _story.Pass(Second);
@@ -173,7 +174,7 @@ internal sealed class DocumentHistory
         member.IsTimely &= member.Peer.ClockSkew == TimeSpan.Zero;
     }
 
-    // It comes back offline, so that it writes before it compares.
+    // The member restarts offline, so that it can write before it synchronizes.
     private static void Restart(Member member, (Action Restore, ImmutableHashSet<Operation> Known)? disk = null)
     {
         member.Peer.Crash();
@@ -191,7 +192,7 @@ internal sealed class DocumentHistory
         Restart(member, (member.Peer.Disk.Clear, []));
     }
 
-    // As docs/networks.md has it: a new key for all, each re-encrypts, and the old key goes.
+    // Follows docs/networks.md: all members get a new key, each re-encrypts, and the old key is removed.
     private void Rotate()
     {
         Give(_key.Rotate(_story.World.Now, Chance));
@@ -280,10 +281,10 @@ internal sealed class DocumentHistory
 
         public (Action Restore, ImmutableHashSet<Operation> Known)? Backup { get; set; }
 
-        /// <summary>Whether this run of it has met another member.</summary>
+        /// <summary>Whether it has synchronized with another member since it last started.</summary>
         public bool HasCompared { get; set; }
 
-        /// <summary>Whether its clock has been right during this run.</summary>
+        /// <summary>Whether its clock has been correct since it last started.</summary>
         public bool IsTimely { get; set; } = true;
     }
 }

@@ -6,8 +6,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A member with a key of its own that spreads documents which nobody may write, and old versions of true ones.</summary>
-/// <remarks>It floods them, sends them to members that did not ask, and has them on its disk, from where its peer hands them to others.</remarks>
+/// <summary>A simulated malicious member with its own key, which spreads forged document entries and replays old versions of genuine ones.</summary>
+/// <remarks>
+/// It floods them, sends them unsolicited to single members, and plants them on its disk, from where its peer offers them to others.
+/// </remarks>
 internal sealed class DocumentLiar
 {
     private const string Label = "list/milk";
@@ -28,8 +30,8 @@ internal sealed class DocumentLiar
     /// <summary>Entries that it offered.</summary>
     public int Offered { get; private set; }
 
-    /// <summary>Offers something to everybody, or to one member.</summary>
-    /// <param name="members">Whose documents it is after.</param>
+    /// <summary>Sends one forged or replayed entry to all members or to one.</summary>
+    /// <param name="members">The members whose documents it targets.</param>
     public void Offer(IReadOnlyList<SimulatedPeer> members)
     {
         if (!_peer.IsUp)
@@ -43,7 +45,7 @@ internal sealed class DocumentLiar
             _peer.Tell(_peer.Home, new NetworkRouterProtocol.SendRouted(victim.Id, Subtypes.Dht, new RecordMessage.Documents(said).Encode()));
     }
 
-    /// <summary>Comes back with lies on its disk: its peer takes them for what it has checked, and offers them whenever it compares.</summary>
+    /// <summary>Restarts with forged entries on its disk. Its peer treats them as verified, and offers them whenever it synchronizes.</summary>
     public void ComeBackWithLies(IReadOnlyList<SimulatedPeer> members)
     {
         _peer.Crash();
@@ -79,7 +81,7 @@ internal sealed class DocumentLiar
             7 => Forbidden("the network is another", DocumentEntry.Create(DhtKey.Plain(NetworkName.Parse("elsewhere"), Label), value, _key.Id, now)),
             8 => Forbidden("the owner did not sign it", DocumentEntry.Create(owned, value, owner, now), signature: null),
             9 => RawJson.FromString("garbage"),
-            10 => DocumentEntry.Create(shared, value, owner, now, life: now).Encode(),      // everybody may write it, and say that it had many lives
+            10 => DocumentEntry.Create(shared, value, owner, now, life: now).Encode(),      // any peer may write a shared document, even with a huge life number
             11 => Old(shared)?.Encode() ?? value,
             12 => Old(owned)?.Encode() ?? value,
             _ => Old(owned) is { } old ? old.With(old.Signature, causality: null).Encode() : value,

@@ -2,12 +2,12 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>One fall and one return, each under another sun.</summary>
+/// <summary>Scenarios that exercise a fallback to the global network and the return home, each under different conditions.</summary>
 internal static class FallbackScenarios
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    /// <summary>The other one of each pair goes, by crash or by goodbye, and comes back.</summary>
+    /// <summary>One peer of each pair crashes or leaves, and later comes back.</summary>
     public static ScenarioResult Fallback(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
@@ -41,7 +41,7 @@ internal static class FallbackScenarios
     }
 
     /// <summary>
-    /// The other one comes back after the fall was decided and before anybody in the global network is reached: the fall is called off.
+    /// The partner returns after the fallback was decided but before a link in the global network opens, so the fallback is cancelled.
     /// </summary>
     public static ScenarioResult CalledOff(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -64,7 +64,7 @@ internal static class FallbackScenarios
         return story.Result();
     }
 
-    /// <summary>The other one is there, and no link to it can be opened: it counts as nobody.</summary>
+    /// <summary>The partner is present at the hub but no link to it can be opened, so it does not count as a member.</summary>
     public static ScenarioResult Unreachable(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
@@ -91,7 +91,9 @@ internal static class FallbackScenarios
         return story.Result();
     }
 
-    /// <summary>In the global network fallback is forbidden: every link there ends at once; allowed again, it is entered again.</summary>
+    /// <summary>
+    /// Fallback is disallowed while peers are in the global network, which closes their links there. Once it is allowed, they fall back again.
+    /// </summary>
     public static ScenarioResult Disallow(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
@@ -121,7 +123,9 @@ internal static class FallbackScenarios
         return story.Result();
     }
 
-    /// <summary>Strict peers are alone for more than a minute beside others who fall back; nothing of them is seen in the global network.</summary>
+    /// <summary>
+    /// Strict peers are alone for more than a minute while other peers fall back. No trace of them may appear in the global network.
+    /// </summary>
     public static ScenarioResult Strict(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);

@@ -1,11 +1,13 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>Faults of one kind, and what is left of a network after them.</summary>
+/// <summary>Scenarios that each inject one kind of fault and check that the networks recover.</summary>
 internal static class FaultScenarios
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    /// <summary>The other one of each pair comes and goes for five minutes; damping keeps who is left from following every beat.</summary>
+    /// <summary>
+    /// One peer of each pair leaves and rejoins for five minutes. Flap damping keeps its partner from switching networks every time.
+    /// </summary>
     public static ScenarioResult Flapping(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
@@ -23,7 +25,8 @@ internal static class FaultScenarios
     }
 
     /// <summary>
-    /// The hub dies and comes back with another epoch, twice; networks outlive it, and nobody takes a young hub's silence for an empty home.
+    /// The hub crashes repeatedly and restarts with a new epoch. Networks survive, and no peer mistakes a freshly started hub's low counts for an
+    /// empty home.
     /// </summary>
     public static ScenarioResult HubRestart(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -47,7 +50,7 @@ internal static class FaultScenarios
             story.Talk(TimeSpan.FromSeconds(75), [.. team, .. pairs.Stayers]);
         }
 
-        // While the hub is gone nobody's home is known to be empty, and the delay stands still.
+        // While the hub is down, no home is known to be empty, so the fallback delay is paused.
         foreach (SimulatedPeer goer in pairs.Goers)
             goer.Leave();
         story.Talk(story.Between(2, 6), pairs.Stayers);
@@ -66,7 +69,7 @@ internal static class FaultScenarios
         return story.Result();
     }
 
-    /// <summary>Two islands, then one that can only be heard, then none: a network becomes one piece again, and pairs come home.</summary>
+    /// <summary>A two-way partition, then a one-way partition. After they heal, each network reconnects and the pairs return home.</summary>
     public static ScenarioResult Partition(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
@@ -94,7 +97,10 @@ internal static class FaultScenarios
         return story.Result();
     }
 
-    /// <summary>On a legacy hub, beside legacy peers: goodbye, close, wait, and come anew; who fell back is known by sightings alone.</summary>
+    /// <summary>
+    /// Fallback on a legacy hub with legacy peers. A switch is a goodbye, a close, a wait and a reconnect, and peers that fell back find each other
+    /// only through sightings.
+    /// </summary>
     public static ScenarioResult LegacyHub(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var story = new Story(arguments, trace);
@@ -115,7 +121,7 @@ internal static class FaultScenarios
         story.ExpectAway(pairs, patience, speakers, both: true);
         story.Talk(TimeSpan.FromSeconds(10), speakers);
         cuts.ForEach(cut => cut.Dispose());
-        // Who fell back announced itself before the other could be reached; the next to come is sighted.
+        // Both peers announced themselves while they could not reach each other. A new announcement produces a sighting.
         foreach (SimulatedPeer goer in pairs.Goers)
         {
             goer.Crash();

@@ -2,12 +2,14 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Who comes back under another id, while the hub still holds the session of the old one, is not company for itself.</summary>
+/// <summary>
+/// Scenario in which a peer restarts under a new id while the hub still holds its old session. It must not count that session as a member.
+/// </summary>
 internal static class FormerIdScenario
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
-    // The hub gives a vanished session up after three keep-alives of 30 s.
+    // The hub drops a vanished session after three keep-alives of 30 s.
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(60);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
@@ -24,8 +26,8 @@ internal static class FormerIdScenario
             stayer.Crash(noticed: false);
         SimulatedPeer[] renamed = [
             .. pairs.Stayers.Select(stayer => story.Peer(stayer.Home.Value[Wire.NetworkPrefix.Length..], TimeSpan.FromSeconds(2), former: stayer))];
-        // The decision counts, not the first link in the global network: the old sessions are
-        // introduced there too, and whoever offers to one waits in vain.
+        // Wait for the decision, not for the first link in the global network: the old sessions are introduced there too, and offers to them time
+        // out.
         bool left = story.PassUntil(() => renamed.All(peer => peer.Phase == FallbackPhase.Fallback), TimeSpan.FromSeconds(20), renamed);
         story.Expect(nameof(FallbackEntered), left, "somebody stays at home with nobody but its own former id");
         story.PassUntil(() => renamed.All(peer => peer.Mesh.IsUsingGlobalFallback), Patience, renamed);

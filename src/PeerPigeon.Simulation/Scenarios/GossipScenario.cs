@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What is said reaches everybody, by as few copies and hops as promised; also when frames are lost and peers die.</summary>
+/// <summary>
+/// Scenario that checks that broadcasts reach all members within the limits on copies and hops, and despite frame loss and crashes.
+/// </summary>
 internal static class GossipScenario
 {
     private const double CopiesAtMost = 1.3;
@@ -16,7 +18,7 @@ internal static class GossipScenario
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Arrive = TimeSpan.FromSeconds(3);
 
-    // A dead neighbour is noticed after 15 s; then links are found anew, and what was missed is asked for.
+    // A dead neighbour is detected after 15 s. Then new links are opened and missed frames are requested.
     private static readonly TimeSpan Repair = TimeSpan.FromSeconds(75);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>

@@ -1,7 +1,9 @@
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Members come in a burst, one by one, are cut in two halves, crash, vanish and leave; in the end everybody knows who is here.</summary>
+/// <summary>
+/// Scenario in which members join in a burst and singly, are partitioned, crash, vanish and leave. In the end all member lists must be correct.
+/// </summary>
 internal static class MembersScenario
 {
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(10);
@@ -27,7 +29,7 @@ internal static class MembersScenario
         story.Pass(Settled);
         story.Members.CheckViews(Settled);
 
-        // Somebody whose links were all lost before it crashed is missed by nobody; its lease ends.
+        // If a peer lost all its links before it crashed, no neighbour notices. It is removed when its lease expires.
         Leave(story, all, arguments.Nodes / 3);
         story.Pass(story.Members.LongestMourning);
         story.Members.CheckViews(story.Members.LongestMourning);
@@ -58,7 +60,7 @@ internal static class MembersScenario
         }
     }
 
-    /// <summary>What arrives about members, envelopes included.</summary>
+    /// <summary>Counts the bytes of received membership frames, including their envelopes.</summary>
     private sealed class MemberBytes : WorldObserver
     {
         private DateTimeOffset _since;

@@ -3,7 +3,9 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Two halves are apart for an hour and both write, also the same keys; together again, all read the same.</summary>
+/// <summary>
+/// Scenario in which two halves of a network are partitioned for an hour and write the same DHT keys. After healing, all must read the same.
+/// </summary>
 internal static class MergeScenario
 {
     private const int Shared = 20;
@@ -56,7 +58,7 @@ internal static class MergeScenario
             ("replicated", members.Sum(peer => peer.Counters.Dht.Replicated)));
     }
 
-    // The winner is the last write of all; what some member reads otherwise differs.
+    // Returns the keys for which some member reads anything other than the latest write.
     private static List<string> Differing(Story story, RecordLedger ledger, SimulatedPeer[] members)
     {
         var wrong = new SortedSet<string>(StringComparer.Ordinal);

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>A network forms, holds together and gossips, while another one beside it notices nothing.</summary>
+/// <summary>Scenario in which a network forms, stays connected and gossips, while a second network on the same hub sees none of it.</summary>
 internal static class MeshScenario
 {
     private const int Bystanders = 3;

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Small home networks of two, and residents of the global network beside them: where falling and coming home happens.</summary>
+/// <summary>
+/// The peers of a fallback scenario: home networks of two peers each, one that stays and one that leaves, plus residents of the global network.
+/// </summary>
 internal sealed class Pairs
 {
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(5);

@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// A private network whose key changes while members come and go, among strangers who know its name, the name that hubs see, or an old key.
+/// Scenario in which a private network rotates its key while members restart, and outsiders try to join with its name, its wire name or an old key.
 /// </summary>
 internal static class PrivateScenario
 {
@@ -43,13 +43,13 @@ internal static class PrivateScenario
         story.Talk(ChangeWithin, members);
         Speak(story, members, "first");
 
-        // Everybody gets the new key while the old one is still used.
+        // All members get the new key while the old one is still in use.
         NetworkKey second = first.Rotate(story.World.Now + ChangeWithin + Answer, story.Chance);
         Change(story, members, second);
         story.Talk(2 * ChangeWithin, members);
         Speak(story, members, "second");
 
-        // One did not, and is out with the old key.
+        // One member is left with only the old key and is locked out.
         SimulatedPeer former = members[^1];
         members = members[..^1];
         readers.Exclude(former);

@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A member that sends others records which nobody may write; its frames themselves are in order.</summary>
+/// <summary>Has random members send invalid DHT records (forged, stale, future-dated or of another network) in otherwise valid frames.</summary>
 internal sealed class RecordLiar(Story story, RecordLedger ledger)
 {
     private readonly IPeerKey _stranger = story.World.NewKey();
@@ -15,7 +15,7 @@ internal sealed class RecordLiar(Story story, RecordLedger ledger)
     /// <summary>Records offered, each to several members.</summary>
     public int Offered { get; private set; }
 
-    /// <summary>Offers one more, of one kind after another.</summary>
+    /// <summary>Sends one invalid record, cycling through the kinds.</summary>
     public void Offer()
     {
         KeptRecord target = story.Pick(ledger.All);
@@ -37,7 +37,7 @@ internal sealed class RecordLiar(Story story, RecordLedger ledger)
         Send(record, network);
     }
 
-    /// <summary>At the end: it was heard, and refused.</summary>
+    /// <summary>Checks, at the end of the run, that members received and refused each kind.</summary>
     public void Check()
     {
         foreach (RecordVerdict verdict in (ReadOnlySpan<RecordVerdict>)[
@@ -57,12 +57,12 @@ internal sealed class RecordLiar(Story story, RecordLedger ledger)
         Offered++;
         SimulatedPeer liar = story.Pick(up);
         RingPosition position = record.Key.Position;
-        // The key says the network already; the checker of leaks takes every frame that names one for a frame of it.
+        // The key already names the network. The field is removed because the leak checker would take it for the network of the frame.
         byte[] text = System.Text.Encoding.UTF8.GetBytes(
             record.Encode().ToString().Replace("\"networkName\":\"elsewhere\",", "", StringComparison.Ordinal));
         if (!RawJson.TryParse(text, ProtocolLimits.Default, out RawJson json, out Rejection fault))
             throw new InvalidOperationException($"what the liar says is no JSON: {fault.Detail}");
-        // Those who will be asked for it, as far as anybody can know who looks on from outside.
+        // The likely owners of the key, which readers will query.
         foreach (SimulatedPeer owner in up.Where(peer => peer != liar)
             .OrderBy(peer => RingPosition.OfPeer(peer.Id), Comparer<RingPosition>.Create(position.Nearer))
             .Take(4))

@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Records are written and read while a fifth of the members comes and goes each hour, and a liar offers what nobody may write.</summary>
+/// <summary>Scenario in which DHT records are written and read under a churn of 20% per hour, while some members send invalid records.</summary>
 internal static class RecordScenario
 {
     private const int Crowd = 1000;
@@ -71,7 +71,7 @@ internal static class RecordScenario
 
     private static long Sum(SimulatedPeer[] members, Func<DhtCounters, long> count) => members.Sum(peer => count(peer.Counters.Dht));
 
-    // Every other one says goodbye, the others are killed and lose what they held. All come back, knowing nothing.
+    // Half of the peers leave gracefully; the others crash and lose their records. All of them rejoin later.
     private static void ComeAndGo(Story story, SimulatedPeer[] members)
     {
         SimulatedPeer goer = story.Pick(members);
@@ -112,7 +112,7 @@ internal static class RecordScenario
             ledger.Read(record, reader);
     }
 
-    // Who has just come has no link yet, and so no way to anybody.
+    // A peer that has just joined has no link yet, and so no routes.
     internal static bool IsSettled(Story story, SimulatedPeer peer) =>
         peer.IsUp && peer.HasLink(peer.Home) && story.World.Now - peer.LastChange > TimeSpan.FromSeconds(5);
 }

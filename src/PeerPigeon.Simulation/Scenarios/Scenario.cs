@@ -2,29 +2,29 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What a run is asked for.</summary>
+/// <summary>The parameters of a scenario run.</summary>
 /// <param name="Nodes">Peers in the network under test.</param>
-/// <param name="Seed">Everything follows from it.</param>
+/// <param name="Seed">Determines all random choices.</param>
 /// <param name="MaxPeers">Links that a peer keeps at most.</param>
-/// <param name="Plan">Of a scenario that plays several plans, the one to play; null: all.</param>
+/// <param name="Plan">For a scenario with several plans, the one to run; null runs all.</param>
 public sealed record ScenarioArguments(int Nodes, ulong Seed, int MaxPeers = 3, string? Plan = null)
 {
-    /// <summary>Threads that the peers of a crowd may take, 1 or more. The outcome does not depend on it.</summary>
+    /// <summary>The number of threads for a sharded run, at least 1. The outcome does not depend on it.</summary>
     public int Threads { get; init; } = 1;
 
-    /// <summary>Hears how much virtual time has passed since it last heard, on the thread that plays.</summary>
+    /// <summary>Progress callback. It is called on the scenario's thread with the virtual time elapsed since the previous call.</summary>
     public Action<TimeSpan>? Passed { get; init; }
 }
 
-/// <summary>What came of a run.</summary>
-/// <param name="Violations">Promises that did not hold, with the virtual time at which that was seen.</param>
+/// <summary>The result of a scenario run.</summary>
+/// <param name="Violations">The violated invariants, each with the virtual time of its detection.</param>
 /// <param name="Messages">Messages delivered to applications.</param>
 /// <param name="SimulatedSeconds">Virtual time that passed.</param>
 /// <param name="Steps">Messages processed by actors, and other work items.</param>
 /// <param name="Digest">SHA-256 of the trace.</param>
 /// <param name="Measures">What the scenario measures, by name.</param>
-/// <param name="Fallbacks">How often the global network became somebody's active one in place of home.</param>
-/// <param name="Returns">How often somebody came home from there.</param>
+/// <param name="Fallbacks">How often a peer switched from its home network to the global network.</param>
+/// <param name="Returns">How often a peer switched back.</param>
 /// <param name="Before">The last lines of the trace before the first violation; none if there is none.</param>
 public sealed record ScenarioResult(
     ImmutableArray<(Violation Violation, DateTimeOffset At)> Violations,
@@ -37,14 +37,14 @@ public sealed record ScenarioResult(
     long Returns,
     ImmutableArray<string> Before);
 
-/// <summary>A story with promises.</summary>
-/// <param name="Name">What the command line calls it.</param>
-/// <param name="Summary">What it shows, in one line.</param>
-/// <param name="DefaultNodes">Peers if nobody says how many.</param>
-/// <param name="Run">Plays it.</param>
+/// <summary>A named simulation that runs a script and checks invariants.</summary>
+/// <param name="Name">Its name on the command line.</param>
+/// <param name="Summary">A one-line description.</param>
+/// <param name="DefaultNodes">The default number of peers.</param>
+/// <param name="Run">Runs the scenario.</param>
 public sealed record Scenario(string Name, string Summary, int DefaultNodes, Func<ScenarioArguments, SimulationTrace, ScenarioResult> Run)
 {
-    /// <summary>The plans that it plays, each in a world of its own; none: it has one story.</summary>
+    /// <summary>The names of its variants, each of which runs in a separate world; empty if it has none.</summary>
     public ImmutableArray<string> Plans { get; init; } = [];
 
     /// <summary>Every scenario.</summary>

@@ -1,5 +1,6 @@
 namespace PeerPigeon.Simulation;
 
+/// <summary>Combines the results of scenarios that run several worlds.</summary>
 internal static class ScenarioResults
 {
     /// <summary>Sums up the results of several worlds that wrote to one trace, in the order in which they were played.</summary>

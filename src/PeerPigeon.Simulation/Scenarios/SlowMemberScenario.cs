@@ -3,7 +3,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Two members broadcast more than the lines or the readers of some others can take.</summary>
+/// <summary>Scenario in which two members broadcast faster than the bandwidth or the read rate of some other members allows.</summary>
 internal static class SlowMemberScenario
 {
     private const int Padding = 1_000;
@@ -87,7 +87,7 @@ internal static class SlowMemberScenario
     {
         public string Settings { get; init; } = "";
 
-        /// <summary>Whether slow members may miss broadcasts, as long as they are told.</summary>
+        /// <summary>Whether slow members may miss broadcasts, provided that they are notified.</summary>
         public bool MayLose { get; init; }
     }
 }

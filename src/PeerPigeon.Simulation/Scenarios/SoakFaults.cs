@@ -3,10 +3,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Every kind of fault at some time, several of them at once, and all over at the end.</summary>
+/// <summary>Injects every kind of fault at random, overlapping times during a soak run, and heals all of them at the end.</summary>
 internal sealed class SoakFaults
 {
-    // Below the actor of a mesh, which is the first. A digit for # picks some of the neighbours.
+    // Actor paths relative to the mesh actor. # is replaced by a random hex digit, which selects some of the neighbours.
     private static readonly string[] Parts =
     [
         "", "/signaling", "/fallback", "/global-router", "/networks", "/networks/*", "/networks/*/router", "/networks/*/members", "/networks/*/dht",
@@ -45,7 +45,7 @@ internal sealed class SoakFaults
     public void Schedule(DateTimeOffset end)
     {
         _end = end;
-        // Each kind once, then by chance; and the pairs part and meet twice, whatever else happens.
+        // Each kind once, plus some at random. In addition, one peer of each pair leaves and rejoins twice.
         foreach (int kind in _kinds.Select((_, index) => index).Concat(
             Enumerable.Range(0, _kinds.Length / 2).Select(_ => _story.Chance.Next(_kinds.Length))))
             World.Later(_story.Between(1, (end - World.Now).TotalSeconds - 45), () => Strike(kind));
@@ -62,7 +62,7 @@ internal sealed class SoakFaults
         }
     }
 
-    /// <summary>Everything is whole again and everybody comes back.</summary>
+    /// <summary>Heals all faults and reconnects all peers.</summary>
     public void End()
     {
         _isOver = true;

@@ -5,14 +5,14 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Records in the midst of every fault: the team writes, deletes and reads the same keys, and
-/// now and then a writer is cut off while its record is renewed.
+/// The DHT workload of a soak run: the "team" network writes, deletes and reads the same keys, and occasionally a writer is partitioned while its
+/// record is republished.
 /// </summary>
 internal sealed class SoakRecords
 {
     private const int Keys = 6;
 
-    // Two changes of a key are so far apart that everybody agrees which was the later one.
+    // Changes of one key are far enough apart for all peers to agree on their order.
     private static readonly TimeSpan Turn = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Agree = TimeSpan.FromMinutes(5);
 
@@ -28,10 +28,10 @@ internal sealed class SoakRecords
         _records = new(story.World, story.Findings);
     }
 
-    /// <summary>Records are renewed within minutes, not hours, so that it happens in a soak.</summary>
+    /// <summary>Shortens the republish interval, so that republishing happens during a soak run.</summary>
     public static Config Settings { get; } = HoconConfig.Parse("peerpigeon.dht.replication { republish = 40 s, check-interval = 10 s }");
 
-    /// <summary>How often a writer was cut off alone.</summary>
+    /// <summary>How often a single writer was partitioned.</summary>
     public int CutOff { get; private set; }
 
     public void Schedule(DateTimeOffset end)
@@ -47,7 +47,7 @@ internal sealed class SoakRecords
             _story.World.Later(TimeSpan.FromSeconds(at + (_story.Chance.NextDouble() * 20)), CutOffWriter);
     }
 
-    /// <summary>All are together again: nothing old is read any more, and all read the same.</summary>
+    /// <summary>Checks, after all faults have healed, that no read is stale and that all peers read the same.</summary>
     public void End()
     {
         _records.IsTogether = true;
@@ -59,7 +59,7 @@ internal sealed class SoakRecords
     {
         if (_story.World.Now >= _end)
             return;
-        // By a clock that is wrong a write may be older than what it follows.
+        // With a skewed clock, a write could get an older timestamp than the previous one.
         SimulatedPeer[] writers = [.. _cast.Team.Where(peer => RecordScenario.IsSettled(_story, peer) && peer.ClockSkew == TimeSpan.Zero)];
         if (writers.Length > 0)
         {

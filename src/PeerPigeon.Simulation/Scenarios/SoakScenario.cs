@@ -2,13 +2,15 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Everything at once: homes that empty and fill, strict loners, two kinds of hubs, legacy peers, and every kind of fault.</summary>
+/// <summary>
+/// Scenario that combines everything: fallbacks and returns, strict peers, native and legacy hubs, legacy peers, and every kind of fault.
+/// </summary>
 internal static class SoakScenario
 {
     private static readonly TimeSpan Least = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Faults = TimeSpan.FromSeconds(400);
 
-    /// <summary>One seed in so many has records and writers that are cut off: they cost as much as all the rest.</summary>
+    /// <summary>Only one seed in this many runs the DHT workload, because it costs as much as all the rest.</summary>
     private const int RecordsEvery = 8;
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
@@ -24,7 +26,7 @@ internal static class SoakScenario
         faults.End();
         story.Calm();
 
-        // Whoever was kept apart is left out for minutes; so long the way home may take.
+        // A peer that was unreachable is ignored for minutes, so the return home may take that long.
         TimeSpan home = FallbackReturned.UnreachableMemory + TimeSpan.FromMinutes(3);
         story.Expect(
             nameof(FallbackReturned),
@@ -41,7 +43,7 @@ internal static class SoakScenario
     }
 }
 
-/// <summary>Who takes part in a soak.</summary>
+/// <summary>Creates and holds the peers and the legacy hub of a soak run.</summary>
 internal sealed class SoakCast
 {
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(10);

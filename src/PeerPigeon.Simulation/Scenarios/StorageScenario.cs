@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Members of three networks edit documents in the same names, while they come and go, crash, are cut off and fall back, and a liar offers what
-/// nobody may write. In the end all have the same, and nothing is lost. A <see cref="DocumentHistory"/> follows.
+/// Scenario in which members of three networks edit documents with the same names under churn, crashes, partitions and fallbacks, while a malicious
+/// member sends forged entries. In the end all replicas must agree and no write may be lost. A <see cref="DocumentHistory"/> runs afterwards.
 /// </summary>
 internal static class StorageScenario
 {
@@ -61,7 +61,7 @@ internal static class StorageScenario
     }
 }
 
-/// <summary>Everything that is watched of documents.</summary>
+/// <summary>Creates and registers all document checkers.</summary>
 internal sealed class DocumentChecks
 {
     public DocumentChecks(Story story)

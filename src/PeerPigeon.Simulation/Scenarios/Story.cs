@@ -5,14 +5,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A world with every checker in it, and the words to tell what happens there.</summary>
+/// <summary>The context of a running scenario: a world with the standard checkers, and helpers to add peers, advance time and assert.</summary>
 internal sealed class Story : IDisposable
 {
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
     private const int Crowd = 300;
     private static readonly TimeSpan Deliver = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long after the last fault, and after somebody left it, every network is one piece.</summary>
+    /// <summary>Time within which a network must be connected again after the last fault or departure.</summary>
     public static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
 
     private readonly ScenarioArguments _arguments;
@@ -55,17 +55,17 @@ internal sealed class Story : IDisposable
 
     public MessageLedger Ledger { get; }
 
-    /// <summary>Who was closed for misbehaviour.</summary>
+    /// <summary>Counts the links that were closed for misbehaviour.</summary>
     public HonestNotRefused Refused { get; }
 
     public MembersTruthful Members { get; }
 
     public FallbackRules Rules { get; }
 
-    /// <summary>Probability that somebody speaks in a second in which people talk.</summary>
+    /// <summary>Probability of a broadcast in each step of background traffic.</summary>
     public double Pace { get; init; } = 1;
 
-    // In a crowd the checkers look less often; what passes on the wire they see all the same.
+    // In large worlds the checkers sample less often. They still see every frame.
     private TimeSpan Look => World.Everybody.Count < Crowd ? Slice : 5 * Slice;
 
     public Random Chance => World.Chance;
@@ -78,7 +78,7 @@ internal sealed class Story : IDisposable
 
     public long Returns => _returned.Returns;
 
-    /// <summary>A peer of the global network, or of one that is named after <see cref="Wire.NetworkPrefix"/>; it joins within some time.</summary>
+    /// <summary>Adds a peer that joins after a random delay. Network names other than global get <see cref="Wire.NetworkPrefix"/>.</summary>
     public SimulatedPeer Peer(string network, TimeSpan within, SimulatedHub? hub = null, bool strict = false, SimulatedPeer? former = null) =>
         World.Add(
         new MeshOptions
@@ -93,7 +93,7 @@ internal sealed class Story : IDisposable
         hub,
         former);
 
-    /// <summary>A legacy peer.</summary>
+    /// <summary>Adds a legacy peer that joins after a random delay.</summary>
     public LegacyPeer Tab(string network, TimeSpan within, SimulatedHub? hub = null) =>
         World.AddLegacyPeer(NetworkName.Parse(Name(network)), Some(within), hub);
 
@@ -102,14 +102,14 @@ internal sealed class Story : IDisposable
             ? network
             : Wire.NetworkPrefix + network;
 
-    /// <summary>Some time up to <paramref name="most"/>.</summary>
+    /// <summary>A random duration of up to <paramref name="most"/>.</summary>
     public TimeSpan Some(TimeSpan most) => TimeSpan.FromMilliseconds(Chance.Next((int)most.TotalMilliseconds + 1));
 
     public TimeSpan Between(double least, double most) => TimeSpan.FromMilliseconds(Chance.Next((int)(least * 1000), (int)(most * 1000) + 1));
 
     public T Pick<T>(IReadOnlyList<T> among) => among[Chance.Next(among.Count)];
 
-    /// <summary>Lets time pass while everything is watched.</summary>
+    /// <summary>Advances time, letting the checkers sample at regular intervals.</summary>
     public void Pass(TimeSpan time)
     {
         DateTimeOffset end = World.Now + time;
@@ -123,7 +123,7 @@ internal sealed class Story : IDisposable
         }
     }
 
-    /// <summary>Lets time pass until something is so, while somebody says something now and then.</summary>
+    /// <summary>Advances time until a condition holds, optionally with background broadcasts; false on timeout.</summary>
     public bool PassUntil(Func<bool> condition, TimeSpan within, IReadOnlyList<Participant>? speakers = null)
     {
         DateTimeOffset end = World.Now + within;
@@ -139,7 +139,7 @@ internal sealed class Story : IDisposable
         return true;
     }
 
-    /// <summary>Lets time pass while somebody says something now and then.</summary>
+    /// <summary>Advances time while random senders broadcast.</summary>
     public void Talk(TimeSpan time, IReadOnlyList<Participant> speakers)
     {
         DateTimeOffset end = World.Now + time;
@@ -153,35 +153,35 @@ internal sealed class Story : IDisposable
             Ledger.Say(speaker, carry: Chance.Next(3) == 0);
     }
 
-    /// <summary>Notes that something did not come about.</summary>
+    /// <summary>Reports a violation unless the condition holds.</summary>
     public void Expect(string checker, bool holds, string detail)
     {
         if (!holds)
             Findings.Add(checker, detail, detail);
     }
 
-    /// <summary>Lets time pass until everybody who is alone is in the global network; notes it if not in time.</summary>
+    /// <summary>Advances time until every peer that is alone has fallen back, and reports a violation on timeout.</summary>
     public void ExpectAway(Pairs pairs, TimeSpan within, IReadOnlyList<Participant> speakers, bool both = false)
     {
         bool away = PassUntil(() => pairs.AllAway && (!both || pairs.Goers.All(goer => goer.Mesh.IsUsingGlobalFallback)), within, speakers);
         Expect(nameof(FallbackEntered), away, $"not everybody who is alone is in the global network {within.TotalSeconds} s later");
     }
 
-    /// <summary>Lets time pass until everybody is home and linked there; notes it if not in time.</summary>
+    /// <summary>Advances time until every peer of the pairs is home and has a link there, and reports a violation on timeout.</summary>
     public void ExpectHome(Pairs pairs, TimeSpan within, IReadOnlyList<Participant> speakers)
     {
         bool home = PassUntil(() => pairs.AllHome, within, speakers);
         Expect(nameof(FallbackReturned), home, $"not everybody is home {within.TotalSeconds} s after home had somebody again");
     }
 
-    /// <summary>Notes it unless there were so many completed falls and returns: a story in which nothing happens proves nothing.</summary>
+    /// <summary>Requires a minimum number of completed fallbacks and returns, so that a scenario cannot pass vacuously.</summary>
     public void ExpectTravel(int least)
     {
         Expect("Totals", Falls >= least, $"{Falls} completed fallbacks are fewer than {least}");
         Expect("Totals", Returns >= least, $"{Returns} completed returns are fewer than {least}");
     }
 
-    /// <summary>No fault any more: in time every network is one piece, and what is said reaches everybody once.</summary>
+    /// <summary>Checks recovery after the last fault: every network becomes connected, and broadcasts reach every member exactly once.</summary>
     public void Calm()
     {
         Pass(Settle);

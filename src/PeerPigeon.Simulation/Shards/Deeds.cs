@@ -3,8 +3,8 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>What one side did for the other, in the order of time: the one thread adds and hands over, the other one takes.</summary>
-/// <remarks>Whole lists change hands, so each deed is written once and read once.</remarks>
+/// <summary>A time-ordered, single-producer, single-consumer queue of events between a shard and the world.</summary>
+/// <remarks>Events are handed over in whole lists, so each one is written once and read once.</remarks>
 internal sealed class Deeds
 {
     private readonly Lock _gate = new();
@@ -13,12 +13,12 @@ internal sealed class Deeds
     private List<Deed> _taken = [];
     private int _next;
 
-    /// <summary>When the first one was done, or is to be felt, that was handed over and not taken; the end of time: there is none.</summary>
+    /// <summary>The time of the first event that was handed over and not yet run; the maximum value if there is none.</summary>
     public DateTimeOffset First => _next < _taken.Count || TakeMore() ? CollectionsMarshal.AsSpan(_taken)[_next].At : DateTimeOffset.MaxValue;
 
     public void Add(Deed deed) => _added.Add(deed);
 
-    /// <summary>The other side may take all that was added.</summary>
+    /// <summary>Makes all added events visible to the consumer.</summary>
     public void HandOver()
     {
         if (_added.Count == 0)
@@ -28,8 +28,8 @@ internal sealed class Deeds
         _added = new(_added.Count);
     }
 
-    /// <summary>Does the first one, which must be there.</summary>
-    /// <param name="carry">Carries a frame on.</param>
+    /// <summary>Runs the first event, which must exist.</summary>
+    /// <param name="carry">Handles the event if it is a frame.</param>
     public void DoFirst(Action<ShardLink, LinkFrame> carry)
     {
         Deed deed = _taken[_next++];
@@ -51,5 +51,5 @@ internal sealed class Deeds
     }
 }
 
-/// <summary>Something done on one side that the other one is to make up for: a frame on a link, or anything else.</summary>
+/// <summary>A timestamped event that crosses between a shard and the world: a frame on a link, or an action.</summary>
 internal readonly record struct Deed(DateTimeOffset At, Action? Act, ShardLink? Link = null, LinkFrame Frame = default);

@@ -9,7 +9,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The actor system in which peers run: that of their world, among its hubs and links. A <see cref="Shard"/> stands apart from it.</summary>
+/// <summary>
+/// Hosts simulated peers in an actor system. This base class uses the world's own system; a <see cref="Shard"/> has a separate one.
+/// </summary>
 internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
 {
     private readonly MeshSystem _meshes = new(system);
@@ -18,19 +20,19 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
 
     public DeterministicRuntime Runtime => _meshes.Runtime;
 
-    /// <summary>Chance for a peer: its actors draw from it at times of their own.</summary>
+    /// <summary>A factory of random number generators for a peer, whose actors may call it at any time.</summary>
     public virtual Func<Random> NewRandom(SeededRandom world) => world.Fork;
 
-    /// <summary>The world's hubs, as they are reached from here.</summary>
+    /// <summary>Adapts the world's signaling connector for peers of this host.</summary>
     public virtual ISignalingConnector Reach(ISignalingConnector hubs) => hubs;
 
-    /// <summary>The world's links, as they are reached from here.</summary>
+    /// <summary>Adapts the world's link transport for peers of this host.</summary>
     public virtual ILinkTransport Reach(ILinkTransport links) => links;
 
-    /// <summary>Lets the world know what happened to a peer here.</summary>
+    /// <summary>Runs an action in the world on behalf of a peer of this host.</summary>
     public virtual void Tell(Action news) => news();
 
-    /// <summary>Has a peer do something, in the midst of everything else.</summary>
+    /// <summary>Starts an API call of a peer, interleaved with the other work of the actor system.</summary>
     public virtual void Begin(Func<Task> action) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () =>
     {
         Task call = action();
@@ -38,14 +40,14 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
         Forget(call);
     });
 
-    /// <summary>Makes actors here throw, in the midst of everything else.</summary>
-    /// <param name="path">Several by wildcards.</param>
+    /// <summary>Injects a fault into actors of this host, interleaved with the other work of the actor system.</summary>
+    /// <param name="path">An actor path, which may contain wildcards.</param>
     public virtual void Fail(string path) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => _faults.Fail(path));
 
-    /// <summary>Faults of actors here that nobody wanted.</summary>
+    /// <summary>Exceptions that actors of this host threw and that were not injected.</summary>
     public IReadOnlyList<string> Faults => _faults.Unwanted;
 
-    /// <summary>Calls of applications here that wait since then or longer.</summary>
+    /// <summary>The number of incomplete API calls that started at or before the given time.</summary>
     public int Unanswered(DateTimeOffset since) => _calls.OpenSince(since);
 
     public ActorSelection Select(ActorPath path) => system.ActorSelection(path);
@@ -59,10 +61,10 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
     /// <summary>Checks signatures for the peers here.</summary>
     public ISignatureVerifier Verifier => verifier;
 
-    /// <summary>Ends every actor of the system.</summary>
+    /// <summary>Terminates the actor system.</summary>
     public void End() => Runtime.Terminate();
 
-    // A story says what happens; whether it went well is what the checkers ask.
+    // A scenario ignores the result of a call. The checkers judge the outcome.
     private static void Forget(Task task) => task.ContinueWith(
         static failed => _ = failed.Exception, CancellationToken.None,
         TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,

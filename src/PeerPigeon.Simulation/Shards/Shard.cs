@@ -5,49 +5,49 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Some of a crowd's peers in an actor system of their own, which runs beside those of the other shards and beside the world's hubs and
-/// links. What one does is felt by another a few stretches of time later; so nobody sees what another one does meanwhile, and the
-/// outcome is the same whichever threads ran them.
+/// Hosts some peers of a large simulation in a separate actor system, in parallel with the other shards and with the world's hubs and links. Events
+/// from the world take effect a few time slices later, so shards never see each other's concurrent work and the outcome does not depend on the
+/// threads.
 /// </summary>
 internal sealed class Shard(SimulatedWorld world, ActorSystem system, ISignatureVerifier verifier) : PeerHost(system, verifier)
 {
-    /// <summary>For how long everybody runs alone.</summary>
+    /// <summary>The length of a time slice, during which a shard runs independently.</summary>
     public static readonly TimeSpan Stretch = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Stretches that a shard may run before the world has made up for the first of them.</summary>
+    /// <summary>The number of slices that a shard may run ahead of the world.</summary>
     public const int Ahead = 4;
 
     /// <summary>
-    /// How much later what happens in the world is felt here: after all stretches that may have
-    /// been run by then, also of what happens as time begins to pass.
+    /// The delay until an event of the world takes effect here. It exceeds the slices that the shard may already have run, even for an event at the
+    /// very start of a slice.
     /// </summary>
     private static readonly TimeSpan Delay = (Ahead * Stretch) + TimeSpan.FromTicks(1);
 
     private static readonly Action<ShardLink, LinkFrame> Arriving = static (link, frame) => link.Take(frame);
     private static readonly Action<ShardLink, LinkFrame> Leaving = static (link, frame) => link.Pass(frame);
 
-    private readonly Deeds _toDo = new();       // here, of the world
-    private readonly Deeds _done = new();       // in the world, of ours
+    private readonly Deeds _toDo = new();       // from the world to this shard
+    private readonly Deeds _done = new();       // from this shard to the world
     private int _isTaken;
     private int _ran;
 
-    /// <summary>Stretches run since time was last told to pass.</summary>
+    /// <summary>The number of slices run during the current advance of time.</summary>
     public int Ran
     {
         get => Volatile.Read(ref _ran);
         set => Volatile.Write(ref _ran, value);
     }
 
-    /// <summary>Whether a thread runs it.</summary>
+    /// <summary>Whether a thread is running the shard.</summary>
     public bool IsTaken => Volatile.Read(ref _isTaken) != 0;
 
-    /// <summary>When the first thing was done here that the world has not made up for; the end of time: there is none.</summary>
+    /// <summary>The time of the first event that the world has not applied yet; the maximum value if there is none.</summary>
     public DateTimeOffset FirstDone => _done.First;
 
-    /// <summary>Whether the caller's thread may run it from now on.</summary>
+    /// <summary>Tries to acquire the shard for the calling thread.</summary>
     public bool TryTake() => Interlocked.CompareExchange(ref _isTaken, 1, 0) == 0;
 
-    /// <summary>Another thread may run it.</summary>
+    /// <summary>Releases the shard for other threads.</summary>
     public void Leave() => Volatile.Write(ref _isTaken, 0);
 
     public override Func<Random> NewRandom(SeededRandom world) => world.Fork().Fork;
@@ -56,28 +56,28 @@ internal sealed class Shard(SimulatedWorld world, ActorSystem system, ISignature
 
     public override ILinkTransport Reach(ILinkTransport links) => new ShardTransport(this, links);
 
-    /// <summary>From the world: a peer here is to do something.</summary>
+    /// <summary>Called by the world: queues an API call of a peer.</summary>
     public override void Begin(Func<Task> action) => Enter(() => base.Begin(action));
 
-    /// <summary>From the world: actors here are to throw.</summary>
+    /// <summary>Called by the world: queues the injection of a fault.</summary>
     public override void Fail(string path) => Enter(() => base.Fail(path));
 
-    /// <summary>From the shard: the world is to do this, at the time that it is here.</summary>
+    /// <summary>Called by the shard: queues an action for the world, at the shard's current time.</summary>
     public override void Tell(Action news) => _done.Add(new(Runtime.Now, news));
 
-    /// <summary>From the shard: a frame goes out.</summary>
+    /// <summary>Called by the shard: queues an outgoing frame.</summary>
     public void Send(ShardLink link, LinkFrame frame) => _done.Add(new(Runtime.Now, null, link, frame));
 
-    /// <summary>From the world: the shard is to do this.</summary>
+    /// <summary>Called by the world: queues an action for the shard.</summary>
     public void Enter(Action deed) => _toDo.Add(new(world.Now + Delay, deed));
 
-    /// <summary>From the world: a frame comes in.</summary>
+    /// <summary>Called by the world: queues an incoming frame.</summary>
     public void Arrive(ShardLink link, LinkFrame frame) => _toDo.Add(new(world.Now + Delay, null, link, frame));
 
-    /// <summary>From the world: whatever it has told so far may be done here when its time comes.</summary>
+    /// <summary>Called by the world: makes the events queued so far visible to the shard.</summary>
     public void HandIn() => _toDo.HandOver();
 
-    /// <summary>Lets the shard's time pass.</summary>
+    /// <summary>Advances the shard's time.</summary>
     public void Run(DateTimeOffset until)
     {
         for (DateTimeOffset next = _toDo.First; next <= until; next = _toDo.First)
@@ -91,13 +91,13 @@ internal sealed class Shard(SimulatedWorld world, ActorSystem system, ISignature
         _done.HandOver();
     }
 
-    /// <summary>Everything that is to happen here at this instant happens.</summary>
+    /// <summary>Runs the shard until it is idle, without advancing time.</summary>
     public void Settle()
     {
         Runtime.RunUntilIdle();
         _done.HandOver();
     }
 
-    /// <summary>The world makes up for the first thing that was done here.</summary>
+    /// <summary>Called by the world: applies the shard's first pending event.</summary>
     public void MakeUp() => _done.DoFirst(Leaving);
 }

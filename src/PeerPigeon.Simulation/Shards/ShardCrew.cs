@@ -5,21 +5,21 @@ using PeerPigeon.ActorKernel;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>All shards of a world, on the caller's thread and on helpers beside it; the world itself stays on the caller's.</summary>
+/// <summary>Runs the shards of a world on the calling thread and on helper threads. The world itself stays on the calling thread.</summary>
 /// <remarks>
-/// Time passes in stretches. The world makes up for one as soon as every shard has run it; a shard may run one as soon as the world has made up for
-/// all that can be felt in it. So whoever is done with a stretch mostly finds another to go on with.
+/// Time advances in slices. The world applies a slice as soon as every shard has run it, and a shard may run a slice as soon as the world has applied
+/// everything that can affect it. So a thread that finishes a slice usually finds another one to run.
 /// </remarks>
 internal sealed class ShardCrew : IDisposable
 {
     private readonly Shard[] _shards;
     private readonly DeterministicRuntime _world;
     private readonly Thread[] _helpers;
-    private readonly long[] _firstDone;         // of each shard, ticks: looked at for everything that happens
+    private readonly long[] _firstDone;         // per shard, the ticks of its first pending event; read for every event
     private DateTimeOffset _start;
     private DateTimeOffset _end;
-    private int _stretches;         // from start to end; 0: nothing is to be run
-    private int _made;              // of them, made up for by the world
+    private int _stretches;         // from start to end; 0: nothing to run
+    private int _made;              // slices that the world has applied
     private bool _isOver;
     private Exception? _failure;
 
@@ -40,7 +40,7 @@ internal sealed class ShardCrew : IDisposable
 
     public Shard this[int peer] => _shards[peer % _shards.Length];
 
-    /// <summary>Lets time pass in the shards and in the world.</summary>
+    /// <summary>Advances time in the shards and in the world.</summary>
     public void Advance(TimeSpan by)
     {
         foreach (Shard shard in _shards)
@@ -76,7 +76,7 @@ internal sealed class ShardCrew : IDisposable
             ExceptionDispatchInfo.Throw(failure);
     }
 
-    /// <summary>Everything that is to happen at this instant happens.</summary>
+    /// <summary>Runs the shards and the world until all are idle, without advancing time.</summary>
     public void Settle()
     {
         do
@@ -102,8 +102,7 @@ internal sealed class ShardCrew : IDisposable
         return end < _end ? end : _end;
     }
 
-    // A stretch takes less than a millisecond: to be woken for it would cost more than to look
-    // out for it. Between two calls of Advance it may take longer.
+    // A slice takes less than a millisecond, so spinning is cheaper than being woken. The wait between two calls of Advance can be longer.
     private static void Wait(int looks)
     {
         if (looks < 2_000)
@@ -125,7 +124,7 @@ internal sealed class ShardCrew : IDisposable
         }
     }
 
-    /// <summary>Runs the next stretch of the shard that is furthest behind, if there is one that may go on.</summary>
+    /// <summary>Runs the next slice of the shard that is furthest behind, if any shard may proceed.</summary>
     private bool RunOne()
     {
         int last = Math.Min(Volatile.Read(ref _stretches), Volatile.Read(ref _made) + Shard.Ahead);
@@ -140,7 +139,7 @@ internal sealed class ShardCrew : IDisposable
             return false;
         try
         {
-            // Somebody else may have run it since, or all may be over.
+            // Another thread may have run it meanwhile, or the advance may have ended.
             if (next.Ran < Math.Min(Volatile.Read(ref _stretches), Volatile.Read(ref _made) + Shard.Ahead))
             {
                 next.Run(EndOf(next.Ran + 1));
@@ -159,7 +158,7 @@ internal sealed class ShardCrew : IDisposable
         return true;
     }
 
-    // In the order in which it happened; of one instant the first shard's first.
+    // Applies the shards' events in time order. Ties go to the shard with the lower index.
     private bool MakeUp(DateTimeOffset until)
     {
         for (var i = 0; i < _shards.Length; i++)

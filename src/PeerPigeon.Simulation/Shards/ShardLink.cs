@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// An end of one of the world's links, for a peer in a shard. It takes whatever comes; a link that has too much under way then ends.
+/// A proxy for one end of a world's link, used by a peer in a shard. It has no backpressure: if the underlying link is full, it is closed.
 /// </summary>
 internal sealed class ShardLink(Shard shard, ILink link) : ILink, ILinkReceiver
 {
@@ -54,14 +54,14 @@ internal sealed class ShardLink(Shard shard, ILink link) : ILink, ILinkReceiver
         shard.Tell(() => link.Close(reason));
     }
 
-    /// <summary>In the world: a frame that was sent in the shard.</summary>
+    /// <summary>Runs in the world: sends a frame from the shard on the underlying link.</summary>
     public void Pass(LinkFrame frame)
     {
         if (link.TrySend(frame) == SendOutcome.Full)
             link.Close("more at once than a peer in a shard may send");
     }
 
-    /// <summary>In the shard: a frame that came in the world.</summary>
+    /// <summary>Runs in the shard: delivers a frame that arrived on the underlying link.</summary>
     public void Take(LinkFrame frame)
     {
         BytesIn += frame.Payload.Length;

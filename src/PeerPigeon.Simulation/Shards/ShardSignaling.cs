@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The world's hubs for a peer in a shard.</summary>
+/// <summary>A proxy for the world's signaling connector, used by a peer in a shard.</summary>
 internal sealed class ShardSignaling(Shard shard, ISignalingConnector hubs) : ISignalingConnector
 {
     public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) =>
@@ -15,7 +15,7 @@ internal sealed class ShardSignaling(Shard shard, ISignalingConnector hubs) : IS
     public Task<ImmutableArray<NetworkListing>> ListNetworksAsync(Uri hub, CancellationToken stop) =>
         AskAsync(abandoned => hubs.ListNetworksAsync(hub, abandoned), listed => listed, _ => { }, stop);
 
-    // The world's task ends in the world, the shard's in the shard; so does what comes after each.
+    // The inner task and its continuations complete in the world; the returned task and its continuations complete in the shard.
     private Task<TResult> AskAsync<T, TResult>(
         Func<CancellationToken, Task<T>> ask, Func<T, TResult> wrap, Action<TResult> tooLate, CancellationToken stop)
     {
@@ -66,7 +66,7 @@ internal sealed class ShardSignaling(Shard shard, ISignalingConnector hubs) : IS
                 return SendOutcome.Closed;
             shard.Tell(() =>
             {
-                // The shard was told that it is sent.
+                // The shard has already been given SendOutcome.Sent, so the only way to report this is to close.
                 if (connection.TrySend(utf8) == SendOutcome.Full)
                     connection.Close("too much at once");
             });

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// The world's links for a peer in a shard: what it does with them, the world does a little later, and what they bring comes a little later.
+/// A proxy for the world's link transport, used by a peer in a shard. Calls and callbacks are queued and take effect slightly later.
 /// </summary>
 internal sealed class ShardTransport(Shard shard, ILinkTransport links) : ILinkTransport
 {
@@ -28,8 +28,8 @@ internal sealed class ShardTransport(Shard shard, ILinkTransport links) : ILinkT
     {
         private readonly Shard _shard;
         private readonly ILinkAttemptObserver _observer;
-        private ILinkAttempt _inner = null!;       // the world's
-        private bool _isOver;                      // the shard's
+        private ILinkAttempt _inner = null!;       // accessed only by the world
+        private bool _isOver;                      // accessed only by the shard
 
         public Attempt(Shard shard, ILinkAttemptObserver observer, Func<ILinkAttemptObserver, ILinkAttempt> begin)
         {

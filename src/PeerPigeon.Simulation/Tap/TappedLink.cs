@@ -4,7 +4,8 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// One end of an in-memory link with every frame seen; gossip and what is said of it may be lost in it, handshakes and other link control never.
+/// Wraps one end of an in-memory link and reports every frame to the observers. It may drop gossip and gossip control frames to simulate loss, but
+/// never handshakes or other link control.
 /// </summary>
 internal sealed class TappedLink(SimulatedWorld world, Participant owner, Participant remote, ILink link) : ILink, ILinkReceiver
 {
@@ -84,7 +85,7 @@ internal sealed class TappedLink(SimulatedWorld world, Participant owner, Partic
     }
 }
 
-/// <summary>An in-memory transport whose links are seen.</summary>
+/// <summary>Wraps an in-memory transport so that each of its links is a <see cref="TappedLink"/>.</summary>
 internal sealed class TappedTransport(SimulatedWorld world, Participant owner, ILinkTransport inner) : ILinkTransport
 {
     public string Kind => inner.Kind;
@@ -121,7 +122,7 @@ internal sealed class TappedTransport(SimulatedWorld world, Participant owner, I
 
         public void OnSignal(SignalKind kind, RawJson data) => _inner.OnSignal(kind, data);
 
-        // This closes a link that has opened, beneath the tap. A link that nobody started reports no end.
+        // Disposing closes an opened link underneath the tap, and a link that was never started does not report its close.
         public void Dispose()
         {
             _opened?.Owner.LinkClosed(_opened);

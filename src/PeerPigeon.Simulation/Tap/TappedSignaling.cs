@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A participant's way to every hub of the world, with every message seen.</summary>
+/// <summary>Connects a participant to the world's hubs, and reports every signaling message to the observers.</summary>
 internal sealed class TappedSignaling(SimulatedWorld world, Participant owner) : ISignalingConnector
 {
     public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop)
@@ -13,7 +13,7 @@ internal sealed class TappedSignaling(SimulatedWorld world, Participant owner) :
             return Task.FromException<ISignalingConnection>(
                 new SignalingException(
                     $"nothing listens at {hub}; the world's hubs are {string.Join(", ", world.Hubs.Select(known => known.Address))}"));
-        // In place, so that the connection opens in the seed's order.
+        // Continues synchronously, so that connections open in a deterministic order.
         return there.Signaling.ConnectAsync(hub, self, stop).ContinueWith(
             opened => (ISignalingConnection)new Connection(world, there, owner, opened.GetAwaiter().GetResult()),
             CancellationToken.None,

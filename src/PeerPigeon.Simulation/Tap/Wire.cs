@@ -3,18 +3,18 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Looks at simulated bytes in place: the tap sees every frame, and decoding each a second time would double the work.</summary>
-/// <remarks>Good for what this world's participants write; the shipped codec alone decides what a frame means to them.</remarks>
+/// <summary>Inspects raw frames by byte search. The tap sees every frame, and decoding each one again would double the work.</summary>
+/// <remarks>Reliable only for the frames that simulated participants write. The participants themselves use the production codec.</remarks>
 internal static class Wire
 {
-    // Every network of a simulated world but the global one is named so, and nothing else contains it.
+    // The name of every simulated network except the global one starts with this prefix, and no other data contains it.
     public const string NetworkPrefix = "sim.";
 
     private static ReadOnlySpan<byte> NetworkMember => "\"networkName\":\""u8;
 
     public static bool IsGossip(ReadOnlySpan<byte> frame) => frame[..Math.Min(frame.Length, 96)].IndexOf("\"type\":\"gossip\""u8) >= 0;
 
-    /// <summary>Gossip, and the notices about it of native peers; what else they say on a link is part of the link.</summary>
+    /// <summary>Whether simulated loss may drop a frame: true for gossip and gossip control frames, false for other link control.</summary>
     public static bool IsLossy(ReadOnlySpan<byte> frame)
     {
         if (!frame.StartsWith("{\"type\":\"pigeon\",\"kind\":\""u8))

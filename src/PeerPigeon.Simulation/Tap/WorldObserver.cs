@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Sees every byte and every status of a world. Nothing that it does changes the run.</summary>
+/// <summary>Base class of observers that see every frame and status change in a world. An observer must not affect the run.</summary>
 internal abstract class WorldObserver
 {
     /// <summary>A frame is given to a link, before any fault.</summary>
@@ -27,7 +27,7 @@ internal abstract class WorldObserver
     {
     }
 
-    /// <summary>One end of a link is over.</summary>
+    /// <summary>One end of a link closed.</summary>
     public virtual void LinkClosed(TappedLink link)
     {
     }
@@ -37,12 +37,12 @@ internal abstract class WorldObserver
     {
     }
 
-    /// <summary>A mesh says that its status changed.</summary>
+    /// <summary>A mesh reported a status change.</summary>
     public virtual void StatusChanged(SimulatedPeer peer, MeshStatusChanged change)
     {
     }
 
-    /// <summary>A text reached an application, over so many relays.</summary>
+    /// <summary>A text was delivered to an application after the given number of hops.</summary>
     public virtual void Delivered(Participant peer, string text, int hops)
     {
     }
@@ -57,18 +57,18 @@ internal abstract class WorldObserver
     {
     }
 
-    /// <summary>A peer has a document, or the mark of its deletion, and begins to write it to its disk.</summary>
+    /// <summary>A peer started to write a document or a tombstone to its disk.</summary>
     public virtual void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
     }
 
-    /// <summary>A while has passed; nothing is under way in the actors.</summary>
+    /// <summary>Called periodically, while all actors are idle.</summary>
     public virtual void Sample(DateTimeOffset now)
     {
     }
 }
 
-/// <summary>Everybody who looks on.</summary>
+/// <summary>Dispatches the events of a world to all registered observers.</summary>
 internal sealed class Observers
 {
     private readonly List<WorldObserver> _all = [];

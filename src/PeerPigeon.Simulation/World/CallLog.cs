@@ -1,6 +1,6 @@
 namespace PeerPigeon.Simulation;
 
-/// <summary>What applications asked their meshes for and still wait for.</summary>
+/// <summary>Tracks the mesh API calls that have not completed yet.</summary>
 internal sealed class CallLog
 {
     private readonly List<(Task Call, DateTimeOffset Since)> _open = [];
@@ -17,7 +17,7 @@ internal sealed class CallLog
         _open.Add((call, now));
     }
 
-    /// <summary>Calls that have waited since then or longer.</summary>
+    /// <summary>The number of incomplete calls that started at or before the given time.</summary>
     public int OpenSince(DateTimeOffset then)
     {
         Forget();

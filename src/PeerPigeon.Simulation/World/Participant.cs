@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Anybody with an id in a simulated world, and what is true of it whatever it believes itself.</summary>
+/// <summary>
+/// Base class of native peers, legacy peers and adversaries in a simulated world. It holds the true state of their links and hub session.
+/// </summary>
 public abstract class Participant
 {
     private readonly List<TappedLink> _links = [];
@@ -25,7 +27,7 @@ public abstract class Participant
     /// <summary>Its home network.</summary>
     public NetworkName Home { get; }
 
-    /// <summary>The hub that it goes to.</summary>
+    /// <summary>The hub that it connects to.</summary>
     public SimulatedHub Hub { get; }
 
     /// <summary>Whether its process runs and was told to connect.</summary>
@@ -36,21 +38,21 @@ public abstract class Participant
 
     internal string IdText { get; }
 
-    /// <summary>The only network name that it may hear or say; empty where none is marked by <see cref="Wire.NetworkPrefix"/>.</summary>
+    /// <summary>The only network name that may appear in its traffic; empty if its home lacks <see cref="Wire.NetworkPrefix"/>.</summary>
     internal byte[] HomeOnWire { get; }
 
     internal SimulatedWorld World { get; }
 
-    /// <summary>Place in the world's list.</summary>
+    /// <summary>Its index in the world's list of participants.</summary>
     internal int Index { get; }
 
-    /// <summary>Which run of it, counted over the whole world: a restarted peer remembers nothing.</summary>
+    /// <summary>Identifies its current run, uniquely within the world. It changes on a restart, which loses the peer's state.</summary>
     internal int Incarnation { get; private protected set; }
 
-    /// <summary>Since when the hub has it without a break; null while it does not.</summary>
+    /// <summary>When it first announced on its current hub connection; null if it has no session.</summary>
     internal DateTimeOffset? AnnouncedSince { get; private set; }
 
-    /// <summary>The network that it announced last on the connection that stands.</summary>
+    /// <summary>The network that it last announced on its current hub connection.</summary>
     internal NetworkName? Announced { get; private set; }
 
     /// <summary>Its ends of open links.</summary>

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The hub that this repository ships.</summary>
+/// <summary>A simulated hub that runs the production hub actors.</summary>
 public sealed class ShippedHub : SimulatedHub
 {
     private readonly HubProcess _process;
@@ -15,7 +15,7 @@ public sealed class ShippedHub : SimulatedHub
     /// <inheritdoc />
     public override bool IsOurs => true;
 
-    /// <summary>The run of it that takes connections.</summary>
+    /// <summary>The gate of the hub's current run.</summary>
     public HubGate Gate => _process.Gate;
 
     private protected override IMemoryHub Begin() => _process.Begin();

@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>The documents on the disk of a peer. They outlive its process, as in a state directory.</summary>
-/// <remarks>A crash loses what is not written yet. It may also come after a write, and before that is acknowledged.</remarks>
+/// <summary>The simulated document storage of a peer. Like a state directory, it survives crashes of the peer.</summary>
+/// <remarks>A crash loses unfinished writes. It can also happen after a write is stored but before it is acknowledged.</remarks>
 internal sealed class SimulatedDisk(SimulatedPeer peer)
 {
     private Dictionary<(NetworkName Network, ulong Number), StoredEntry> _written = [];
@@ -16,10 +16,10 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     /// <summary>Whether there is no room, so that all writes but deletions fail.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>When a write last came to nothing, by a crash or for lack of room.</summary>
+    /// <summary>When a write last may have been lost, through a crash or a full disk.</summary>
     public DateTimeOffset? FailedAt { get; private set; }
 
-    /// <summary>What is written of the home network.</summary>
+    /// <summary>The stored entries of the home network.</summary>
     public IReadOnlyList<StoredEntry> Entries => Read(peer.Home);
 
     /// <summary>The versions of a document of the home network that are written, a tombstone included.</summary>
@@ -27,27 +27,27 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     public IReadOnlyList<DocumentEntry> VersionsOf(string key) =>
         [.. _written.Values.Select(row => row.Entry!.Entry).Where(entry => entry.Kind == DocumentKind.Document && entry.Key.Stored == key)];
 
-    /// <summary>Copies what is written.</summary>
-    /// <returns>What puts that copy in the place of what is written by then.</returns>
+    /// <summary>Takes a backup of the stored entries.</summary>
+    /// <returns>An action that replaces the disk's contents with the backup.</returns>
     public Action BackUp()
     {
         Dictionary<(NetworkName, ulong), StoredEntry> copy = new(_written);
         return () => _written = new(copy);
     }
 
-    /// <summary>The disk for a process that begins.</summary>
+    /// <summary>Opens the disk for a new run of the peer.</summary>
     public IDocumentStorage Open() => new Session(this, peer.World, ++_run);
 
-    /// <summary>The process has crashed: it reads and writes no more.</summary>
+    /// <summary>Records a crash: the current run's reads and writes never complete.</summary>
     public void Crash()
     {
         _run++;
         FailedAt = peer.World.Now;
     }
 
-    /// <summary>Puts there what the peer would never write, or takes something away.</summary>
+    /// <summary>Replaces or removes a document directly on the disk, bypassing the peer.</summary>
     /// <param name="key">The stored key of the document.</param>
-    /// <param name="entry">What is there from now on; null: nothing.</param>
+    /// <param name="entry">The new entry; null removes the document.</param>
     /// <param name="isPending">Whether no other member is known to have it.</param>
     public void Plant(string key, ProvenEntry? entry, bool isPending = true) => Write(
         peer.Home,
@@ -56,7 +56,7 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
             .. entry is null ? [] : (StoredEntry[])[new(entry.Entry.Slot, entry, isPending)],
         ]);
 
-    /// <summary>The disk is another one from now on.</summary>
+    /// <summary>Erases the disk.</summary>
     public void Clear() => _written.Clear();
 
     private void Show(NetworkName network, IReadOnlyList<StoredEntry> changes)

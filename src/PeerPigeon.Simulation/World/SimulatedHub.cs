@@ -2,7 +2,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>A hub at an address: it can crash, come back there, and be slow.</summary>
+/// <summary>Base class of simulated hubs. A hub can crash, restart at the same address, and be slowed down.</summary>
 public abstract class SimulatedHub
 {
     private static readonly InMemorySignalingOptions Usual = new();
@@ -17,7 +17,7 @@ public abstract class SimulatedHub
         Signaling = new(world.Runtime.TimeProvider, seed);
     }
 
-    /// <summary>Where it is.</summary>
+    /// <summary>The hub's address.</summary>
     public Uri Address { get; }
 
     /// <summary>The connections to it, and their faults.</summary>
@@ -26,10 +26,10 @@ public abstract class SimulatedHub
     /// <summary>Whether it takes connections.</summary>
     public bool IsUp { get; private set; }
 
-    /// <summary>Whether it is one of ours: it counts, and an id may have several networks.</summary>
+    /// <summary>Whether it is a native hub, which reports counts and lets an id be in several networks.</summary>
     public abstract bool IsOurs { get; }
 
-    /// <summary>Until when it may believe what is no longer so: somebody vanished without a word, or it is slow.</summary>
+    /// <summary>Until when its view may be stale, because a peer vanished unnoticed or the hub is slow.</summary>
     public DateTimeOffset UncertainUntil => _isSlow ? DateTimeOffset.MaxValue : _uncertainUntil;
 
     private protected SimulatedWorld World { get; }
@@ -43,7 +43,7 @@ public abstract class SimulatedHub
         Signaling.Listen(Address, Begin());
     }
 
-    /// <summary>Its process dies: every connection breaks, nothing is remembered.</summary>
+    /// <summary>Simulates a crash: all connections break and all state is lost.</summary>
     public void Crash()
     {
         if (!IsUp)
@@ -53,7 +53,7 @@ public abstract class SimulatedHub
         End();
     }
 
-    /// <summary>Everything to and from it takes so long from now on; null: as usual.</summary>
+    /// <summary>Sets the maximum latency of messages to and from the hub. Null restores the default.</summary>
     public void Slow(TimeSpan? latency)
     {
         _isSlow = latency is not null;
@@ -61,7 +61,7 @@ public abstract class SimulatedHub
         Signaling.Options = latency is { } most ? Usual with { MinLatency = most / 2, MaxLatency = most } : Usual;
     }
 
-    /// <summary>What it believes may be wrong for so long.</summary>
+    /// <summary>Marks its view as possibly stale for the given time.</summary>
     internal void Doubt(TimeSpan time) => _uncertainUntil = _uncertainUntil > World.Now + time ? _uncertainUntil : World.Now + time;
 
     private protected abstract IMemoryHub Begin();

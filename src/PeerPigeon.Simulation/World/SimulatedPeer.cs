@@ -8,10 +8,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>One peer of a simulated world: the shipped actors behind the shipped API. It can crash and come back with the same key.</summary>
+/// <summary>A native peer in a simulated world, running the production actors and API. It can crash and restart with the same key.</summary>
 public sealed class SimulatedPeer : Participant
 {
-    // A hub pings every 30 s, gives up after two misses, and then tells with its next push.
+    // A hub pings every 30 s, drops a session after two missed pings, and reports that in its next push.
     private static readonly TimeSpan VanishedForgotten = TimeSpan.FromSeconds(130);
 
     private readonly Dictionary<string, int> _received = new(StringComparer.Ordinal);
@@ -32,10 +32,10 @@ public sealed class SimulatedPeer : Participant
         Disk = new(this);
     }
 
-    /// <summary>Its public API: of the run that lasts, or of the last one.</summary>
+    /// <summary>The public API of its current or latest run.</summary>
     public PeerPigeonMesh Mesh { get; private set; } = null!;
 
-    /// <summary>What it counted in this run.</summary>
+    /// <summary>The counters of its current run.</summary>
     public MeshCounters Counters { get; private set; } = null!;
 
     /// <summary>Messages delivered in runs before this one.</summary>
@@ -47,10 +47,10 @@ public sealed class SimulatedPeer : Participant
     /// <summary>Whether it may fall back now.</summary>
     public bool AllowsFallback { get; private set; }
 
-    /// <summary>What it last said of itself.</summary>
+    /// <summary>The status that it last reported.</summary>
     internal MeshStatus Status { get; private set; } = null!;
 
-    /// <summary>How many members it then believed there were.</summary>
+    /// <summary>Its estimate of the network size at that time.</summary>
     internal int Estimate { get; private set; }
 
     /// <summary>How often it connected.</summary>
@@ -59,19 +59,19 @@ public sealed class SimulatedPeer : Participant
     /// <summary>When one of its actors was last made to throw.</summary>
     internal DateTimeOffset? FailedAt { get; private set; }
 
-    /// <summary>How far its own clock is ahead; what it stamps shows it.</summary>
+    /// <summary>How far its wall clock is ahead. This affects its timestamps.</summary>
     public TimeSpan ClockSkew { get; set; }
 
     /// <summary>When it was last allowed or forbidden to fall back.</summary>
     internal DateTimeOffset? ForbiddenAt { get; private set; }
 
-    /// <summary>Where it says that it stands between home and the global network.</summary>
+    /// <summary>The fallback phase that it last reported.</summary>
     internal FallbackPhase Phase { get; private set; }
 
-    /// <summary>When it last said that it stands anywhere but at home.</summary>
+    /// <summary>When it was last known to be away from home.</summary>
     internal DateTimeOffset? LastAway { get; private set; }
 
-    /// <summary>The session that a hub may still believe in after this peer vanished: in which network, and until when.</summary>
+    /// <summary>The network and expiry of the stale session that the hub may still hold after this peer vanished.</summary>
     internal (NetworkName Network, DateTimeOffset Until)? Ghost { get; private set; }
 
     /// <summary>Ids that its state directory had before.</summary>
@@ -83,7 +83,7 @@ public sealed class SimulatedPeer : Participant
     /// <summary>Its documents, over all its runs.</summary>
     internal SimulatedDisk Disk { get; }
 
-    /// <summary>Ends when the process that runs now crashes, and with it whoever called the mesh.</summary>
+    /// <summary>Completes when the current run crashes, which also ends the application code that called the mesh.</summary>
     internal Task Crashed => _crashed.Task;
 
     /// <summary>Whether its process runs, connected or not.</summary>
@@ -115,7 +115,7 @@ public sealed class SimulatedPeer : Participant
             Start();
     }
 
-    // Starting a process drives the world, so it cannot be done in its midst.
+    // Starting a process drives the world, so it cannot be done while the world is running.
     internal void JoinIfRunning()
     {
         if (_runs)
@@ -131,8 +131,8 @@ public sealed class SimulatedPeer : Participant
         Host.Begin(() => Mesh.DisconnectAsync());
     }
 
-    /// <summary>Its process dies without a word.</summary>
-    /// <param name="noticed">Whether the hub sees the connection end; if not, it takes a keep-alive.</param>
+    /// <summary>Simulates a crash, without a goodbye.</summary>
+    /// <param name="noticed">Whether the hub sees the connection close. If not, the hub detects the crash through its keep-alive.</param>
     public void Crash(bool noticed = true)
     {
         if (!_runs)
@@ -156,13 +156,13 @@ public sealed class SimulatedPeer : Participant
         Died();
         DeliveredBefore += Counters.Delivered;
         Incarnation = World.NextIncarnation();
-        // First the world forgets the process, then its actors end, so that their last words reach nobody.
+        // Disconnect the peer before stopping its actors, so that messages sent during shutdown are not delivered.
         World.Settle();
         _actor.Tell(PoisonPill.Instance);
         World.Settle();
     }
 
-    /// <summary>With this key of its network it comes back after a crash.</summary>
+    /// <summary>Sets the network key that it uses from its next restart on.</summary>
     internal void GiveKey(NetworkKey key) => _options.NetworkKey = key.ToText();
 
     private static NetworkName HomeOf(MeshOptions options)
@@ -174,7 +174,7 @@ public sealed class SimulatedPeer : Participant
     /// <summary>Loses its hub connection; it will try again.</summary>
     public void CutHub() => Hub.Signaling.Cut(Id);
 
-    /// <summary>A fault in one of its actors, or in several: they throw.</summary>
+    /// <summary>Makes one or more of its actors throw.</summary>
     /// <param name="part">The path below the mesh's actor, wildcards allowed; empty: that one itself.</param>
     public void Fail(string part)
     {
@@ -184,7 +184,7 @@ public sealed class SimulatedPeer : Participant
         Host.Fail(_actor.Path.ToStringWithoutAddress() + part);
     }
 
-    /// <summary>Allows or forbids the fall to the global network.</summary>
+    /// <summary>Allows or forbids the fallback to the global network.</summary>
     public void AllowFallback(bool allow)
     {
         AllowsFallback = allow;
@@ -192,7 +192,7 @@ public sealed class SimulatedPeer : Participant
         Mesh.SetAllowGlobalFallback(allow);
     }
 
-    /// <summary>Has its router in a network send what its own actors would not.</summary>
+    /// <summary>Sends a command directly to its router in a network, to send frames that its own actors would not.</summary>
     internal void Tell(NetworkName network, NetworkRouterProtocol.ICommand command) =>
         Host.Select(_actor.Path / "networks" / Uri.EscapeDataString(network.Value) / "router").Tell(command, ActorRefs.NoSender);
 
@@ -237,11 +237,11 @@ public sealed class SimulatedPeer : Participant
         MeshStatus? told = null;
         mesh.StatusChanged += (_, e) =>
         {
-            // Most changes are of numbers, which are sampled.
+            // Most changes affect only the counts, which are sampled instead.
             if (e.Change is MeshStatusChange.Peers && told is not null && IsSameButForNumbers(e.Status, told))
                 return;
             told = e.Status;
-            // Samples tell what comes in between; to ask at each change of numbers costs more than it tells.
+            // Getting the estimate on every change of counts would be too expensive. Samples cover the time in between.
             int? estimate = e.Change is MeshStatusChange.Peers ? null : mesh.GetMembers().Estimate;
             Host.Tell(() => OnStatusChanged(e, estimate));
         };

@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation;
 
-// What goes wrong between peers. The world remembers it, so that checkers know who could have reached whom.
+// Network faults between peers. The world records them, so that checkers know which peers can reach each other.
 public sealed partial class SimulatedWorld
 {
     private readonly List<Cut> _cuts = [];
@@ -12,14 +12,14 @@ public sealed partial class SimulatedWorld
     /// <summary>Probability that a frame of gossip, or a notice about such frames, is lost above a link: links themselves are reliable.</summary>
     public double Loss { get; set; }
 
-    /// <summary>Frames lost so.</summary>
+    /// <summary>The number of frames dropped because of <see cref="Loss"/>.</summary>
     public long FramesLost { get; private set; }
 
-    /// <summary>Cuts the links between some and all others; null <paramref name="to"/>: everybody else.</summary>
+    /// <summary>Cuts the links between two groups. If <paramref name="to"/> is null, the second group is all other participants.</summary>
     /// <param name="from">One side.</param>
     /// <param name="to">The other side.</param>
     /// <param name="oneWay">Only what <paramref name="from"/> sends is lost.</param>
-    /// <returns>Heals it.</returns>
+    /// <returns>A handle that heals the partition when disposed.</returns>
     public IDisposable Partition(IReadOnlyCollection<Participant> from, IReadOnlyCollection<Participant>? to = null, bool oneWay = false)
     {
         ArgumentNullException.ThrowIfNull(from);
@@ -39,7 +39,7 @@ public sealed partial class SimulatedWorld
         Links.ForbidLink(one.Id, other.Id);
     }
 
-    /// <summary>Takes <see cref="Forbid"/> back.</summary>
+    /// <summary>Undoes <see cref="Forbid"/>.</summary>
     public void Permit(Participant one, Participant other)
     {
         ArgumentNullException.ThrowIfNull(one);
@@ -52,7 +52,7 @@ public sealed partial class SimulatedWorld
     internal bool CanLink(Participant one, Participant other) =>
         !_forbidden.Contains(Pair(one, other)) && !_cuts.Exists(cut => cut.Separates(one.Id, other.Id));
 
-    /// <summary>Whether anything keeps anybody apart.</summary>
+    /// <summary>Whether any partition or forbidden link is in effect.</summary>
     internal bool IsCut => _cuts.Count > 0 || _forbidden.Count > 0;
 
     internal bool Loses(LinkFrame frame)

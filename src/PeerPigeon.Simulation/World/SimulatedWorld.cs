@@ -14,10 +14,10 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Simulation;
 
 /// <summary>
-/// Hubs and peers in one actor system, on one thread, in virtual time; the peers of a crowd in
-/// shards beside it. Bytes cross the simulated links, not objects.
+/// A deterministic simulation of hubs and peers in one actor system, on one thread and in virtual time. Large runs put the peers in parallel shards.
+/// The simulated links carry bytes, not objects.
 /// </summary>
-/// <remarks>It decides nothing about meshes: actors, hub and codec are the shipped ones; only sockets, clock, chance and keys are replaced.</remarks>
+/// <remarks>Actors, hub and codec are the production ones. Only sockets, clock, randomness and keys are replaced.</remarks>
 public sealed partial class SimulatedWorld : IDisposable
 {
     private static readonly Config Quiet = HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }");
@@ -39,14 +39,14 @@ public sealed partial class SimulatedWorld : IDisposable
     private int _incarnations;
     private long _planned;
 
-    /// <summary>A world with a native hub and nobody else.</summary>
-    /// <param name="seed">Everything follows from it.</param>
-    /// <param name="trace">What its peers see is written there.</param>
+    /// <summary>Creates a world with one native hub and no peers.</summary>
+    /// <param name="seed">Determines all random choices.</param>
+    /// <param name="trace">Records the events of the peers.</param>
     /// <param name="network">Latency and faults of the links.</param>
-    /// <param name="config">Settings over the defaults.</param>
-    /// <param name="shards">In how many groups its peers run beside each other; 0: in none, each after the other.</param>
-    /// <param name="threads">For the groups, 1 or more. The outcome does not depend on it.</param>
-    /// <exception cref="ArgumentOutOfRangeException">Fewer shards than 0, or threads than 1.</exception>
+    /// <param name="config">Settings that override the defaults.</param>
+    /// <param name="shards">The number of shards that run peers in parallel; 0 runs all peers in the world's actor system.</param>
+    /// <param name="threads">The number of threads for the shards, at least 1. The outcome does not depend on it.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The number of shards is negative, or the number of threads is less than 1.</exception>
     public SimulatedWorld(
         ulong seed, SimulationTrace trace, InMemoryNetworkOptions? network = null, Config? config = null, int shards = 0, int threads = 1)
     {
@@ -76,31 +76,31 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <summary>The links, and their faults.</summary>
     public InMemoryNetwork Links { get; }
 
-    /// <summary>The first hub, one of ours.</summary>
+    /// <summary>The first hub, which is a native one.</summary>
     public ShippedHub Hub { get; }
 
     /// <summary>Every hub.</summary>
     public IReadOnlyList<SimulatedHub> Hubs => _hubs;
 
-    /// <summary>What was seen so far.</summary>
+    /// <summary>The trace of the run so far.</summary>
     public SimulationTrace Trace { get; }
 
     /// <summary>Every native peer, in the order of joining.</summary>
     public IReadOnlyList<SimulatedPeer> Peers => _peers;
 
-    /// <summary>Everybody, those of 1.1.3 included.</summary>
+    /// <summary>All participants, including legacy peers and adversaries.</summary>
     public IReadOnlyList<Participant> Everybody => _everybody;
 
-    /// <summary>Chance for whoever writes the story.</summary>
+    /// <summary>The seeded random number generator for scenarios.</summary>
     public Random Chance => _random;
 
-    /// <summary>Items that were run so far, in every group.</summary>
+    /// <summary>The number of work items run so far, including those of all shards.</summary>
     public long Steps => Runtime.Steps + (_shards?.Steps ?? 0);
 
     /// <summary>Virtual time.</summary>
     public DateTimeOffset Now => Runtime.Now;
 
-    /// <summary>The actors of this world, for whoever plants a fault among them.</summary>
+    /// <summary>The world's actor system.</summary>
     internal ActorSystem System => _system;
 
     internal Observers Observers { get; } = new();
@@ -115,10 +115,10 @@ public sealed partial class SimulatedWorld : IDisposable
     public SimulatedHub AddLegacyHub(string name) => Add(new LegacyHub(this, _random.Fork(), Address(name), _random.NextUInt64()));
 
     /// <summary>Adds a peer that behaves as 1.1.3's does, and lets it connect after a while.</summary>
-    /// <param name="network">Its network, for good.</param>
+    /// <param name="network">Its network, which never changes.</param>
     /// <param name="after">When it connects.</param>
     /// <param name="hub">Its hub; the first one if null.</param>
-    /// <param name="id">Its id; drawn if null.</param>
+    /// <param name="id">Its id; random if null.</param>
     public LegacyPeer AddLegacyPeer(NetworkName network, TimeSpan after, SimulatedHub? hub = null, PeerId? id = null)
     {
         var peer = new LegacyPeer(this, _everybody.Count, id ?? _keys.Create().Id, network, hub ?? Hub, _random.Fork());
@@ -127,7 +127,7 @@ public sealed partial class SimulatedWorld : IDisposable
         return peer;
     }
 
-    /// <summary>Adds somebody who speaks as native peers do, and lies; it connects after a while.</summary>
+    /// <summary>Adds an adversary that connects after a delay.</summary>
     internal Adversary AddAdversary(NetworkName network, AdversaryPlan plan, TimeSpan after, PeerId? id = null)
     {
         var adversary = new Adversary(this, _everybody.Count, id ?? _keys.Create().Id, network, Hub, plan, _random.Fork());
@@ -137,10 +137,10 @@ public sealed partial class SimulatedWorld : IDisposable
     }
 
     /// <summary>Makes a peer and lets it connect after a while.</summary>
-    /// <param name="options">The host's part.</param>
+    /// <param name="options">The peer's options.</param>
     /// <param name="after">When it connects.</param>
     /// <param name="hub">Its hub; the first one if null.</param>
-    /// <param name="former">Whom it was before, under another id; null: nobody.</param>
+    /// <param name="former">The peer that it was before its id changed; null if none.</param>
     public SimulatedPeer Add(MeshOptions options, TimeSpan after, SimulatedHub? hub = null, SimulatedPeer? former = null)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -155,17 +155,17 @@ public sealed partial class SimulatedWorld : IDisposable
         return peer;
     }
 
-    /// <summary>Begins something later, in the midst of everything else.</summary>
+    /// <summary>Schedules an action that runs as a timer of the actor system, interleaved with its other work.</summary>
     public void After(TimeSpan delay, Action action) => _system.Scheduler.Advanced.ScheduleOnce(delay, action);
 
     /// <summary>
-    /// Does something later, between everything else: for what lets the world settle itself, as a crash does. All shards wait for it, so
-    /// where there are any it is put off to the next whole second, together with others.
+    /// Schedules an action that runs outside the runtime, for actions that drive the world themselves, such as a crash. All shards must wait for it,
+    /// so in a sharded world it is postponed to the next whole second and batched with others.
     /// </summary>
     public void Later(TimeSpan delay, Action action) =>
         _plans.Enqueue(action, (_shards is null ? Now + delay : WholeSecond(Now + delay), ++_planned));
 
-    /// <summary>Lets time pass, plans included.</summary>
+    /// <summary>Advances time, running the actions scheduled with <see cref="Later"/> on the way.</summary>
     public void Advance(TimeSpan by)
     {
         DateTimeOffset end = Now + by;
@@ -190,10 +190,10 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <summary>Ids that must not be seen in the global network, as they would appear there.</summary>
     internal IReadOnlyList<byte[]> StrictIds => _strictIds;
 
-    /// <summary>Everybody whose home it is, in the order of joining.</summary>
+    /// <summary>All participants with the given home network, in the order in which they were added.</summary>
     internal IReadOnlyList<Participant> MembersOf(NetworkName home) => _byHome.TryGetValue(home, out List<Participant>? members) ? members : [];
 
-    /// <summary>A key of nobody here.</summary>
+    /// <summary>Creates a key that belongs to no participant.</summary>
     internal IPeerKey NewKey() => _keys.Create();
 
     internal int NextIncarnation() => ++_incarnations;
@@ -204,20 +204,22 @@ public sealed partial class SimulatedWorld : IDisposable
 
     internal SimulatedHub? FindHub(Uri address) => _hubs.Find(hub => hub.Address == address);
 
-    /// <summary>Everything that is to happen at this instant happens.</summary>
+    /// <summary>Runs the world until it is idle, without advancing time.</summary>
     internal void Settle()
     {
         Runtime.RunUntilIdle();
         _shards?.Settle();
     }
 
-    /// <summary>Faults of actors that no story wanted. Shards are elsewhere in time, and are not asked.</summary>
+    /// <summary>Exceptions of actors that were not injected. Empty in a sharded world, because shards are at different virtual times.</summary>
     internal IReadOnlyList<string> Faults => _shards is null ? _host.Faults : [];
 
-    /// <summary>Calls of applications that wait since then or longer. Shards are elsewhere in time, and are not asked.</summary>
+    /// <summary>
+    /// The number of incomplete API calls that started by the given time. Zero in a sharded world, whose shards are at other virtual times.
+    /// </summary>
     internal int Unanswered(DateTimeOffset since) => _shards is null ? _host.Unanswered(since) : 0;
 
-    /// <summary>Has several peers do something, and goes on with what they answer.</summary>
+    /// <summary>Starts asynchronous work that may call several peers and use their results. Not supported in a sharded world.</summary>
     internal void Begin(Func<Task> action)
     {
         if (_shards is not null)

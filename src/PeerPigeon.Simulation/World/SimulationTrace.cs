@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation;
 
-/// <summary>Everything that a run's peers saw, as JSON Lines: the same for the same seed, in every process.</summary>
-/// <remarks>Lines hold virtual time alone. Their digest is always kept; the lines themselves go where they are wanted.</remarks>
+/// <summary>The events of all peers in a run, as JSON Lines. The same seed produces the same trace in every process.</summary>
+/// <remarks>Lines contain only virtual time. Their digest is always computed; writing the lines out is optional.</remarks>
 public sealed class SimulationTrace : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -18,7 +18,7 @@ public sealed class SimulationTrace : IDisposable
     private byte[] _bytes = new byte[1024];
 
     /// <summary>An empty trace.</summary>
-    /// <param name="output">Where lines go; null: nowhere.</param>
+    /// <param name="output">Receives the lines; null discards them.</param>
     public SimulationTrace(TextWriter? output = null) => _output = output;
 
     /// <summary>Lines that <see cref="Last"/> keeps: enough to see what led to a violation.</summary>
@@ -39,7 +39,7 @@ public sealed class SimulationTrace : IDisposable
     /// <summary>Adds one event.</summary>
     /// <param name="at">Virtual time.</param>
     /// <param name="name">The event.</param>
-    /// <param name="peer">Whose event it is.</param>
+    /// <param name="peer">The peer that raised the event.</param>
     /// <param name="fields">The rest: names and values; a value is a string, an integer or a boolean.</param>
     public void Add(DateTimeOffset at, string name, string peer, params ReadOnlySpan<(string Name, object Value)> fields)
     {

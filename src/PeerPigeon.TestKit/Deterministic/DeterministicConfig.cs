@@ -7,17 +7,17 @@ namespace PeerPigeon.TestKit;
 /// <summary>The settings of a deterministic actor system.</summary>
 internal static class DeterministicConfig
 {
-    /// <summary>Where a system's seed stands.</summary>
+    /// <summary>HOCON path of the seed.</summary>
     public const string Seed = "akka.actor.deterministic.seed";
 
-    /// <summary>Where a system's first instant stands.</summary>
+    /// <summary>HOCON path of the virtual clock's start time.</summary>
     public const string Start = "akka.actor.deterministic.start";
 
-    /// <summary>Where stands how many items may run while time stands still.</summary>
+    /// <summary>HOCON path of the maximum number of work items that may run without time advancing.</summary>
     public const string MostSteps = "akka.actor.deterministic.steps-at-once";
 
-    // The standard-output logger is no actor: one that is would keep whoever makes the system waiting for an answer, before anybody can drive it.
-    // The shutdown of the process is nobody's business here: it comes on a thread of its own.
+    // The standard-output logger is not an actor. With a logger actor, ActorSystem.Create would wait for its reply before the system can be driven.
+    // The CLR shutdown hook is off because it runs on another thread.
     private static readonly Config Common = HoconConfig.Parse($$"""
         akka {
           loggers = ["Akka.Event.StandardOutLogger"]

@@ -3,17 +3,17 @@ using Akka.Actor;
 using Akka.Configuration;
 using PeerPigeon.TestKit;
 
-// The namespace under which programs know it.
+// The public namespace of this type.
 namespace PeerPigeon.ActorKernel;
 
 /// <summary>
-/// Drives an actor system whose configuration has <see cref="Config"/> in it: whoever calls is the one thread that runs every actor, one message at a
-/// time; which of the actors that have something to do comes next is drawn from the seed; time moves only when it is told to. The same seed,
-/// code and calls give the same run, also in another process.
+/// Drives an actor system that is configured with <see cref="Config"/>. The calling thread runs all actors, one message at a time, the seed
+/// determines which ready actor runs next, and time advances only on request. The same seed, code and calls produce the same run, even in another
+/// process.
 /// </summary>
 /// <remarks>
-/// While the runtime is driving, no other thread may send messages to the system. An await in a handler goes on as an item
-/// of its own, drawn like a message.
+/// While the runtime is driving, no other thread may send messages to the system. The continuation of an await in a handler is a separate work item,
+/// scheduled like a message.
 /// </remarks>
 public sealed class DeterministicRuntime
 {
@@ -24,7 +24,7 @@ public sealed class DeterministicRuntime
     private readonly RuntimeTasks _tasks;
     private ActorSystem? _system;
     private long _now;
-    private long _stepsNow;     // since then
+    private long _stepsNow;     // steps run at the instant _now
 
     internal DeterministicRuntime(VirtualScheduler scheduler, ulong seed)
     {
@@ -37,10 +37,11 @@ public sealed class DeterministicRuntime
     }
 
     /// <summary>
-    /// What makes an actor system deterministic. Put settings of your own in front: <c>own.WithFallback(DeterministicRuntime.Config(7))</c>.
+    /// The configuration that makes an actor system deterministic. Use it as a fallback for your own settings:
+    /// <c>own.WithFallback(DeterministicRuntime.Config(7))</c>.
     /// </summary>
-    /// <param name="seed">The same seed gives the same run.</param>
-    /// <param name="start">What the clock shows when the system starts; the year 2000 if null.</param>
+    /// <param name="seed">The same seed produces the same run.</param>
+    /// <param name="start">The initial virtual time; the start of the year 2000 if null.</param>
     public static Config Config(ulong seed, DateTimeOffset? start = null) =>
         DeterministicConfig.Of(seed, start ?? new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
@@ -53,21 +54,21 @@ public sealed class DeterministicRuntime
         return runtime;
     }
 
-    /// <summary>What the order of the run is drawn from.</summary>
+    /// <summary>The seed that determines the execution order.</summary>
     public ulong Seed { get; }
 
     /// <summary>The virtual time.</summary>
     public DateTimeOffset Now => Scheduler.Now;
 
-    /// <summary>The virtual time for code that is no actor, timers included.</summary>
+    /// <summary>The virtual clock and timers, for code outside actors.</summary>
     public TimeProvider TimeProvider { get; }
 
-    /// <summary>Items run so far: messages, continuations and timers.</summary>
+    /// <summary>The number of work items run so far: messages, continuations and timers.</summary>
     public long Steps { get; private set; }
 
     internal VirtualScheduler Scheduler { get; }
 
-    /// <summary>Refuses what other threads do to the system while one drives it.</summary>
+    /// <summary>Rejects access from other threads while one thread drives the system.</summary>
     internal DrivingThread Thread { get; }
 
     /// <summary>Runs one item that is ready, or else a timer that is due now; false if there is neither. Time does not move.</summary>
@@ -80,8 +81,8 @@ public sealed class DeterministicRuntime
     /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
     public long RunUntilIdle(long maxSteps = long.MaxValue) => Drive((this, maxSteps), static call => call.Item1.RunReady(call.maxSteps));
 
-    /// <summary>Moves time: runs until idle, then again and again fires the next timer that is due on the way and runs until idle.</summary>
-    /// <param name="by">How far, not negative; 0 fires what is due now.</param>
+    /// <summary>Advances virtual time. Runs until idle, then fires each timer that falls due on the way, running until idle after each.</summary>
+    /// <param name="by">How far to advance; must not be negative. Zero fires the timers that are due now.</param>
     /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
     public void Advance(TimeSpan by)
     {
@@ -90,9 +91,9 @@ public sealed class DeterministicRuntime
     }
 
     /// <summary>Runs until a condition holds, moving time to the next timer whenever nothing is ready.</summary>
-    /// <param name="condition">Looked at before each item.</param>
-    /// <param name="within">Virtual time that may pass.</param>
-    /// <returns>Whether the condition holds. If not, all is idle and the time is over.</returns>
+    /// <param name="condition">Evaluated before each work item.</param>
+    /// <param name="within">The timeout, in virtual time.</param>
+    /// <returns>Whether the condition holds. If false, the system is idle and the timeout has elapsed.</returns>
     /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
     public bool RunUntil(Func<bool> condition, TimeSpan within)
     {
@@ -100,18 +101,18 @@ public sealed class DeterministicRuntime
         return Drive((this, condition, within), static call => call.Item1.RunTo(call.condition, call.within));
     }
 
-    /// <summary>Starts <paramref name="work"/> in the runtime and drives until it has ended.</summary>
-    /// <param name="work">Its awaits come back to the runtime.</param>
-    /// <param name="within">Virtual time that may pass.</param>
-    /// <exception cref="TimeoutException">The work has not ended in time.</exception>
-    public T Run<T>(Func<Task<T>> work, TimeSpan within) => ((Task<T>)DriveWork(work, within)).GetAwaiter().GetResult();      // it has ended
+    /// <summary>Starts <paramref name="work"/> in the runtime and drives the system until it completes.</summary>
+    /// <param name="work">The work to run. Its continuations run in the runtime.</param>
+    /// <param name="within">The timeout, in virtual time.</param>
+    /// <exception cref="TimeoutException">The work did not complete in time.</exception>
+    public T Run<T>(Func<Task<T>> work, TimeSpan within) => ((Task<T>)DriveWork(work, within)).GetAwaiter().GetResult();      // already completed
 
     /// <inheritdoc cref="Run{T}(Func{Task{T}}, TimeSpan)" />
-    public void Run(Func<Task> work, TimeSpan within) => DriveWork(work, within).GetAwaiter().GetResult();      // it has ended
+    public void Run(Func<Task> work, TimeSpan within) => DriveWork(work, within).GetAwaiter().GetResult();      // already completed
 
-    /// <summary>Begins work that goes on while the runtime is driven, as a background service does.</summary>
-    /// <param name="work">Its awaits come back to the runtime.</param>
-    /// <returns>Ends when it ends.</returns>
+    /// <summary>Starts background work that makes progress whenever the runtime is driven.</summary>
+    /// <param name="work">The work to run. Its continuations run in the runtime.</param>
+    /// <returns>A task that completes when the work does.</returns>
     public Task Begin(Func<Task> work)
     {
         ArgumentNullException.ThrowIfNull(work);
@@ -125,7 +126,7 @@ public sealed class DeterministicRuntime
         return Drive(work, static work => work());
     }
 
-    /// <summary>Ends the actor system, and drives until every actor has stopped.</summary>
+    /// <summary>Terminates the actor system and drives it until every actor has stopped.</summary>
     /// <exception cref="TimeoutException">An actor has not stopped within a day of virtual time.</exception>
     public void Terminate()
     {
@@ -140,16 +141,16 @@ public sealed class DeterministicRuntime
             throw new TimeoutException($"the actor system {system.Name} had not ended after {LongestTermination.TotalDays:0} day of virtual time (seed {Seed}); an actor does not stop");
     }
 
-    /// <summary>A mailbox that has something to do.</summary>
+    /// <summary>Schedules a mailbox that has messages to process.</summary>
     /// <param name="mailbox">The mailbox.</param>
-    /// <param name="number">Mailboxes that are woken by one item are drawn from in the order of these.</param>
+    /// <param name="number">Sort key among the mailboxes that one work item has scheduled.</param>
     internal void Add(Akka.Dispatch.IRunnable mailbox, long number)
     {
         if (!Thread.Refuses(mailbox))
             _ready.Add(mailbox, number);
     }
 
-    /// <summary>The rest of a method that awaited something.</summary>
+    /// <summary>Schedules the continuation of an await.</summary>
     internal void Add(Task rest)
     {
         if (!Thread.Refuses(rest))
@@ -187,7 +188,7 @@ public sealed class DeterministicRuntime
             $"the work had not ended after {within} of virtual time (now {Now:O}, {Steps} steps, seed {Seed}); nothing is ready, and {Scheduler.Pending} timers are due later"));
     }
 
-    // The end of time is far, and a sum must not go beyond it.
+    // Saturates at long.MaxValue instead of overflowing.
     private long TicksIn(TimeSpan time) => time.Ticks < long.MaxValue - Scheduler.Ticks ? Scheduler.Ticks + time.Ticks : long.MaxValue;
 
     private bool AdvanceTo(long end)
@@ -218,7 +219,7 @@ public sealed class DeterministicRuntime
         return true;
     }
 
-    // With no actor left, Akka.NET completes the rest on the thread pool. Nothing is left to drive, so this alone waits in real time.
+    // Once all actors have stopped, Akka.NET finishes termination on the thread pool. This is the only wait in real time.
     private bool HasEnded()
     {
         if (_system is not ExtendedActorSystem { Provider.TerminationTask.IsCompleted: true } system)
@@ -249,7 +250,7 @@ public sealed class DeterministicRuntime
             throw Restless(item);
         if (item is Akka.Dispatch.IRunnable mailbox)
         {
-            // Akka.NET's smallest throughput is two messages a turn: the queue sees to it that it is one.
+            // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
             if (item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue })
                 queue.BeginTurn();
             mailbox.Run();

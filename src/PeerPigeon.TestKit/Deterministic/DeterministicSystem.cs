@@ -3,10 +3,10 @@ using Akka.Configuration;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Dispatcher, mailbox and scheduler belong together: one without the others is a mistake in the configuration.</summary>
+/// <summary>Validates that a system with the seeded dispatcher or mailbox also has the virtual scheduler, which both depend on.</summary>
 internal static class DeterministicSystem
 {
-    /// <exception cref="ConfigurationException">It is another scheduler.</exception>
+    /// <exception cref="ConfigurationException">The scheduler is not the virtual one.</exception>
     public static VirtualScheduler Scheduler(IScheduler scheduler) => scheduler as VirtualScheduler
         ?? throw new ConfigurationException(
             $"akka.scheduler.implementation is {scheduler.GetType()}; a deterministic system needs all of DeterministicRuntime.Config(seed)");

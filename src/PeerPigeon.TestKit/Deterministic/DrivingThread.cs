@@ -3,8 +3,8 @@ using Akka.Actor;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// The one thread that drives a runtime. What another one does meanwhile has no place in an order
-/// that can be repeated: it is refused, and whoever drives is told.
+/// Confines a runtime to the thread that currently drives it. Access from another thread would make the run unrepeatable, so it is rejected and
+/// reported to the driving thread.
 /// </summary>
 internal sealed class DrivingThread(ulong seed)
 {
@@ -13,7 +13,7 @@ internal sealed class DrivingThread(ulong seed)
 
     private bool IsForeign => Volatile.Read(ref _driving) is not 0 and var driving && driving != Environment.CurrentManagedThreadId;
 
-    /// <summary>The caller's thread drives from now on.</summary>
+    /// <summary>Makes the calling thread the driving thread.</summary>
     public void Enter()
     {
         int thread = Environment.CurrentManagedThreadId, other = Interlocked.CompareExchange(ref _driving, thread, 0);
@@ -25,19 +25,19 @@ internal sealed class DrivingThread(ulong seed)
         }
     }
 
-    /// <summary>It no longer does.</summary>
+    /// <summary>Releases the runtime, so that any thread may drive it next.</summary>
     public void Leave() => Volatile.Write(ref _driving, 0);
 
-    /// <summary>Throws in a foreign thread, and lets the driver know: Akka.NET swallows what a Tell throws.</summary>
-    /// <exception cref="SchedulerException">The one that Akka.NET's dispatchers expect when they set a timer
-    /// on the thread pool; another would end the process.</exception>
+    /// <summary>Throws if called on another thread. Also records the error for the driver, because Akka.NET swallows exceptions from Tell.</summary>
+    /// <exception cref="SchedulerException">The type that Akka.NET's dispatchers catch when they set a timer on the thread pool; any other type would
+    /// crash the process.</exception>
     public void Check(object what, string happened)
     {
         if (IsForeign)
             throw new SchedulerException(Remember(what, happened));
     }
 
-    /// <summary>Whether a foreign thread is at work. Throwing here would end in the thread of a stranger.</summary>
+    /// <summary>Returns true and records an error if called on another thread. Throwing would raise the exception in unrelated code.</summary>
     public bool Refuses(object item)
     {
         if (!IsForeign)
@@ -46,10 +46,10 @@ internal sealed class DrivingThread(ulong seed)
         return true;
     }
 
-    /// <summary>Lets whoever drives next fail with this.</summary>
+    /// <summary>Records an error that the driving thread throws at its next step.</summary>
     public void Fail(string disturbance) => Volatile.Write(ref _disturbance, disturbance);
 
-    /// <summary>Fails whoever drives, once, if a foreign thread was refused.</summary>
+    /// <summary>Throws the recorded error, if any, and clears it.</summary>
     public void ThrowIfDisturbed()
     {
         if (Volatile.Read(ref _disturbance) is not null)

@@ -3,8 +3,8 @@ using Akka.Event;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Makes actors throw, whatever they are: in their own handler, so that their supervisors deal with it as with any fault.</summary>
-/// <remarks>An actor hands a message that it does not know to the event stream, and this subscriber throws in its face.</remarks>
+/// <summary>Makes any actor throw inside its own message handler, so that its supervisor handles the failure like a real one.</summary>
+/// <remarks>An actor publishes an unhandled message to the event stream synchronously, and this subscriber throws during that call.</remarks>
 internal sealed class FaultInjector : MinimalActorRef
 {
     private readonly ActorSystem _system;
@@ -19,7 +19,7 @@ internal sealed class FaultInjector : MinimalActorRef
         system.EventStream.Subscribe(this, typeof(Error));
     }
 
-    /// <summary>What actors threw by themselves.</summary>
+    /// <summary>Exceptions that actors threw and that were not injected.</summary>
     public List<string> Unwanted { get; } = [];
 
     /// <inheritdoc />
@@ -28,7 +28,7 @@ internal sealed class FaultInjector : MinimalActorRef
     /// <inheritdoc />
     public override IActorRefProvider Provider { get; }
 
-    /// <summary>The next thing that these actors do is to throw.</summary>
+    /// <summary>Sends the selected actors a message that makes them throw.</summary>
     /// <param name="path">One actor, or several by a wildcard.</param>
     public void Fail(string path) => _system.ActorSelection(path).Tell(new Fault(), ActorRefs.NoSender);
 
@@ -47,5 +47,5 @@ internal sealed class FaultInjector : MinimalActorRef
     private sealed class Fault;
 }
 
-/// <summary>A fault that a test wanted.</summary>
+/// <summary>The exception that <see cref="FaultInjector"/> makes an actor throw.</summary>
 internal sealed class InjectedFaultException(string message) : Exception(message);

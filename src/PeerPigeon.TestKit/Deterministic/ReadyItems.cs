@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>What is ready to run, and which comes next: that is drawn from the seed.</summary>
+/// <summary>The set of work items that are ready to run. The next one is picked pseudo-randomly from the seed.</summary>
 internal sealed class ReadyItems(ulong seed)
 {
     private readonly SeededRandom _random = new(seed);
@@ -12,8 +12,8 @@ internal sealed class ReadyItems(ulong seed)
     private int _freshCount;
 
     /// <summary>
-    /// Adds an item. Akka.NET keeps children and watchers by hash, which differs per process: whoever is woken between two draws is
-    /// sorted by number, so that the order follows from the run alone.
+    /// Adds an item. Akka.NET orders children and watchers by hash codes, which differ per process, so the items added between two draws are sorted
+    /// by number to keep the order repeatable.
     /// </summary>
     public void Add(object item, long number)
     {

@@ -3,8 +3,8 @@ using PeerPigeon.ActorKernel;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// Brings what comes after an await back to the runtime, as an item of its own. It is a task scheduler, not a SynchronizationContext: Akka.NET runs
-/// asynchronous handlers on a scheduler of the actor's own, and a context would take them away from it.
+/// A task scheduler that runs await continuations as work items of the runtime. It is not a SynchronizationContext, because Akka.NET runs
+/// asynchronous handlers on the actor's own task scheduler and a context would take precedence over that.
 /// </summary>
 internal sealed class RuntimeTasks(DeterministicRuntime runtime) : TaskScheduler
 {
@@ -13,17 +13,17 @@ internal sealed class RuntimeTasks(DeterministicRuntime runtime) : TaskScheduler
     /// <inheritdoc />
     public override int MaximumConcurrencyLevel => 1;
 
-    /// <summary>Runs a loop as a task of this scheduler: whatever is awaited within it comes back here.</summary>
+    /// <summary>Runs a loop as a task of this scheduler, so that awaits inside it resume on this scheduler.</summary>
     public T Enter<TState, T>(TState state, Func<TState, T> loop)
     {
         var root = new Task<T>(() => loop(state));
         _root = root;
         root.RunSynchronously(this);
-        // It has ended: this takes its result, or throws what it threw.
+        // The task has completed: this returns its result or rethrows its exception.
         return root.GetAwaiter().GetResult();
     }
 
-    /// <summary>Runs the rest of a method.</summary>
+    /// <summary>Runs a continuation.</summary>
     public void Execute(Task rest) => TryExecuteTask(rest);
 
     /// <inheritdoc />

@@ -3,7 +3,7 @@ using Akka.Dispatch;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Makes the one dispatcher of a section of the configuration.</summary>
+/// <summary>Creates the single <see cref="SeededDispatcher"/> of a configuration section.</summary>
 internal sealed class SeededDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly SeededDispatcher _dispatcher;
@@ -19,7 +19,7 @@ internal sealed class SeededDispatcherConfigurator : MessageDispatcherConfigurat
     public override MessageDispatcher Dispatcher() => _dispatcher;
 }
 
-/// <summary>Puts mailboxes that have something to do among the items that are drawn from.</summary>
+/// <summary>A dispatcher without threads: it adds each scheduled mailbox to the runtime's ready items.</summary>
 internal sealed class SeededDispatcher : MessageDispatcher
 {
     private readonly VirtualScheduler _scheduler;
@@ -39,6 +39,6 @@ internal sealed class SeededDispatcher : MessageDispatcher
     /// <inheritdoc />
     protected override void Shutdown()
     {
-        // No thread is kept.
+        // There are no threads to stop.
     }
 }

@@ -6,9 +6,9 @@ using Akka.TestKit;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>A mailbox for the one thread of a deterministic system.</summary>
-/// <param name="settings">Those of the system.</param>
-/// <param name="config">Those of the mailbox.</param>
+/// <summary>The single-threaded mailbox type of a deterministic actor system.</summary>
+/// <param name="settings">The actor system's settings.</param>
+/// <param name="config">The mailbox's configuration.</param>
 internal sealed class SeededMailbox(Settings settings, Config config) : MailboxType(settings, config), IProducesMessageQueue<SeededQueue>
 {
     /// <inheritdoc />
@@ -29,9 +29,10 @@ internal sealed class SeededMailbox(Settings settings, Config config) : MailboxT
         : $"let the settings of the test say {dispatcher} = {Dispatchers.DefaultDispatcherId}";
 }
 
-/// <summary>A queue that knows when it was made: an order of actors that does not depend on hashes.</summary>
-/// <remarks>Most mailboxes hold one message at most, and a world has hundreds of thousands
-/// of them: the first message needs no further object.</remarks>
+/// <summary>A message queue that is numbered in order of creation, which gives actors an order that does not depend on hash codes.</summary>
+/// <remarks>
+/// A simulation has hundreds of thousands of mailboxes and most hold at most one message, so the first is stored without allocating.
+/// </remarks>
 internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQueueSemantics
 {
     private readonly DrivingThread _thread;
@@ -55,7 +56,9 @@ internal sealed class SeededQueue : IMessageQueue, IUnboundedDequeBasedMessageQu
 
     internal long Number { get; }
 
-    /// <summary>One message may be taken; the next is for another turn. A dispatcher that knows no turns takes what there is.</summary>
+    /// <summary>
+    /// Starts a mailbox run in which only one message can be dequeued. Under a dispatcher that never calls this, there is no limit.
+    /// </summary>
     internal void BeginTurn() => (_hasTurns, _isTurnOver) = (true, false);
 
     /// <inheritdoc />

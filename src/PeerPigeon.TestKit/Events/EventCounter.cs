@@ -4,7 +4,7 @@ using Akka.TestKit;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Sees every event at the moment of its publication, and counts those that are meant. They are not printed meanwhile.</summary>
+/// <summary>An event stream subscriber that synchronously counts the log events matching a filter, and mutes them while it is subscribed.</summary>
 internal sealed class EventCounter : MinimalActorRef, IUnmutableFilter
 {
     private readonly ActorSystem _system;
@@ -13,7 +13,7 @@ internal sealed class EventCounter : MinimalActorRef, IUnmutableFilter
     public EventCounter(ActorSystem system, LogFilter filter)
     {
         _system = system;
-        Path = Provider.TempPath();     // the event stream tells its subscribers apart by it
+        Path = Provider.TempPath();     // the event stream distinguishes subscribers by path
         _filter = filter;
         KitLogger.Of(system)?.Mute(filter);
         system.EventStream.Subscribe(this, typeof(LogEvent));
@@ -40,7 +40,7 @@ internal sealed class EventCounter : MinimalActorRef, IUnmutableFilter
             Count++;
     }
 
-    // A dead letter counts as a warning whose message it is.
+    // A dead letter is treated as a warning with the dead letter as its message.
     private static LogEvent? Event(object message) => message switch
     {
         LogEvent logged => logged,

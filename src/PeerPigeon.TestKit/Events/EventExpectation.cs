@@ -5,7 +5,7 @@ using Akka.TestKit;
 namespace PeerPigeon.TestKit;
 
 /// <summary>Waits for log events in virtual time, while an action runs and after it. Those events are not printed.</summary>
-/// <remarks>Without a timeout, <c>akka.test.filter-leeway</c> is waited after the action has ended; a timeout is dilated.</remarks>
+/// <remarks>A given timeout is dilated. The default is <c>akka.test.filter-leeway</c>, counted from the end of the action.</remarks>
 public sealed class EventExpectation
 {
     private readonly TestClock _clock;
@@ -15,21 +15,21 @@ public sealed class EventExpectation
     internal EventExpectation(TestClock clock, ActorSystem system, ImmutableArray<LogFilter> filters) =>
         (_clock, _system, _filters) = (clock, system, filters);
 
-    /// <summary>Adds further events to those that are meant.</summary>
+    /// <summary>Adds another filter. Events that match any of the filters are counted.</summary>
     public EventFilters And => new(_clock, _system, _filters);
 
     /// <summary>Expects exactly one event.</summary>
     public void ExpectOne(Action action, CancellationToken cancellationToken = default) => Expect(1, action, cancellationToken);
 
-    /// <summary>Expects exactly one event within a time.</summary>
+    /// <summary>Expects exactly one event within the timeout.</summary>
     public void ExpectOne(TimeSpan timeout, Action action, CancellationToken cancellationToken = default) =>
         Expect(1, timeout, action, cancellationToken);
 
-    /// <summary>Expects exactly a number of events.</summary>
+    /// <summary>Expects exactly the given number of events.</summary>
     public void Expect(int expectedCount, Action action, CancellationToken cancellationToken = default) =>
         Count(expectedCount, timeout: null, Returning(action), cancellationToken);
 
-    /// <summary>Expects exactly a number of events within a time.</summary>
+    /// <summary>Expects exactly the given number of events within the timeout.</summary>
     public void Expect(int expectedCount, TimeSpan timeout, Action action, CancellationToken cancellationToken = default) =>
         Count(expectedCount, timeout, Returning(action), cancellationToken);
 
@@ -117,7 +117,7 @@ public sealed class EventExpectation
     private void Check(EventCounter counter, int expected, TimeSpan? timeout, CancellationToken stop)
     {
         TimeSpan within = timeout is { } given ? _clock.Dilated(given) : _clock.Settings.TestEventFilterLeeway;
-        // None that are too many are found only when the time is over.
+        // Expecting zero events has to wait for the whole timeout.
         _clock.Until(() => counter.Count > expected || (counter.Count == expected && expected > 0), within, stop);
         if (counter.Count != expected)
             _clock.Fail(

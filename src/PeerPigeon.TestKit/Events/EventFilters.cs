@@ -6,9 +6,10 @@ using Akka.Event;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Says which entries of a system's log are meant. Of message, start and contains, the first that is given counts.</summary>
-/// <remarks>A source is the path of an actor, whole or from its end, or the name of whoever
-/// else logs. Levels that are off cannot be expected.</remarks>
+/// <summary>Creates filters that select log events of an actor system. Of message, start and contains, only the first one given is used.</summary>
+/// <remarks>
+/// A source is an actor's full path, a suffix of that path, or the name of another log source. Events of a disabled log level cannot be expected.
+/// </remarks>
 [SuppressMessage("Naming", "CA1720", Justification = "the names of Akka.TestKit")]
 public sealed class EventFilters
 {
@@ -19,7 +20,7 @@ public sealed class EventFilters
     internal EventFilters(TestClock clock, ActorSystem system, ImmutableArray<LogFilter>? others = null) =>
         (_clock, _system, _others) = (clock, system, others ?? []);
 
-    /// <summary>Errors with a cause of that type, whose message is either the entry's or the cause's.</summary>
+    /// <summary>Matches errors caused by an exception of the given type. The text may match the log message or the exception's message.</summary>
     public EventExpectation Exception<TException>(string? message = null, string? start = null, string? contains = null, string? source = null)
         where TException : Exception => Exception(typeof(TException), message, start, contains, source);
 
@@ -27,13 +28,13 @@ public sealed class EventFilters
     public EventExpectation Exception<TException>(Regex pattern, string? source = null)
         where TException : Exception => Exception(typeof(TException), pattern, source);
 
-    /// <summary>Errors with a cause of that type, whose message is either the entry's or the cause's.</summary>
+    /// <summary>Matches errors caused by an exception of the given type. The text may match the log message or the exception's message.</summary>
     /// <param name="exceptionType">The cause's type or a base of it.</param>
     /// <param name="message">The whole text.</param>
     /// <param name="start">The beginning of the text.</param>
     /// <param name="contains">A part of the text.</param>
-    /// <param name="source">Who logs.</param>
-    /// <param name="checkInnerExceptions">Whether the cause of the cause will do.</param>
+    /// <param name="source">The log source.</param>
+    /// <param name="checkInnerExceptions">Whether inner exceptions may match too.</param>
     public EventExpectation Exception(
         Type exceptionType, string? message = null, string? start = null, string? contains = null, string? source = null,
         bool checkInnerExceptions = false) =>

@@ -4,12 +4,12 @@ using Akka.Event;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Prints what the system logs, but for what a test expects or does not want to see.</summary>
+/// <summary>A standard-output logger that omits the events that a test expects or has muted.</summary>
 internal sealed class KitLogger : StandardOutLogger
 {
     private ImmutableList<LogFilter> _muted = [];
 
-    /// <summary>The one of a system; null where another one was configured.</summary>
+    /// <summary>The system's logger; null if a different one is configured.</summary>
     internal static KitLogger? Of(ActorSystem system) => system.Settings.StdoutLogger as KitLogger;
 
     internal void Mute(LogFilter filter) => _muted = _muted.Add(filter);

@@ -3,12 +3,12 @@ using Akka.Event;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Which log events are meant.</summary>
-/// <param name="Description">For failures.</param>
-/// <param name="Matches">Whether this one is.</param>
+/// <summary>A predicate on log events, with a description.</summary>
+/// <param name="Description">Shown in assertion failures.</param>
+/// <param name="Matches">The predicate.</param>
 internal sealed record LogFilter(string Description, Func<LogEvent, bool> Matches)
 {
-    /// <summary>Those that one of several filters means.</summary>
+    /// <summary>A filter that matches the events that any of the given filters matches.</summary>
     public static LogFilter Any(IReadOnlyCollection<LogFilter> filters) =>
         new(string.Join(" or ", filters.Select(filter => filter.Description)), logged => filters.Any(filter => filter.Matches(logged)));
 }

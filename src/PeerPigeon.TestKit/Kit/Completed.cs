@@ -1,9 +1,9 @@
 namespace PeerPigeon.TestKit;
 
-/// <summary>Answers of asynchronous members that are complete when they return.</summary>
+/// <summary>Wraps synchronous results for the test kit's asynchronous members.</summary>
 internal static class Completed
 {
-    /// <summary>Takes messages when the first one is asked for.</summary>
+    /// <summary>Receives the messages when enumeration starts.</summary>
     public static async IAsyncEnumerable<T> Each<T>(Func<IEnumerable<T>> receive)
     {
         await Task.CompletedTask;

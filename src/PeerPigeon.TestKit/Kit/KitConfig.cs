@@ -7,12 +7,12 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The settings of a kit's system: those of the test, over what makes it deterministic.</summary>
+/// <summary>Builds the setup of a test kit's actor system: the test's settings, with the deterministic configuration as fallback.</summary>
 internal static class KitConfig
 {
     private static readonly Config Logger = HoconConfig.Parse($"akka.stdout-logger-class = \"{typeof(KitLogger).AssemblyQualifiedName}\"");
 
-    /// <exception cref="ConfigurationException">A setting asks for what a test in virtual time cannot have.</exception>
+    /// <exception cref="ConfigurationException">A setting is not supported in virtual time.</exception>
     public static ActorSystemSetup Of(ActorSystemSetup setup)
     {
         ArgumentNullException.ThrowIfNull(setup);

@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>How messages look in the text of a failure.</summary>
+/// <summary>Formats actor messages for assertion failures.</summary>
 internal static class Show
 {
     private const int Longest = 20;
@@ -27,6 +27,6 @@ internal static class Show
         };
     }
 
-    /// <summary>What a test adds to its failures.</summary>
+    /// <summary>Formats the hint that a test passed to an assertion.</summary>
     public static string Hint(string? hint) => string.IsNullOrEmpty(hint) ? "" : $" ({hint})";
 }

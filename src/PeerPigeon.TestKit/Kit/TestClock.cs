@@ -4,19 +4,20 @@ using PeerPigeon.ActorKernel;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// How a test waits: the waiting test itself runs the system, step by step, and time moves to the next timer when nothing is left to do.
+/// Implements the test kit's waits in virtual time: the waiting test runs the system step by step, and time jumps to the next timer when the system
+/// is idle.
 /// </summary>
 internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings settings, ITestKitAssertions assertions)
 {
-    private TimeSpan? _end;         // of the innermost Within
-    private bool _usesUpItsTime;    // the last wait ends when its time is over, so that Within must not complain
+    private TimeSpan? _end;         // deadline of the innermost Within
+    private bool _usesUpItsTime;    // the last wait runs to its timeout by design, so Within must not fail
 
     public TestKitSettings Settings => settings;
 
-    /// <summary>Since the system started.</summary>
+    /// <summary>Virtual time since the system started.</summary>
     public TimeSpan Now => runtime.TimeProvider.GetElapsedTime(0);
 
-    /// <summary>What is left in the innermost Within.</summary>
+    /// <summary>The time left in the innermost Within.</summary>
     public TimeSpan Remaining => _end is { } end
         ? Left(end)
         : throw new InvalidOperationException("Remaining may only be called inside Within; RemainingOrDefault works everywhere");
@@ -37,7 +38,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
 
     public void Fail(string message) => assertions.Fail("{0}", message);
 
-    /// <summary>Runs the system until something is so that only the system changes; false if the time is over before.</summary>
+    /// <summary>Runs the system until a condition on its state holds; false on timeout.</summary>
     public bool Until(Func<bool> isSo, TimeSpan within, CancellationToken stop)
     {
         runtime.RunUntil(() => isSo() || stop.IsCancellationRequested, within);
@@ -46,7 +47,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
         return isSo();
     }
 
-    /// <summary>Lets just that time pass, unless something happens before.</summary>
+    /// <summary>Lets the given time pass, but stops early if the condition becomes true.</summary>
     public bool Pass(Func<bool> happens, TimeSpan time, CancellationToken stop)
     {
         bool happened = Until(happens, time, stop);
@@ -54,9 +55,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
         return happened;
     }
 
-    /// <summary>
-    /// Whether a condition comes true in time. It is looked at between two steps, not within one, so that it may send messages and wait itself.
-    /// </summary>
+    /// <summary>Returns whether a condition becomes true in time. It is evaluated between steps, so it may itself send messages and wait.</summary>
     public bool Holds(Func<bool> condition, TimeSpan within, CancellationToken stop)
     {
         for (TimeSpan end = Now + within; !condition();)
@@ -96,7 +95,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
             Fail(NotSo(within, hint));
     }
 
-    /// <summary>Tries an assertion until it passes, or its time is over: then what it throws is thrown.</summary>
+    /// <summary>Retries an assertion until it passes. On timeout, its exception propagates.</summary>
     public void Assertion(Action assertion, TimeSpan? max, CancellationToken stop)
     {
         if (!Holds(() => Record(assertion) is null, RemainingOrDilated(max), stop))
@@ -184,7 +183,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
         }
     }
 
-    // One step, or the time until the next one; false when the end has come and nothing is left to do.
+    // Runs one step, advancing time to it if needed; false when the deadline is reached and the system is idle.
     private bool Step(TimeSpan end)
     {
         long before = runtime.Steps;

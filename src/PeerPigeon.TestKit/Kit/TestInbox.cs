@@ -4,19 +4,19 @@ using Akka.TestKit;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// What a test actor has received. The system runs until a message is there; Akka.TestKit's own members,
-/// which find it at once, then say whether it is the right one.
+/// Waits in virtual time for the messages of a test actor. It runs the system until a message is queued, so that Akka.TestKit's own members can then
+/// check the message without waiting.
 /// </summary>
-/// <param name="kit">The kit or probe, as Akka.TestKit sees it: its members take what is there and never wait.</param>
-/// <param name="clock">Lets the system run.</param>
+/// <param name="kit">The kit or probe. Its Akka.TestKit members are only called with a zero timeout.</param>
+/// <param name="clock">Runs the system.</param>
 internal sealed class TestInbox(TestKitBase kit, TestClock clock)
 {
     /// <summary>Waits for any message; the test fails if none comes.</summary>
-    /// <param name="expected">What a failure says.</param>
-    /// <param name="timeout">Dilated; null: what is left.</param>
-    /// <param name="hint">What the test adds to it.</param>
-    /// <param name="stop">Ends the wait.</param>
-    /// <returns>How long Akka.TestKit's own member may wait after that: not at all.</returns>
+    /// <param name="expected">Describes the expected message in the failure text.</param>
+    /// <param name="timeout">Dilated; null: the remaining time.</param>
+    /// <param name="hint">Appended to the failure text.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    /// <returns>The timeout to pass to Akka.TestKit's own member, which is always zero.</returns>
     public TimeSpan Await(string expected, TimeSpan? timeout, string? hint, CancellationToken stop)
     {
         TimeSpan within = clock.RemainingOrDilated(timeout);
@@ -30,7 +30,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
     /// <param name="stop">Ends the wait.</param>
     public bool Arrival(TimeSpan? max, CancellationToken stop) => clock.Until(() => kit.HasMessages, max ?? clock.Settings.SingleExpectDefault, stop);
 
-    /// <summary>Lets time pass in which no message may come.</summary>
+    /// <summary>Lets time pass, and fails if a message arrives.</summary>
     public void Nothing(TimeSpan duration, CancellationToken stop)
     {
         TimeSpan start = clock.Now;
@@ -59,11 +59,11 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         return received;
     }
 
-    /// <summary>Takes messages that are to be these, in any order.</summary>
+    /// <summary>Expects exactly these messages, in any order.</summary>
     public List<T> All<T>(IReadOnlyCollection<T> messages, TimeSpan max, CancellationToken stop) =>
         All<T, T>(messages, static (expected, message) => EqualityComparer<T>.Default.Equals(expected, message), max, stop);
 
-    /// <summary>Takes messages each of which is to fulfil one of the conditions.</summary>
+    /// <summary>Expects one message for each predicate, in any order.</summary>
     public List<object> All(IReadOnlyCollection<PredicateInfo> predicates, TimeSpan max, CancellationToken stop) =>
         All<PredicateInfo, object>(
             predicates, static (expected, message) => expected.Type.IsInstanceOfType(message) && (bool)expected.PredicateT.DynamicInvoke(message)!,
@@ -110,11 +110,11 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         return heard;
     }
 
-    /// <summary>Takes messages as long as a filter returns something; the first one that it does not want stays.</summary>
+    /// <summary>Takes messages while the filter returns a value. The first rejected message stays in the queue.</summary>
     public List<T> While<T>(Func<object, T?> filter, TimeSpan? max, TimeSpan? idle, int count, CancellationToken stop) =>
         While<T>(message => filter(message) is { } kept ? (Fate.Take, kept) : (Fate.EndRow, default!), max, idle, count, stop);
 
-    /// <summary>Takes messages of one type as long as a condition holds; the first one for which it does not, stays.</summary>
+    /// <summary>Takes messages of one type while a condition holds. The first rejected message stays in the queue.</summary>
     public List<T> While<T>(Predicate<T> shouldContinue, TimeSpan? max, TimeSpan? idle, int count, bool dropOthers, CancellationToken stop) =>
         While<T>(
         message => message is not T typed ? (dropOthers ? Fate.Drop : Fate.EndRow, default!)
@@ -131,7 +131,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         for (TimeSpan end = clock.Now + clock.RemainingOrDilated(max); taken.Count < count;)
         {
             TimeSpan left = clock.Left(end);
-            // A row may end because its time is over: Within does not complain of that.
+            // The sequence may end by timeout, which must not fail an enclosing Within.
             if (!clock.Pass(() => kit.HasMessages, idle is { } quiet && quiet >= TimeSpan.Zero && quiet < left ? quiet : left, stop))
                 break;
             kit.TryPeekOne(out MessageEnvelope next, TimeSpan.Zero, stop);

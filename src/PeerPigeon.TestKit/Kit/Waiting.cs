@@ -3,10 +3,10 @@ using PeerPigeon.ActorKernel;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>Makes what a kit or a probe waits with.</summary>
+/// <summary>Creates the <see cref="TestClock"/> and <see cref="TestInbox"/> of a kit or probe.</summary>
 internal static class Waiting
 {
-    /// <exception cref="InvalidOperationException">The system runs on threads.</exception>
+    /// <exception cref="InvalidOperationException">The actor system is not deterministic.</exception>
     public static (TestClock Clock, TestInbox Inbox) For(TestKitBase kit, ITestKitAssertions assertions)
     {
         DeterministicRuntime runtime = DeterministicRuntime.Of(kit.Sys)

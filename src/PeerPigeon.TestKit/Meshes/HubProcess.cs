@@ -7,17 +7,17 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The hub that users run, joined to in-memory connections. It can end and begin anew, with another epoch each time.</summary>
-/// <param name="system">Where its actors live.</param>
-/// <param name="settings">Its settings.</param>
-/// <param name="newRandom">Chance for one run.</param>
-/// <param name="verifier">Checks the proof of whoever takes an id over.</param>
-/// <param name="name">The name of its actor, with the number of the run behind it.</param>
+/// <summary>Runs the production hub on in-memory connections. It can be stopped and restarted, with a new epoch each time.</summary>
+/// <param name="system">The actor system that hosts it.</param>
+/// <param name="settings">The hub's settings.</param>
+/// <param name="newRandom">Creates the random number generator for each run.</param>
+/// <param name="verifier">Verifies the proof of a peer that takes over an id.</param>
+/// <param name="name">The name of its actor; the number of the run is appended.</param>
 internal sealed class HubProcess(ActorSystem system, HubSettings settings, Func<Random> newRandom, ISignatureVerifier verifier, string name)
 {
     private int _starts;
 
-    /// <summary>The last run.</summary>
+    /// <summary>The gate of the latest run.</summary>
     public HubGate Gate { get; private set; } = null!;
 
     private string ActorName => string.Create(CultureInfo.InvariantCulture, $"{name}-{_starts}");

@@ -7,23 +7,23 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The meshes of one deterministic actor system: the actors that users run, with ports of a test's own.</summary>
-/// <param name="system">Where they live.</param>
+/// <summary>Starts meshes in a deterministic actor system, with the production actors and ports supplied by the test.</summary>
+/// <param name="system">The actor system that hosts them.</param>
 internal sealed class MeshSystem(ActorSystem system)
 {
     private readonly IActorRef _supervisor = system.ActorOf(MeshSupervisor.Props(), "pigeon");
 
     public DeterministicRuntime Runtime { get; } = DeterministicRuntime.Of(system)!;
 
-    /// <summary>Starts a mesh, which drives the runtime.</summary>
-    /// <param name="options">The host's part. State directories are not looked at.</param>
-    /// <param name="settings">How its actors behave.</param>
-    /// <param name="self">Its id.</param>
-    /// <param name="hub">Where it connects to, until told otherwise.</param>
-    /// <param name="ports">What lies outside.</param>
+    /// <summary>Starts a mesh. This call drives the runtime.</summary>
+    /// <param name="options">The host's options. A state directory is ignored.</param>
+    /// <param name="settings">The settings of its actors.</param>
+    /// <param name="self">Its peer id.</param>
+    /// <param name="hub">Its default hub.</param>
+    /// <param name="ports">Its external dependencies: links, signaling, keys and storage.</param>
     /// <param name="formerIds">Ids that it had before.</param>
-    /// <param name="isUnlisted">Whether hubs leave its network out of lists.</param>
-    /// <param name="watch">Is given the mesh before it starts.</param>
+    /// <param name="isUnlisted">Whether hubs omit its network from their listings.</param>
+    /// <param name="watch">Called with the mesh before it starts.</param>
     public (PeerPigeonMesh Mesh, MeshCounters Counters, IActorRef Actor) Start(
         MeshOptions options, MeshSettings settings, PeerId self, Uri hub, MeshPorts ports, ImmutableSortedSet<PeerId> formerIds, bool isUnlisted,
         Action<PeerPigeonMesh>? watch = null)

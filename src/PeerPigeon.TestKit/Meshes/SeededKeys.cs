@@ -7,12 +7,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// Keys whose signatures follow from the seed: ECDSA draws its nonces from the machine, so two runs would differ. A signature is an
-/// HMAC under a secret that only this world knows, so within the world it cannot be forged either.
+/// Creates and verifies peer keys with deterministic signatures. ECDSA uses random nonces, so two runs would differ; here a signature is an HMAC with
+/// a secret that only this instance knows, so simulated peers cannot forge it either.
 /// </summary>
 internal sealed class SeededKeys : ISignatureVerifier
 {
-    // Frames; a thousand peers hear one within seconds, and each would hash it anew.
+    // Size of the cache of verified frames. Without it, each of a thousand peers would hash the same frame again.
     private const int MostVerified = 1024;
 
     private readonly Random _random;
@@ -26,7 +26,7 @@ internal sealed class SeededKeys : ISignatureVerifier
 
     private SeededKeys(Random random, Dictionary<string, Key> keys) => (_random, _keys) = (random, keys);
 
-    /// <summary>The same keys, for somebody who verifies on another thread while none is made.</summary>
+    /// <summary>A verifier for the same keys, for use on another thread. No key may be created while it is in use.</summary>
     public ISignatureVerifier Share() => new SeededKeys(_random, _keys);
 
     public IPeerKey Create()
@@ -41,7 +41,7 @@ internal sealed class SeededKeys : ISignatureVerifier
     public bool Verify(string publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
         _keys.TryGetValue(publicKey, out Key? key) && key.Sign(data).AsSpan().SequenceEqual(signature);
 
-    /// <summary>A copy of a frame that was found true is true: key, signature and what is signed are the same bytes.</summary>
+    /// <summary>Verifies a frame, unless it is a copy of a verified one: then key, signature and signed bytes are identical.</summary>
     public bool VerifyFrame(GossipFrame frame, string publicKey, ReadOnlySpan<byte> signature)
     {
         if (_verified.TryGetValue(frame.Id, out GossipFrame? known) && frame.IsCopyOf(known))
@@ -80,7 +80,7 @@ internal sealed class SeededKeys : ISignatureVerifier
 
         public byte[] Sign(ReadOnlySpan<byte> data) => HMACSHA512.HashData(_secret, data);
 
-        // The same from both sides, as a curve has it.
+        // Both sides derive the same secret, as with ECDH.
         public bool TryAgree(string publicKey, [NotNullWhen(true)] out byte[]? secret)
         {
             secret = !_others.TryGetValue(publicKey, out Key? other) ? null

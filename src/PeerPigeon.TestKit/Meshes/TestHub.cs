@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>A hub in a test: the one that users run, reached without a socket. It can die and come back.</summary>
+/// <summary>The production hub, running inside a test on in-memory connections. It can crash and restart.</summary>
 public sealed class TestHub
 {
     private static readonly InMemorySignalingOptions Usual = new();
@@ -18,19 +18,19 @@ public sealed class TestHub
         Start();
     }
 
-    /// <summary>Where it is: what <c>ConnectAsync</c> and <c>SignalingUrl</c> take.</summary>
+    /// <summary>The hub's address, for <c>ConnectAsync</c> and <c>SignalingUrl</c>.</summary>
     public Uri Address { get; }
 
-    /// <summary>Whether it takes connections.</summary>
+    /// <summary>Whether the hub accepts connections.</summary>
     public bool IsUp { get; private set; }
 
-    /// <summary>The connections to it, and their faults.</summary>
+    /// <summary>The in-memory connections to the hub, with fault injection.</summary>
     public InMemorySignaling Connections { get; }
 
-    /// <summary>Its state and its counters.</summary>
+    /// <summary>Gives access to the hub's state and counters.</summary>
     public HubGate Gate => _process.Gate;
 
-    /// <summary>Starts it again: it remembers nothing.</summary>
+    /// <summary>Restarts the hub after a crash, with empty state.</summary>
     public void Start()
     {
         if (IsUp)
@@ -39,7 +39,7 @@ public sealed class TestHub
         Connections.Listen(Address, _process.Begin());
     }
 
-    /// <summary>Its process dies: every connection breaks, and new ones are refused.</summary>
+    /// <summary>Simulates a crash: all connections break, and new ones are refused.</summary>
     public void Crash()
     {
         if (!IsUp)
@@ -49,7 +49,7 @@ public sealed class TestHub
         _process.End();
     }
 
-    /// <summary>Everything to and from it takes up to so long from now on; null: as usual, up to 25 ms.</summary>
+    /// <summary>Sets the maximum latency of messages to and from the hub. Null restores the default of 25 ms.</summary>
     public void Slow(TimeSpan? latency) => Connections.Options = latency is { } most ? Usual with
     {
         MinLatency = most / 2, MaxLatency = most

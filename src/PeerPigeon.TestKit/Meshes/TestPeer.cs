@@ -5,10 +5,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>A peer in a test, as if it were a process of its own: it can crash, and start again with the same id.</summary>
+/// <summary>A peer in a test that behaves like a separate process: it can crash, and restart with the same id.</summary>
 public sealed class TestPeer
 {
-    // Links and hub connections keep to whole milliseconds.
+    // Links and hub connections have a resolution of one millisecond.
     private static readonly TimeSpan Forgetting = TimeSpan.FromMilliseconds(2);
 
     private readonly TestWorld _world;
@@ -28,26 +28,26 @@ public sealed class TestPeer
         Begin();
     }
 
-    /// <summary>Its id, in every run.</summary>
+    /// <summary>The peer's id, which stays the same across restarts.</summary>
     public PeerId Id { get; }
 
     /// <summary>The hub that it connects to, unless <c>ConnectAsync</c> names another one.</summary>
     public TestHub Hub { get; }
 
-    /// <summary>What a service gets by dependency injection. A peer that starts again has a new one, as a process has.</summary>
+    /// <summary>The mesh API that a service would get by dependency injection. A restart replaces it with a new instance.</summary>
     public IPeerPigeonMesh Mesh => _mesh;
 
-    /// <summary>Whether its process runs.</summary>
+    /// <summary>Whether the peer's simulated process is running.</summary>
     public bool IsRunning { get; private set; }
 
-    /// <summary>Its process dies without a word: whatever it had not sent is lost.</summary>
-    /// <param name="isNoticed">Whether the hub sees the connection end, as of a process; if not, as of a machine without
-    /// power, it finds out by itself after a minute or two.</param>
+    /// <summary>Simulates a crash: the peer sends no goodbye, and its unsent messages are lost.</summary>
+    /// <param name="isNoticed">True if the hub sees the connection close, as when a process dies. False simulates a power failure, which the hub
+    /// detects after a minute or two.</param>
     public void Crash(bool isNoticed = true)
     {
         if (!IsRunning)
             return;
-        // It cannot be done from within an actor or an event handler, and is then not begun.
+        // Throws before anything has changed if called from an actor or an event handler.
         _world.Advance(TimeSpan.Zero);
         IsRunning = false;
         _world.Links.Crash(_links);
@@ -59,13 +59,13 @@ public sealed class TestPeer
                 hub.Connections.Vanish(Id);
         }
 
-        // First the world forgets the process, then its actors end, so that their last words reach nobody.
+        // Disconnect the peer before stopping its actors, so that messages sent during shutdown are not delivered.
         _world.Advance(Forgetting);
         _actor.Tell(PoisonPill.Instance);
         _world.Runtime.RunUntilIdle();
     }
 
-    /// <summary>Its process is stopped: it says goodbye, and ends.</summary>
+    /// <summary>Stops the peer gracefully: it sends a goodbye, and then its process ends.</summary>
     public void Leave()
     {
         if (!IsRunning)
@@ -74,7 +74,7 @@ public sealed class TestPeer
         Crash();
     }
 
-    /// <summary>Starts it again after a crash or a goodbye, with the same id and options, and nothing else remembered.</summary>
+    /// <summary>Restarts the peer after it has crashed or left. It keeps its id and options, and no other state.</summary>
     public void Start()
     {
         if (!IsRunning)

@@ -14,8 +14,8 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// A whole network in a test: a hub and peers as users run them, on the test's thread and in virtual time, with links and a hub that can fail.
-/// Nothing happens but while the test lets it: <see cref="Advance"/>, <see cref="WaitUntil"/>, <see cref="Run(Func{Task}, TimeSpan?)"/>.
+/// A complete network in a test: the production hub and peers, running on the test's thread in virtual time, with fault injection for links and hubs.
+/// It only runs while the test drives it with <see cref="Advance"/>, <see cref="WaitUntil"/> or <see cref="Run(Func{Task}, TimeSpan?)"/>.
 /// </summary>
 /// <example>
 /// <code>
@@ -23,7 +23,7 @@ namespace PeerPigeon.TestKit;
 /// TestPeer anna = world.AddPeer("gaming"), ben = world.AddPeer("gaming");
 /// world.WaitUntil(() => anna.Mesh.GetPeers().Count == 1);
 /// ben.Crash();
-/// world.WaitUntil(() => anna.Mesh.IsUsingGlobalFallback);   // half a minute of virtual time, milliseconds of yours
+/// world.WaitUntil(() => anna.Mesh.IsUsingGlobalFallback);   // half a minute of virtual time, milliseconds of real time
 /// </code>
 /// </example>
 public sealed class TestWorld : IDisposable
@@ -39,20 +39,21 @@ public sealed class TestWorld : IDisposable
     private readonly List<TestHub> _hubs = [];
     private readonly List<TestPeer> _peers = [];
 
-    /// <summary>A world with a hub and no peers.</summary>
-    /// <param name="seed">Everything that is left to chance follows from it: the same seed gives the same run.</param>
-    /// <param name="settings">HOCON over the defaults, for every peer and hub; for example <c>peerpigeon.fallback.delay = 2 s</c>.</param>
+    /// <summary>Creates a world with one hub and no peers.</summary>
+    /// <param name="seed">Determines all random choices: the same seed produces the same run.</param>
+    /// <param name="settings">HOCON that overrides the defaults of every peer and hub, for example <c>peerpigeon.fallback.delay = 2 s</c>.</param>
     public TestWorld(ulong seed = 0, string settings = "")
         : this(
             ActorSystem.Create("world", HoconConfig.Parse(settings).WithFallback(Quiet).WithFallback(DeterministicRuntime.Config(seed))),
             seed) => _ownsSystem = true;
 
     /// <summary>
-    /// A world beside the actors of a test, for example in the system of a <see cref="DeterministicTestKit"/>. It does not end that system.
+    /// Creates a world in an existing actor system, such as that of a <see cref="DeterministicTestKit"/>. Disposing the world does not terminate that
+    /// system.
     /// </summary>
-    /// <param name="system">A deterministic one; its configuration holds for every peer and hub.</param>
-    /// <param name="seed">Everything that is left to chance in links, hubs and peers follows from it.</param>
-    /// <exception cref="ArgumentException">The system runs on threads.</exception>
+    /// <param name="system">A deterministic actor system. Its configuration applies to every peer and hub.</param>
+    /// <param name="seed">Determines all random choices of links, hubs and peers.</param>
+    /// <exception cref="ArgumentException">The actor system is not deterministic.</exception>
     public TestWorld(ActorSystem system, ulong seed = 0)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -68,16 +69,16 @@ public sealed class TestWorld : IDisposable
         Hub = AddHub("hub");
     }
 
-    /// <summary>Where the actors live; a service's own may live there too.</summary>
+    /// <summary>The actor system of the hubs and peers. The service under test may create its own actors in it.</summary>
     public ActorSystem System { get; }
 
-    /// <summary>Runs the actors, step by step where that is needed.</summary>
+    /// <summary>The runtime that drives the actors, for tests that need single steps.</summary>
     public DeterministicRuntime Runtime { get; }
 
-    /// <summary>The virtual clock, for services that take one.</summary>
+    /// <summary>The virtual clock, for services that take a time provider.</summary>
     public TimeProvider Time => Runtime.TimeProvider;
 
-    /// <summary>The links between peers: their latency and losses (<see cref="InMemoryNetwork.Options"/>), and who cannot reach whom.</summary>
+    /// <summary>The links between peers, with their latency and loss (<see cref="InMemoryNetwork.Options"/>) and partitions.</summary>
     public InMemoryNetwork Links { get; }
 
     /// <summary>The first hub.</summary>
@@ -86,14 +87,14 @@ public sealed class TestWorld : IDisposable
     /// <summary>Every hub.</summary>
     public IReadOnlyList<TestHub> Hubs => _hubs;
 
-    /// <summary>Every peer, in the order of coming.</summary>
+    /// <summary>All peers, in the order in which they were added.</summary>
     public IReadOnlyList<TestPeer> Peers => _peers;
 
     /// <summary>Adds a hub.</summary>
-    /// <param name="name">Its host: it listens at <c>ws://name.test:3000/</c>.</param>
+    /// <param name="name">The host name: the hub listens at <c>ws://name.test:3000/</c>.</param>
     public TestHub AddHub(string name) => AddHub(name, _hubSettings);
 
-    /// <summary>Adds the hub of a member for newcomers. The member is at it from now on, and for as long as both are there.</summary>
+    /// <summary>Adds a newcomer hub that a member hosts. The member stays connected to it for as long as both are running.</summary>
     internal TestHub AddHubOf(TestPeer member, string name)
     {
         TestHub hub = AddHub(name, _hubSettings with { IsForNewcomers = true });
@@ -115,13 +116,13 @@ public sealed class TestWorld : IDisposable
 
     /// <summary>Starts a peer, which connects to the first hub as soon as time passes.</summary>
     /// <param name="network">Its home network.</param>
-    /// <exception cref="ValidationException">That cannot be the name of a network.</exception>
+    /// <exception cref="ValidationException">The network name is invalid.</exception>
     public TestPeer AddPeer(string network) => AddPeer(mesh => mesh.NetworkName = network);
 
     /// <summary>Starts a peer, which connects as soon as time passes, unless <see cref="MeshOptions.AutoConnect"/> is off.</summary>
-    /// <param name="configure">Fills in its options, as for <c>WithPeerPigeon</c>. Without a
-    /// <see cref="MeshOptions.SignalingUrl"/> it goes to the first hub.</param>
-    /// <exception cref="ValidationException">An option cannot be used.</exception>
+    /// <param name="configure">Sets the peer's options, as for <c>WithPeerPigeon</c>. Without a <see cref="MeshOptions.SignalingUrl"/> the peer uses
+    /// the first hub.</param>
+    /// <exception cref="ValidationException">An option is invalid or not supported in a test.</exception>
     public TestPeer AddPeer(Action<MeshOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -137,22 +138,22 @@ public sealed class TestWorld : IDisposable
         return peer;
     }
 
-    /// <summary>Cuts the links between some peers and all others; hubs still reach everybody.</summary>
-    /// <param name="some">One side.</param>
-    /// <returns>Heals it.</returns>
+    /// <summary>Cuts the links between the given peers and all others. Hub connections are not affected.</summary>
+    /// <param name="some">The peers on one side of the partition.</param>
+    /// <returns>A handle that heals the partition when disposed.</returns>
     public IDisposable Partition(params IReadOnlyCollection<TestPeer> some)
     {
         ArgumentNullException.ThrowIfNull(some);
         return Links.Partition([.. some.Select(peer => peer.Id)], [.. _peers.Except(some).Select(peer => peer.Id)]);
     }
 
-    /// <summary>Lets time pass.</summary>
+    /// <summary>Advances virtual time.</summary>
     public void Advance(TimeSpan by) => Runtime.Advance(by);
 
-    /// <summary>Lets time pass until something is so.</summary>
-    /// <param name="isSo">Looked at again and again.</param>
-    /// <param name="within">Virtual time that it may take; five minutes if null.</param>
-    /// <exception cref="TimeoutException">It did not come true; the message tells where every peer stands.</exception>
+    /// <summary>Advances virtual time until a condition holds.</summary>
+    /// <param name="isSo">The condition, which is evaluated before each step.</param>
+    /// <param name="within">The timeout in virtual time; five minutes if null.</param>
+    /// <exception cref="TimeoutException">The condition did not become true. The message lists the state of every peer.</exception>
     public void WaitUntil(Func<bool> isSo, TimeSpan? within = null)
     {
         TimeSpan most = within ?? TimeSpan.FromMinutes(5);
@@ -160,20 +161,20 @@ public sealed class TestWorld : IDisposable
             throw new TimeoutException($"it was not so within {most} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
     }
 
-    /// <summary>Runs a service's code until it has ended. What it awaits comes back to this world, and time passes as it needs.</summary>
-    /// <param name="work">Awaits the mesh, and delays of <see cref="Time"/>.</param>
-    /// <param name="within">Virtual time that it may take; five minutes if null.</param>
-    /// <exception cref="TimeoutException">It has not ended.</exception>
+    /// <summary>Runs asynchronous code to completion. Its continuations run in this world, and virtual time advances as needed.</summary>
+    /// <param name="work">May await calls of the mesh and delays that use <see cref="Time"/>.</param>
+    /// <param name="within">The timeout in virtual time; five minutes if null.</param>
+    /// <exception cref="TimeoutException">The work did not complete in time.</exception>
     public void Run(Func<Task> work, TimeSpan? within = null) => Runtime.Run(work, within ?? TimeSpan.FromMinutes(5));
 
     /// <inheritdoc cref="Run(Func{Task}, TimeSpan?)" />
     public T Run<T>(Func<Task<T>> work, TimeSpan? within = null) => Runtime.Run(work, within ?? TimeSpan.FromMinutes(5));
 
-    /// <summary>Begins something that goes on while time passes, as a background service does.</summary>
-    /// <returns>Ends when it ends.</returns>
+    /// <summary>Starts background work that makes progress whenever the world is driven.</summary>
+    /// <returns>A task that completes when the work does.</returns>
     public Task Begin(Func<Task> work) => Runtime.Begin(work);
 
-    /// <summary>Ends every actor of the world, unless they live in somebody else's system.</summary>
+    /// <summary>Terminates the actor system, unless it was passed to the constructor.</summary>
     public void Dispose()
     {
         if (_ownsSystem)
@@ -197,7 +198,7 @@ public sealed class TestWorld : IDisposable
         return (mesh, actor);
     }
 
-    /// <summary>The way to whichever hub a peer names.</summary>
+    /// <summary>Connects a peer to the test hub that has the requested address.</summary>
     private sealed class HubsOf(TestWorld world) : ISignalingConnector
     {
         public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Find(hub) is { } found
