@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The keys with which others encrypt for the peer of a state directory.</summary>
+/// <summary>Stores a peer's message encryption keys in its state directory.</summary>
 /// <remarks><c>{"version":1,"keys":[{"created":MS,"key":"PKCS#8, base64"}]}</c>, the newest last.</remarks>
 internal static class EncryptionKeyFile
 {
@@ -15,10 +15,10 @@ internal static class EncryptionKeyFile
 
     private const int Version = 1, MostKeys = 16;
 
-    /// <summary>The keys in the directory, which keeps new ones too.</summary>
+    /// <summary>Loads the keys into a cipher that also saves new keys to the directory.</summary>
     /// <param name="directory">The state directory.</param>
-    /// <param name="notWritten">Hears why a new key could not be kept. It is used all the same, and lost with the process.</param>
-    /// <param name="warning">What somebody should know: a damaged file was set aside. Else null.</param>
+    /// <param name="notWritten">Called when a new key cannot be saved. The key is still used, but is lost when the process exits.</param>
+    /// <param name="warning">A warning if a damaged file was set aside; otherwise null.</param>
     public static MessageCipher Open(string directory, Action<Exception> notWritten, out string? warning)
     {
         string file = Path.Combine(directory, FileName);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a mesh remembers in its state directory, for pages and prompts that offer it.</summary>
+/// <summary>Exposes what a mesh has saved in its state directory, for suggestions in pages and prompts.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshMemory
 {

@@ -10,7 +10,9 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PreferredNetwork(NetworkName Name, DateTimeOffset LastUsed);
 
-/// <summary>What a state directory remembers besides the key. Each list holds the newest first and is bounded; the oldest go.</summary>
+/// <summary>
+/// The preferences saved in a state directory besides the key. Each list is ordered newest first and drops its oldest items at its limit.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerPreferences
 {
@@ -38,13 +40,13 @@ public sealed record PeerPreferences
     /// <summary>The hubs that accepted the peer.</summary>
     public ImmutableArray<Uri> Hubs { get; private init; } = [];
 
-    /// <summary>What <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/> last said; null if it was never called.</summary>
+    /// <summary>The value last passed to <see cref="IPeerPigeonMesh.SetAllowGlobalFallback"/>; null if it was never called.</summary>
     public bool? AllowGlobalFallback { get; private init; }
 
     /// <summary>The directory is used under this id from now on.</summary>
     public PeerPreferences WithId(PeerId id) => this with { Ids = Newest(id, Ids.Where(old => !old.SameBytes(id)), MostFormerIds + 1) };
 
-    /// <summary>The peer was told to allow or forbid the fall to the global network.</summary>
+    /// <summary>Records whether fallback to the global network is allowed.</summary>
     public PeerPreferences WithFallback(bool allow) => this with { AllowGlobalFallback = allow };
 
     /// <summary>A hub accepted the peer.</summary>
@@ -53,7 +55,7 @@ public sealed record PeerPreferences
     /// <param name="now">The time.</param>
     public PeerPreferences WithUse(NetworkName network, Uri? hub, DateTimeOffset now) => this with
     {
-        // Whoever reads the directory is not to learn the name of a private network, and its key is needed to join it anyway.
+        // The directory must not reveal the name of a private network, which cannot be joined without its key anyway.
         Networks = network.IsPrivate
             ? [.. Networks.Where(old => old.Name.Value != network.Value)]
             : Newest(new(network, now), Networks.Where(old => old.Name != network), MostNetworks),
@@ -117,10 +119,10 @@ public sealed record PeerPreferences
         ? hub
         : throw new FormatException("hubs must hold URLs that begin with ws, wss, http or https, without user and password");
 
-    // A name and password in front of the host would be shown, logged and kept, and no hub is told them.
+    // Credentials in the URL would be displayed, logged and saved, and are never sent to a hub.
     internal static bool IsHub(Uri url) => url.IsAbsoluteUri && url.Scheme is "ws" or "wss" or "http" or "https" && url.UserInfo.Length == 0;
 
-    /// <summary>Why a URL is none of a hub, a password in it left out.</summary>
+    /// <summary>Explains why a URL is not a valid hub URL, without revealing a password in it.</summary>
     internal static string NoHub(Uri url) => url.IsAbsoluteUri && url.UserInfo.Length > 0
         ? $"the URL of {url.Host} holds a user and password, which hubs do not take; leave them out"
         : $"'{Transport.HubAddress.Shown(url)}' must begin with ws, wss, http or https";

@@ -9,7 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The directory in which a peer's key and preferences live across starts. One mesh of one process at a time.</summary>
+/// <summary>The state directory that persists a peer's key and preferences. Only one mesh of one process can use it at a time.</summary>
 /// <remarks>
 /// <c>peer.json</c> = <c>{"version":1,"key":"PKCS#8, base64"}</c> is written once and never again. What changes is in <c>preferences.json</c>
 /// (<see cref="PeerPreferences"/>), which may be lost without losing the key. <c>lock</c> is held while the directory is in use; the
@@ -36,13 +36,13 @@ public sealed class PeerState : IDisposable
     /// <summary>What was remembered, as read or last written.</summary>
     public PeerPreferences Preferences { get; private set; } = PeerPreferences.Empty;
 
-    /// <summary>What somebody should know of how the directory was found: a damaged file that was set aside.</summary>
+    /// <summary>A warning if a damaged file was set aside when the directory was opened; otherwise null.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>Takes the directory, making it and a key if they are not there.</summary>
-    /// <exception cref="IOException">Somebody else has it, or it cannot be read or written;
-    /// the message says which directory and what to do.</exception>
-    /// <exception cref="UnauthorizedAccessException">This user may not.</exception>
+    /// <summary>Locks the directory, creating it and a key if they do not exist.</summary>
+    /// <exception cref="IOException">Another peer has locked it, or it cannot be read or written. The message names the directory and the
+    /// remedy.</exception>
+    /// <exception cref="UnauthorizedAccessException">The current user lacks permission.</exception>
     /// <exception cref="InvalidDataException">The key file cannot be read; it is left as it is.</exception>
     public static PeerState Open(string directory)
     {
@@ -69,7 +69,7 @@ public sealed class PeerState : IDisposable
     public ImmutableSortedSet<PeerId> FormerIds(PeerId self) =>
         [.. Preferences.Ids.Append(Key.Id).Where(id => !id.SameBytes(self))];
 
-    /// <summary>Writes the preferences; afterwards the disk has them, whatever happens.</summary>
+    /// <summary>Writes the preferences durably.</summary>
     /// <remarks>Blocks on the disk. If it fails, the file has the earlier content.</remarks>
     public void Save(PeerPreferences preferences)
     {

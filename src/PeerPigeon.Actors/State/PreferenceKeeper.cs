@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Remembers what a running mesh does and writes it down on a thread of its own: whoever tells it something never waits for the disk.
+/// Tracks a running mesh's preferences and saves them in the background, so that callers never wait for the disk.
 /// </summary>
 internal sealed class PreferenceKeeper
 {
@@ -19,8 +19,8 @@ internal sealed class PreferenceKeeper
     private bool _isWriting;
     private bool _isClosed;
 
-    /// <param name="state">The directory, taken.</param>
-    /// <param name="clock">Says when a network was used.</param>
+    /// <param name="state">The locked state directory.</param>
+    /// <param name="clock">Provides the time at which a network was used.</param>
     /// <param name="hubs">All hubs of the mesh, the preferred one first.</param>
     /// <param name="tokens">Has the tokens that the status leaves out of their URLs, and that the next start needs.</param>
     public PreferenceKeeper(PeerState state, TimeProvider clock, ImmutableArray<Uri> hubs, HubUrlTokens? tokens = null)
@@ -38,10 +38,10 @@ internal sealed class PreferenceKeeper
     /// <summary>What is remembered now, written down or not.</summary>
     public PeerPreferences Preferences => Volatile.Read(ref _preferences);
 
-    /// <summary>The application made its choice.</summary>
+    /// <summary>Records the application's choice about fallback.</summary>
     public void OnFallbackChosen(bool allow) => Change(before => before.WithFallback(allow));
 
-    /// <summary>The mesh changed; a hub that accepted it is worth remembering, or the one for which it stands in.</summary>
+    /// <summary>Records the network and hub when the mesh connects. For any of the configured hubs, the preferred one is recorded.</summary>
     public void OnStatus(MeshStatusChanged change)
     {
         Uri? hub = change.Status.SignalingUrl is { } shown ? _tokens.Restore(shown) : null;
@@ -50,14 +50,14 @@ internal sealed class PreferenceKeeper
                 change.Status.OriginalNetworkName, hub is not null && _hubs.Contains(hub) ? _hubs[0] : hub, _clock.GetUtcNow()));
     }
 
-    /// <summary>Completes when everything told so far is on the disk, or has failed to get there.</summary>
+    /// <summary>Completes when all changes so far have been written, or have failed to be.</summary>
     public Task FlushAsync()
     {
         lock (_changing)
             return _writing;
     }
 
-    /// <summary>The last flush; what is told afterwards is ignored, since the directory may be another's by then.</summary>
+    /// <summary>Flushes for the last time. Later changes are ignored, because another peer may own the directory by then.</summary>
     public Task CloseAsync()
     {
         lock (_changing)

@@ -4,22 +4,22 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Files that are whole or not there, also after a crash or a power cut, and that only their owner can read.</summary>
+/// <summary>Reads and writes state files. Writes are atomic, even across a crash or power loss, and only the file's owner can read it.</summary>
 internal static class StateFiles
 {
-    /// <summary>Bytes that a state file may have; one with more is not ours.</summary>
+    /// <summary>The maximum size of a state file; a larger file was not written by this library.</summary>
     public const int MostBytes = 262_144;
 
     private const int MostSetAside = 1000;
 
-    /// <summary>Writes beside the file, to the disk, and then puts it in the file's place: whoever reads sees the old or the new content.</summary>
+    /// <summary>Writes and flushes a temporary file, then renames it, so that readers see either the old or the new content.</summary>
     /// <param name="file">The file.</param>
     /// <param name="content">All that it is to hold.</param>
     /// <param name="replace">Whether there may be one already.</param>
     public static void Write(string file, ReadOnlySpan<byte> content, bool replace)
     {
         string draft = file + ".new";
-        // A draft that a crash left may have another owner's rights.
+        // A temporary file left by a crash may have another owner or other permissions.
         File.Delete(draft);
         using (FileStream stream = PrivateFiles.Create(draft, FileMode.CreateNew))
         {
@@ -31,13 +31,13 @@ internal static class StateFiles
         FlushDirectory(Path.GetDirectoryName(file)!);
     }
 
-    /// <summary>All bytes of a file of ours.</summary>
+    /// <summary>Reads a whole state file.</summary>
     /// <exception cref="FormatException">It is too large to be one.</exception>
     public static byte[] Read(string file) => new FileInfo(file).Length <= MostBytes
         ? File.ReadAllBytes(file)
         : throw new FormatException($"it has more than {MostBytes} bytes");
 
-    /// <summary>Gives a file another name, one that is free, and so makes room for a new one.</summary>
+    /// <summary>Renames a damaged file to an unused name, to make room for a new one.</summary>
     /// <returns>The new name.</returns>
     public static string SetAside(string file)
     {
@@ -54,7 +54,7 @@ internal static class StateFiles
         throw new IOException($"'{file}' is damaged, and {MostSetAside} damaged ones lie beside it; move them away");
     }
 
-    // A new name is on the disk only when its directory is; .NET opens no directories.
+    // A rename is durable only once the directory is flushed, and .NET cannot open directories.
     private static void FlushDirectory(string directory)
     {
         if (OperatingSystem.IsWindows())

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The SHA-256 of a stream's content.</summary>
+/// <summary>Computes the SHA-256 checksum of a stream's content.</summary>
 internal static class Checksums
 {
     public static IncrementalHash Create() => IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -11,9 +11,9 @@ internal static class Checksums
     public static string Of(IncrementalHash hash) => Convert.ToHexStringLower(hash.GetCurrentHash());
 
     /// <summary>Adds the next bytes of a stream.</summary>
-    /// <param name="hash">Gets them.</param>
-    /// <param name="content">Is read.</param>
-    /// <param name="count">How many, unless it ends before.</param>
+    /// <param name="hash">The hash to append to.</param>
+    /// <param name="content">The stream to read.</param>
+    /// <param name="count">The maximum number of bytes.</param>
     /// <param name="advanced">Called after each read.</param>
     /// <param name="stop">Cancels it.</param>
     /// <returns>How many were added.</returns>

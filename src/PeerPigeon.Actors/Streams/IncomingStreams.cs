@@ -5,18 +5,18 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The streams that come from one neighbour (docs/wire-protocol.md, "Streams").</summary>
+/// <summary>Receives streams in the PeerPigeon 1.1.3 format from one neighbour (docs/wire-protocol.md, "Streams").</summary>
 /// <param name="mesh">How many streams are taken, how large, and how long they may stay unread.</param>
 /// <param name="remote">The neighbour.</param>
 /// <param name="output">Tells the neighbour of refused streams.</param>
-/// <param name="self">Hears from readers that give up, on any thread.</param>
+/// <param name="self">Is notified, from any thread, when a reader aborts.</param>
 /// <param name="network">Gets new streams.</param>
-/// <param name="clock">When to look for neglected streams.</param>
+/// <param name="clock">Schedules the check for unread streams.</param>
 internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef self, IActorRef network, IActorClock clock)
 {
     private readonly StreamSettings _settings = mesh.Settings.Stream;
     private readonly SortedDictionary<string, Incoming> _open = new(StringComparer.Ordinal);
-    private readonly List<Incoming> _unread = [];      // they came whole
+    private readonly List<Incoming> _unread = [];      // complete, but not fully read
 
     /// <summary>A frame about a stream arrived.</summary>
     public void Take(StreamFrame frame)
@@ -63,14 +63,14 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         incoming.Stream.Add(bytes);
     }
 
-    /// <summary>The reader takes no more.</summary>
+    /// <summary>Aborts a stream at its reader's request.</summary>
     public void Refuse(RefuseStream refuse)
     {
         if (_open.GetValueOrDefault(refuse.Stream.Id)?.Stream == refuse.Stream)
             Refuse(refuse.Stream.Id, refuse.Reason);
     }
 
-    /// <summary>The link ended. What came whole can still be read.</summary>
+    /// <summary>Fails the open streams because the link ended. Complete streams can still be read.</summary>
     public void BreakAll(string reason)
     {
         foreach (Incoming incoming in _open.Values)
@@ -93,7 +93,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
             IsProven = remote.Link is { IsProven: true },
         };
         _open[init.StreamId] = new(stream);
-        // A new stream must not put off the look at the others.
+        // Do not restart the timer: a new stream must not postpone the check of the others.
         if (!clock.IsRunning("streams"))
             clock.Every("streams", _settings.Patience, GiveUpNeglected);
         network.Tell(new StreamHeard(remote.Id, stream));
@@ -131,7 +131,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         output.Send(new StreamFrame.Abort(streamId, reason).Encode(), isControl: true);
     }
 
-    // Unread bytes hold the whole link up, so nobody may keep them for long.
+    // Unread bytes block the whole link, so streams that are not being read are aborted.
     private void GiveUpNeglected()
     {
         string reason = $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)";
@@ -163,7 +163,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
 
         public long Chunks { get; set; }
 
-        /// <summary>Whether it has bytes to read, and nobody has read any since this was last asked.</summary>
+        /// <summary>Whether it has unread bytes and none were read since the last check.</summary>
         public bool IsNeglected()
         {
             long read = stream.BytesRead, before = _readBefore;

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One incoming transfer, from its opening until its sender can no longer ask what became of it.</summary>
+/// <summary>The state of one incoming transfer, kept from its opening until the sender can no longer ask for its result.</summary>
 /// <param name="stream">What the application reads.</param>
 /// <param name="reader">The reader's side of it.</param>
 /// <param name="now">When it was opened.</param>
@@ -21,7 +21,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     /// <summary>When it last lost its link, arrived whole, or ended.</summary>
     public DateTimeOffset ChangedAt { get; private set; } = now;
 
-    /// <summary>Where the application wants it to begin; null while it has not said.</summary>
+    /// <summary>The start offset that the application requested; null until it has chosen one.</summary>
     public LinkControl.TransferAccept? Accept { get; private set; }
 
     /// <summary>The offset of the next byte; null before the first.</summary>
@@ -35,7 +35,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
 
     public bool IsArriving => !IsWhole && Result is null;
 
-    /// <summary>It comes over this link from now on. The sender hears where things stand.</summary>
+    /// <summary>Binds the transfer to a link and sends its current state to the sender.</summary>
     public void Attach(IActorRef link)
     {
         (Link, _acknowledged) = (link, 0);
@@ -45,7 +45,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
 
     public void Detach(DateTimeOffset at) => (Link, ChangedAt) = (null, at);
 
-    /// <summary>The application says something.</summary>
+    /// <summary>Applies a frame from the application's reader and forwards it to the sender.</summary>
     public void OnReader(LinkControl.Transfer frame, DateTimeOffset at)
     {
         if (Result is not null)
@@ -69,8 +69,8 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         Say(frame);
     }
 
-    /// <summary>Moves on by bytes that arrived at an offset.</summary>
-    /// <returns>False if others were due.</returns>
+    /// <summary>Advances the expected offset past the received bytes.</summary>
+    /// <returns>False if the offset is not the expected one.</returns>
     public bool TryAdvance(long offset, int bytes)
     {
         if (Received is { } due ? offset != due : Accept is null || (offset != 0 && offset != Accept.Offset))
@@ -86,7 +86,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         stream.Complete();
     }
 
-    /// <summary>Gives it up, with what is not read yet, and tells the sender.</summary>
+    /// <summary>Aborts the transfer, discards unread data and notifies the sender.</summary>
     public void Fail(string reason, DateTimeOffset at)
     {
         if (Result is not null)

@@ -4,16 +4,16 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The transfers that come to this peer in one network, over any link.</summary>
+/// <summary>Receives the transfers (resumable streams from native peers) of one network, over any link.</summary>
 /// <remarks>
-/// A chunk gives its place in the link's receive window back at once, so that a slow reader holds up no messages: its sender has a window of its
-/// own. Only while very much is unread do chunks keep their place.
+/// A chunk is released from the link's receive window immediately, so that a slow reader does not block messages; each transfer has its own window.
+/// Chunks stay in the link's window only while the total of unread data is over the buffer limit.
 /// </remarks>
 /// <param name="mesh">The limits.</param>
 /// <param name="network">The network.</param>
-/// <param name="self">Hears from readers, on any thread.</param>
+/// <param name="self">Receives frames from readers, from any thread.</param>
 /// <param name="application">Gets new streams.</param>
-/// <param name="clock">When to acknowledge, and to look for neglected transfers.</param>
+/// <param name="clock">Schedules acknowledgements and the check for unread transfers.</param>
 internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, IActorRef self, IActorRef application, IActorClock clock) : IFrameOwner
 {
     private const long MaxBufferedBytes = 64 << 20;
@@ -71,13 +71,13 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
             transfer.Detach(clock.Now);
             if (!ending.LeftNetwork || !transfer.IsArriving)
                 continue;
-            // Forgotten, so that a sender which comes back can start over.
+            // Remove it, so that a returning sender can start over.
             transfer.Fail($"the link ended ({ending.Reason})", clock.Now);
             _transfers.Remove(key);
         }
     }
 
-    /// <summary>The network ends. What came whole can still be read.</summary>
+    /// <summary>Fails the open transfers because the network is stopping. Complete ones can still be read.</summary>
     public void BreakAll(string reason)
     {
         foreach (IncomingTransfer transfer in _transfers.Values)

@@ -5,10 +5,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>A stream that another member sends. Read it to its end, or abort it.</summary>
+/// <summary>An incoming stream from another member. Read it to its end, or abort it.</summary>
 /// <remarks>
-/// A slow reader slows the sender down. A reader that takes nothing for <c>peerpigeon.stream.patience</c> loses the stream.
-/// May be read from any thread, once.
+/// A slow reader applies backpressure to the sender. The stream is aborted if nothing is read for <c>peerpigeon.stream.patience</c>. It can be read
+/// once, from any thread.
 /// </remarks>
 public sealed class MeshStream
 {
@@ -43,26 +43,30 @@ public sealed class MeshStream
     /// <summary>Whether the sender proved its id.</summary>
     public bool IsProven { get; internal init; }
 
-    /// <summary>Whether the sender gets its confirmation from <see cref="Confirm"/>. By default it gets it when the stream was read to its end.</summary>
-    /// <remarks>Set it before reading, to confirm only what is safely stored. Then always call <see cref="Confirm"/> or <see cref="Abort"/>.</remarks>
+    /// <summary>
+    /// Whether the sender's confirmation is sent only by <see cref="Confirm"/>. By default it is sent when the stream has been read to its end.
+    /// </summary>
+    /// <remarks>
+    /// Set this before reading to confirm only after the data is safely stored. Then always call <see cref="Confirm"/> or <see cref="Abort"/>.
+    /// </remarks>
     public bool ConfirmsManually { get; set; }
 
-    /// <summary>The network of the link.</summary>
+    /// <summary>The network in which the stream was received.</summary>
     public NetworkName NetworkName { get; }
 
-    /// <summary>Chosen by the sender; unique on its link.</summary>
+    /// <summary>The stream's id, chosen by the sender and unique on its link.</summary>
     public string Id { get; }
 
     /// <summary><c>binary</c>, <c>file</c> or <c>blob</c>.</summary>
     public string Kind { get; }
 
-    /// <summary>The sender's name for it; not to be used as a path as it stands.</summary>
+    /// <summary>The file name given by the sender. It is untrusted: do not use it as a path without sanitizing it.</summary>
     public string? FileName { get; }
 
-    /// <summary>What the sender says is in it.</summary>
+    /// <summary>The MIME type declared by the sender.</summary>
     public string? MimeType { get; }
 
-    /// <summary>Bytes that the sender says will come; null if it did not say.</summary>
+    /// <summary>The size in bytes declared by the sender; null if it declared none.</summary>
     public long? TotalSize { get; }
 
     /// <summary>Bytes that arrived so far.</summary>
@@ -71,12 +75,12 @@ public sealed class MeshStream
     /// <summary>Bytes that were read so far.</summary>
     public long BytesRead => Interlocked.Read(ref _read);
 
-    /// <summary>Cancelled when nobody waits for more any more: the mesh ends.</summary>
+    /// <summary>Cancelled when the mesh shuts down, which ends pending reads.</summary>
     internal CancellationToken Waits { get; set; }
 
-    /// <summary>The chunks in order; ends when the sender has sent all of it.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: the sender or this side gave it up, or the link ended.</exception>
-    /// <exception cref="InvalidOperationException">Read a second time.</exception>
+    /// <summary>Reads the chunks in order, until the sender has sent the whole stream.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: either side aborted the stream, or the link ended.</exception>
+    /// <exception cref="InvalidOperationException">The stream was already read.</exception>
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         if (Interlocked.Exchange(ref _reading, 1) != 0)
@@ -115,16 +119,19 @@ public sealed class MeshStream
         }
     }
 
-    /// <summary>Continues what an earlier, broken stream left in a file. Call it before reading, then append what is read.</summary>
+    /// <summary>
+    /// Resumes from the partial content of an earlier, interrupted stream. Call it before reading, then append the data that you read.
+    /// </summary>
     /// <remarks>
-    /// The sender compares the checksum of that part with its own content, and skips it if they match. Otherwise, and if the sender cannot seek
-    /// or is of an older version, the part is emptied. The sender learns the part's length and checksum, so offer it only to the peer that it
-    /// came from: see <see cref="IsProven"/>.
+    /// The sender compares the checksum of the partial content with its own and skips those bytes if they match. If they do not match, or the sender
+    /// cannot seek or runs an older version, the partial content is truncated to zero length. The sender learns its length and checksum, so offer it
+    /// only to the peer that it came from: see <see cref="IsProven"/>.
     /// </remarks>
-    /// <param name="partial">The part. It must be able to read, write and seek, and is left at its end.</param>
+    /// <param name="partial">The partial content. It must be readable, writable and seekable, and is left positioned at its end.</param>
     /// <param name="cancellationToken">Aborts the stream.</param>
-    /// <returns>The bytes that were kept.</returns>
-    /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: the stream ended meanwhile. The part is unchanged.</exception>
+    /// <returns>The number of bytes that were kept.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: the stream ended meanwhile. The partial content is
+    /// unchanged.</exception>
     /// <exception cref="InvalidOperationException">The stream is being read already.</exception>
     public async Task<long> ResumeAsync(Stream partial, CancellationToken cancellationToken = default)
     {
@@ -143,7 +150,7 @@ public sealed class MeshStream
         return partial.Position = kept;
     }
 
-    /// <summary>Tells the sender that the stream has arrived, if <see cref="ConfirmsManually"/> is set. An older sender is told nothing.</summary>
+    /// <summary>Confirms receipt to the sender when <see cref="ConfirmsManually"/> is set. Senders of older versions get no confirmation.</summary>
     /// <exception cref="InvalidOperationException">The stream was not read to its end.</exception>
     public void Confirm()
     {
@@ -152,7 +159,7 @@ public sealed class MeshStream
         _transfer?.Confirm();
     }
 
-    /// <summary>Writes the whole stream to another.</summary>
+    /// <summary>Copies the whole stream to a destination stream.</summary>
     /// <inheritdoc cref="ReadAllAsync" />
     public async Task CopyToAsync(Stream destination, CancellationToken cancellationToken = default)
     {
@@ -161,7 +168,7 @@ public sealed class MeshStream
             await destination.WriteAsync(chunk, cancellationToken);
     }
 
-    /// <summary>Gives the stream up, with what is not read yet. The sender is told, unless it has its confirmation already.</summary>
+    /// <summary>Aborts the stream and discards unread data. The sender is notified, unless the stream was already confirmed.</summary>
     public void Abort(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
@@ -172,10 +179,10 @@ public sealed class MeshStream
         Abandon(reason);
     }
 
-    // Also while nothing comes: the reader may be what its host waits for.
+    // Abort on shutdown even while no data arrives, because the host may be waiting for the reader.
     private CancellationTokenRegistration CutAtEnding() => Waits.UnsafeRegister(static stream => ((MeshStream)stream!).Cut("the mesh ends"), this);
 
-    // A sender that can start over is not told, so that it resumes when this process is back.
+    // A sender that can restart is not notified, so that it resumes when this process is back.
     private void Cut(string reason)
     {
         _isCut = _transfer is { IsRestartable: true };
@@ -184,7 +191,7 @@ public sealed class MeshStream
         Break(reason);
     }
 
-    /// <summary>What has come and is not read yet is given back: it holds the link up. Whoever reads on is told.</summary>
+    /// <summary>Releases unread chunks, which would block the link. Further reads fail with the reason.</summary>
     internal void Abandon(string reason)
     {
         while (_chunks.Reader.TryRead(out InboundFrame? chunk))
@@ -203,7 +210,7 @@ public sealed class MeshStream
 
     internal void Complete() => _chunks.Writer.TryComplete();
 
-    /// <summary>Nothing more comes, and what is not read yet is given back.</summary>
+    /// <summary>Ends the stream with an error and releases unread chunks.</summary>
     internal void Break(string reason)
     {
         if (_chunks.Writer.TryComplete(Aborted(reason)))

@@ -6,8 +6,8 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The streams that go to one neighbour which takes no transfers (docs/wire-protocol.md, "Streams").</summary>
-/// <remarks>A chunk waits here until the link has room for it, and so does its sender.</remarks>
+/// <summary>Sends streams in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers (docs/wire-protocol.md, "Streams").</summary>
+/// <remarks>A chunk is queued, and its sender waits, until the link has room for it.</remarks>
 /// <param name="mesh">How many streams may go out at once.</param>
 /// <param name="remote">The neighbour.</param>
 /// <param name="output">Takes the frames.</param>
@@ -51,7 +51,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
             _parked.Enqueue((chunk, asker));
     }
 
-    /// <summary>The stream is complete: its chunks were taken before, each of them answered.</summary>
+    /// <summary>Ends a stream whose chunks have all been accepted and answered.</summary>
     public void End(EndStream end, IActorRef asker)
     {
         if (!_open.Remove(end.StreamId))
@@ -64,14 +64,14 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         asker.Tell(new ChunkTaken());
     }
 
-    /// <summary>The sender gives it up.</summary>
+    /// <summary>Aborts a stream at its sender's request.</summary>
     public void Abort(AbortStream abort)
     {
         if (_open.Remove(abort.StreamId))
             output.Send(new StreamFrame.Abort(abort.StreamId, abort.Reason).Encode(), isControl: true);
     }
 
-    /// <summary>The neighbour takes no more of a stream.</summary>
+    /// <summary>Handles the neighbour's abort of a stream.</summary>
     /// <returns>Whether the stream was one of these.</returns>
     public bool TryRefuse(StreamFrame.Abort abort)
     {

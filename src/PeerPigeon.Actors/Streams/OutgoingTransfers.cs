@@ -6,13 +6,13 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The transfers that go out over one link. They take turns chunk by chunk.</summary>
+/// <summary>Sends the transfers (resumable streams) of one link, interleaving their chunks round-robin.</summary>
 /// <param name="settings">How many may go out at once.</param>
 /// <param name="remote">The receiver.</param>
 /// <param name="output">Takes the frames.</param>
 /// <param name="self">Takes the blocks of a transfer.</param>
-/// <param name="clock">When to look for transfers that make no progress.</param>
-/// <param name="released">Called once for each that was to be opened, when it is over here.</param>
+/// <param name="clock">Schedules the check for stalled transfers.</param>
+/// <param name="released">Called once for each open request, when it is refused or its transfer ends on this link.</param>
 internal sealed class OutgoingTransfers(
     StreamSettings settings, RemoteEnd remote, LinkOutput output, IActorRef self, IActorClock clock, Action released)
 {
@@ -64,7 +64,7 @@ internal sealed class OutgoingTransfers(
         Update(transfer, transfer.Status with { Failure = "aborted" });
     }
 
-    /// <summary>The receiver says something.</summary>
+    /// <summary>Handles a frame from the receiver.</summary>
     /// <returns>False if it is about none of these transfers.</returns>
     public bool TryTake(LinkControl.Transfer frame)
     {
@@ -154,7 +154,7 @@ internal sealed class OutgoingTransfers(
             clock.Cancel("transfers");
     }
 
-    // A transfer whose source gives nothing waits for its own application, and is left alone.
+    // A transfer that waits for its own source is not stalled.
     private void GiveUpStalled()
     {
         string reason = $"the receiver acknowledged nothing for {settings.ResumeTimeout.TotalSeconds} s (stream.resume-timeout)";

@@ -4,10 +4,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the outgoing streams of one mesh share. They run in their callers' tasks, so any thread may use this.</summary>
+/// <summary>
+/// The settings, clock and rate limit shared by the outgoing streams of one mesh. It is thread-safe, because streams run in their callers' tasks.
+/// </summary>
 /// <param name="mesh">The settings, and the source of ids.</param>
 /// <param name="scheduler">The clock of the actors, which is virtual in simulations.</param>
-/// <param name="log">Hears of failures that no caller awaits any more.</param>
+/// <param name="log">Logs failures that no caller awaits any more.</param>
 internal sealed class StreamContext(MeshContext mesh, IScheduler scheduler, ILoggingAdapter log)
 {
     private readonly Lock _gate = new();

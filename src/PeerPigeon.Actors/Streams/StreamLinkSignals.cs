@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Tells the signals of a link for streams from those of an ordinary link: <c>{"streamLink":"opener","data":…}</c>.</summary>
+/// <summary>
+/// Wraps the signals of a stream-only link to distinguish them from those of an ordinary link: <c>{"streamLink":"opener","data":…}</c>.
+/// </summary>
 /// <remarks>Two peers may each open one to the other, so a signal says which side it comes from.</remarks>
 internal static class StreamLinkSignals
 {

@@ -7,13 +7,13 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Links that are opened on demand, for streams to members that are not neighbours. The topology knows nothing of them.</summary>
+/// <summary>Manages links that are opened on demand for streams to members that are not neighbours. They are not part of the topology.</summary>
 /// <remarks>Streams go only from the peer that opened a link, so two peers that open one to each other need not agree on anything.</remarks>
-/// <param name="mesh">Who we are, and the limits.</param>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="network">The network.</param>
 /// <param name="context">Makes the actors of the links. Its parent passes signals on.</param>
 /// <param name="isUsed">Whether an incoming transfer needs a link.</param>
-/// <param name="clock">When to look for idle links.</param>
+/// <param name="clock">Schedules the check for idle links.</param>
 internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorContext context, Func<IActorRef, bool> isUsed, IActorClock clock)
 {
     private const int MaxAttempts = 3;
@@ -56,7 +56,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             mesh.Counters.Drop(DropReason.StaleSignal);
     }
 
-    /// <summary>The actor of a link says something.</summary>
+    /// <summary>Handles a message from the actor of a link.</summary>
     public void On(object message, IActorRef actor)
     {
         if (_links.Find(known => known.Actor.Equals(actor)) is not { } link)
@@ -93,7 +93,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         }
     }
 
-    /// <summary>The network ends.</summary>
+    /// <summary>Fails all waiting streams because the network is stopping.</summary>
     public void RefuseAll()
     {
         foreach (StreamLink link in _links)
@@ -149,7 +149,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             return;
         }
 
-        // A link that stands is replaced only once the new one has opened with its proof.
+        // An open link is replaced only after the new one has opened and proved the peer's id.
         link ??= Add(member!, isOurs: false);
         link.UsedAt = clock.Now;
         link.Actor.Tell(new TakeOffer(transport!, offer, mesh.Self, member!.Capabilities));

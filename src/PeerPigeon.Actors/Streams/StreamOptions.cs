@@ -1,28 +1,30 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What the receiver is told about a stream, and how it is cut.</summary>
+/// <summary>Options for sending a stream: metadata for the receiver, chunk size, confirmation and rate limit.</summary>
 public sealed record StreamOptions
 {
-    /// <summary>Nothing told but what the source itself knows.</summary>
+    /// <summary>The default options, with no metadata except the size of a seekable source.</summary>
     public static StreamOptions Default { get; } = new();
 
     /// <summary>A name for the content; the stream is then of kind <c>file</c>.</summary>
     public string? FileName { get; init; }
 
-    /// <summary>What is in it.</summary>
+    /// <summary>The MIME type of the content.</summary>
     public string? MimeType { get; init; }
 
-    /// <summary>Bytes that will come; null: what is left of the source, if it can seek.</summary>
+    /// <summary>The size in bytes to declare to the receiver. If null, the remaining length of the source is used when it can seek.</summary>
     public long? TotalSize { get; init; }
 
-    /// <summary>Bytes in one chunk, default 16,384; brought into 4,096 to 65,536, which is what 1.1.3 takes.</summary>
+    /// <summary>The chunk size in bytes, 16,384 by default. It is clamped to the range that PeerPigeon 1.1.3 accepts, 4,096 to 65,536.</summary>
     public int ChunkSize { get; init; } = 16_384;
 
-    /// <summary>Whether the call waits until the receiver confirms the content by its checksum. Default: until the link has taken it.</summary>
-    /// <remarks>A receiver of an older version confirms nothing: see <see cref="SentStream.IsConfirmed"/>.</remarks>
+    /// <summary>
+    /// Whether the call waits until the receiver confirms the content's checksum. By default it completes when the link has accepted all data.
+    /// </summary>
+    /// <remarks>Receivers of older versions do not confirm: see <see cref="SentStream.IsConfirmed"/>.</remarks>
     public bool Confirm { get; init; }
 
-    /// <summary>Bytes a second that the stream sends at most; null: no limit but <c>peerpigeon.stream.max-rate</c>.</summary>
+    /// <summary>The maximum send rate in bytes per second. If null, only <c>peerpigeon.stream.max-rate</c> applies.</summary>
     public long? BytesPerSecond
     {
         get;
@@ -30,17 +32,19 @@ public sealed record StreamOptions
     }
 }
 
-/// <summary>How far a stream is.</summary>
-/// <param name="BytesSent">Bytes that the link took.</param>
-/// <param name="TotalSize">Of so many; null if nobody knows.</param>
+/// <summary>The progress of an outgoing stream.</summary>
+/// <param name="BytesSent">The number of bytes that the link has accepted.</param>
+/// <param name="TotalSize">The total size in bytes; null if unknown.</param>
 public readonly record struct StreamProgress(long BytesSent, long? TotalSize);
 
-/// <summary>A stream that was sent whole.</summary>
-/// <param name="StreamId">Its name on the link.</param>
-/// <param name="Bytes">Its length.</param>
+/// <summary>The result of sending a complete stream.</summary>
+/// <param name="StreamId">The stream's id on the link.</param>
+/// <param name="Bytes">Its length in bytes.</param>
 public sealed record SentStream(string StreamId, long Bytes)
 {
-    /// <summary>Whether the receiver confirmed it (<see cref="StreamOptions.Confirm"/>). Otherwise only the link has taken it.</summary>
+    /// <summary>
+    /// Whether the receiver confirmed it (<see cref="StreamOptions.Confirm"/>). If false, it is only known that the link accepted it.
+    /// </summary>
     public bool IsConfirmed { get; init; }
 
     /// <summary>The SHA-256 that both sides computed, in lower-case hex; null unless it is confirmed.</summary>

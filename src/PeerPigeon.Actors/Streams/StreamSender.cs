@@ -4,14 +4,14 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Sends a stream of 1.1.3 to a neighbour that takes no transfers, a few chunks ahead of what its link took.</summary>
+/// <summary>Sends a stream in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers, with a few chunks in flight.</summary>
 internal sealed class StreamSender(StreamContext context, PeerId to, StreamTaken taken, StreamOptions options, IProgress<StreamProgress>? progress)
 {
     public const string Cancelled = "cancelled by the sender";
 
     private const int ChunksAhead = 8;
 
-    // Such a receiver confirms nothing, but one that refuses says so at once. After the end nobody would hear it.
+    // Such a receiver never confirms, but it refuses immediately. Wait for that, because a refusal after the end would go unnoticed.
     private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(1);
 
     private readonly Queue<(Task<object> Answer, int Bytes)> _ahead = [];
@@ -55,7 +55,7 @@ internal sealed class StreamSender(StreamContext context, PeerId to, StreamTaken
         }
     }
 
-    /// <summary>Ends a stream, once it is open, whose sender did not wait for that.</summary>
+    /// <summary>Aborts a stream as soon as it opens, because its sender stopped waiting for it.</summary>
     public static async Task AbandonAsync(Task<StreamTaken> opening)
     {
         try
@@ -77,7 +77,7 @@ internal sealed class StreamSender(StreamContext context, PeerId to, StreamTaken
         progress?.Report(new(_sent, options.TotalSize));
     }
 
-    // Every chunk is answered, also where the link or its actor has ended; why is known by then.
+    // Every chunk is answered, even if the link or its actor has ended; the reason is available by then.
     private async Task ExpectAsync(Task<object> answer)
     {
         if (await answer is ChunkTaken)

@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What streams need beyond a single link, in one network: incoming transfers, and the links that are opened only for streams.</summary>
-/// <remarks>To the actors of those links it stands in for both the network and the router, and drops whatever else they bring.</remarks>
+/// <summary>Handles the parts of streaming in one network that outlive a single link: incoming transfers and stream-only links.</summary>
+/// <remarks>It acts as both network actor and router for the actors of stream-only links, and drops their other traffic.</remarks>
 internal sealed class StreamsActor : GuardedActor, IWithTimers
 {
     private readonly MeshContext _mesh;

@@ -13,7 +13,7 @@ internal static class TransferProtocol
     /// <summary>To the actor of a link: an outgoing transfer ends, behind its blocks, or is aborted at once.</summary>
     public sealed record Finish(LinkControl.Transfer Frame) : IDeadLetterSuppression;
 
-    /// <summary>To the actor of a link: say this about an incoming transfer.</summary>
+    /// <summary>To the actor of a link: send this frame about an incoming transfer.</summary>
     public sealed record Reply(LinkControl.Transfer Frame) : IDeadLetterSuppression;
 
     /// <summary>From the actor of a link: a frame of an incoming transfer arrived.</summary>
@@ -31,7 +31,7 @@ internal static class TransferProtocol
 
     /// <summary>From the reader of an incoming transfer.</summary>
     /// <param name="Peer">The sender.</param>
-    /// <param name="Frame">What the sender is to hear.</param>
+    /// <param name="Frame">The frame to send to the sender.</param>
     public sealed record FromReader(PeerId Peer, LinkControl.Transfer Frame) : IDeadLetterSuppression;
 
     /// <summary>Open a stream to a member that is not a neighbour.</summary>
@@ -45,7 +45,7 @@ internal static class TransferProtocol
     public sealed record Signal(PeerId Peer, SignalKind Kind, RawJson Data, bool ThroughMesh = false) : IDeadLetterSuppression;
 }
 
-/// <summary>All that has become of an outgoing transfer on one link so far.</summary>
+/// <summary>The cumulative status of an outgoing transfer on one link.</summary>
 internal sealed record TransferStatus
 {
     /// <summary>The receiver's answer to the opening.</summary>

@@ -3,8 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the reader of a <see cref="MeshStream"/> tells the sender of a transfer: where to begin, how far it is, and that it has all.</summary>
-/// <remarks>Used on the reader's thread, but for <see cref="Begin"/>, <see cref="Fail"/> and <see cref="Sha256"/>.</remarks>
+/// <summary>
+/// The reader's side of a transfer behind a <see cref="MeshStream"/>: verifies the checksum, and sends the start offset, acknowledgements and the
+/// confirmation.
+/// </summary>
+/// <remarks>Used on the reader's thread, except for <see cref="Begin"/>, <see cref="Fail"/> and <see cref="Sha256"/>.</remarks>
 /// <param name="open">Describes the transfer.</param>
 /// <param name="tell">Passes a frame on to the sender.</param>
 internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkControl.Transfer> tell)
@@ -17,13 +20,13 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
     private long _acknowledged;
     private long _activity;
 
-    /// <summary>Whether the sender can begin elsewhere than it stands.</summary>
+    /// <summary>Whether the sender can seek, and so restart from any offset.</summary>
     public bool IsRestartable => open.IsRestartable;
 
     /// <summary>The sender's checksum; set before the last chunk is read.</summary>
     public string? Sha256 { get; set; }
 
-    /// <summary>Grows while the part that the application already has is read.</summary>
+    /// <summary>A counter that increases while the application's partial content is being hashed.</summary>
     public long Activity => Interlocked.Read(ref _activity);
 
     /// <summary>The offset of the first byte that comes.</summary>
@@ -32,11 +35,11 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
     /// <summary>The first data, or the end, has come at this offset.</summary>
     public void Begin(long offset) => _start.TrySetResult(offset);
 
-    /// <summary>Nothing will come.</summary>
+    /// <summary>Signals that no data will arrive.</summary>
     public void Fail() => _start.TrySetResult(null);
 
-    /// <summary>Offers the sender the part that is here already.</summary>
-    /// <returns>Its length if the sender goes on behind it, 0 if it starts over, null if the transfer failed.</returns>
+    /// <summary>Offers the sender the partial content that is already here.</summary>
+    /// <returns>Its length if the sender resumes after it, 0 if it starts over, null if the transfer failed.</returns>
     public async Task<long?> OfferAsync(Stream partial, CancellationToken stop)
     {
         if (_hasAccepted || partial.Length == 0 || partial.Length > open.Size)
@@ -65,7 +68,7 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
 
     /// <summary>The application takes a chunk.</summary>
     /// <param name="chunk">The chunk.</param>
-    /// <param name="bytesRead">Bytes read with it.</param>
+    /// <param name="bytesRead">The total number of bytes read, including this chunk.</param>
     public void OnRead(ReadOnlySpan<byte> chunk, long bytesRead)
     {
         if (open.HasChecksum)

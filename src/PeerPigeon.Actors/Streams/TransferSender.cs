@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Sends one transfer, over as many links as it takes.</summary>
+/// <summary>Sends one transfer, resuming it on a new link whenever its link ends.</summary>
 /// <remarks>
 /// What the receiver has not read yet is kept, so any source can resume on a new link. One that can seek also resumes with a receiver that has
 /// restarted. Unless the caller waits for the confirmation, its call completes when a link has taken everything, and the rest runs without it.
@@ -14,7 +14,7 @@ namespace PeerPigeon.Actors;
 /// <param name="to">The receiver.</param>
 /// <param name="open">Describes the transfer.</param>
 /// <param name="source">The content.</param>
-/// <param name="progress">Hears how much the link has taken.</param>
+/// <param name="progress">Receives the number of bytes that the link has accepted.</param>
 /// <param name="reopen">Asks for a link in a network.</param>
 internal sealed class TransferSender(
     StreamContext context, PeerId to, LinkControl.TransferOpen open, StreamSource source, IProgress<StreamProgress>? progress,
@@ -111,7 +111,7 @@ internal sealed class TransferSender(
             Apply(await link.Status!.ReadAsync(stop));
     }
 
-    // Waits to hear what the receiver has, and sends what is kept of the rest.
+    // Waits for the receiver's offset, and resends the buffered data after it.
     private async Task ResumeAsync(StreamTaken link, IncrementalHash hash, CancellationToken stop)
     {
         while (_status is { Accept: null, IsOver: false })

@@ -2,7 +2,10 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The clock and the timers of an actor. What a timer is to call comes to the actor as a <see cref="Due"/>, which it calls.</summary>
+/// <summary>
+/// Implements <see cref="IActorClock"/> on Akka.NET timers. Each callback reaches the actor as a <see cref="Due"/> message, which the actor must
+/// invoke.
+/// </summary>
 internal sealed class ActorClock(IWithTimers actor, ITimeProvider time) : IActorClock
 {
     private readonly IActorRef _self =
@@ -21,7 +24,7 @@ internal sealed class ActorClock(IWithTimers actor, ITimeProvider time) : IActor
 
     public void Cancel(object key) => actor.Timers.Cancel(key);
 
-    /// <summary>A timer has run out, or it is the turn of what was to come next.</summary>
+    /// <summary>The message that carries a timer's callback or a deferred action to the actor.</summary>
     public sealed class Due(Action then)
     {
         public void Call() => then();

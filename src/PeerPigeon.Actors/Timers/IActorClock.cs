@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>The time and the timers of an actor, as its parts see them. What a timer calls runs between two messages, never beside one.</summary>
+/// <summary>The clock and timers that an actor provides to its components. Callbacks run on the actor, never concurrently with a message.</summary>
 internal interface IActorClock
 {
     DateTimeOffset Now { get; }
@@ -13,10 +13,10 @@ internal interface IActorClock
     /// <summary>Calls <paramref name="then"/> at every end of <paramref name="interval"/>.</summary>
     void Every(object key, TimeSpan interval, Action then);
 
-    /// <summary>Calls <paramref name="then"/> after everything that waits for the actor already.</summary>
+    /// <summary>Calls <paramref name="then"/> after the messages that are already in the actor's mailbox.</summary>
     void Next(Action then);
 
-    /// <summary>Whether the key has a timer that is still to call.</summary>
+    /// <summary>Whether a timer with this key is active.</summary>
     bool IsRunning(object key);
 
     void Cancel(object key);

@@ -6,10 +6,10 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// A dispatcher for <c>akka.actor.default-dispatcher.type</c>: an actor that is told something runs on the thread that told it, right after the one
-/// that did. With little to do, that takes less time than to wake another thread; with much to do, other threads take over.
+/// Configures a dispatcher, for <c>akka.actor.default-dispatcher.type</c>, that runs a message's recipient on the sender's thread, right after the
+/// sender. Under low load that is faster than waking another thread; under high load other threads take over.
 /// </summary>
-/// <remarks>For systems whose actors never block: one that does holds up those that it told something.</remarks>
+/// <remarks>Only for systems whose actors never block: a blocking actor delays the actors it has sent messages to.</remarks>
 internal sealed class LocalFirstDispatcherConfigurator : MessageDispatcherConfigurator
 {
     private readonly LocalFirstDispatcher _dispatcher;

@@ -2,26 +2,26 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Something that is to happen at a time.</summary>
-/// <param name="cancelable">Takes it back; null: nobody does.</param>
+/// <summary>A work item of the scheduler, which runs once or periodically.</summary>
+/// <param name="cancelable">Cancels it; null if it cannot be cancelled.</param>
 internal abstract class ScheduledWork(ICancelable? cancelable)
 {
-    /// <summary>When, in ticks since the system started.</summary>
+    /// <summary>The due time, in ticks since the system started.</summary>
     public long Due { get; set; }
 
-    /// <summary>After how many ticks it happens again; 0: it does not.</summary>
+    /// <summary>The repeat interval in ticks; 0 if it runs once.</summary>
     public long Interval { get; set; }
 
-    /// <summary>The number of the entry in the heap that holds for it; 0: none.</summary>
+    /// <summary>The number of its current entry in the timer heap; 0 if it has none.</summary>
     public long Entry { get; set; }
 
-    /// <summary>Whether it was taken back. Akka.NET does not tell its scheduler.</summary>
+    /// <summary>Whether it was cancelled. This must be polled, because Akka.NET does not notify its scheduler.</summary>
     public bool IsCancelled => cancelable is { IsCancellationRequested: true };
 
-    /// <summary>Does it.</summary>
+    /// <summary>Runs the work item.</summary>
     public abstract void Run();
 
-    /// <summary>An entry is gone.</summary>
+    /// <summary>Clears the current entry if it is the one that left the heap.</summary>
     public void Leave(long entry)
     {
         if (Entry == entry)
@@ -29,14 +29,14 @@ internal abstract class ScheduledWork(ICancelable? cancelable)
     }
 }
 
-/// <summary>A message at a time.</summary>
+/// <summary>A scheduled message.</summary>
 internal sealed class ScheduledTell(ICanTell receiver, object message, IActorRef? sender, ICancelable? cancelable) : ScheduledWork(cancelable)
 {
     /// <inheritdoc />
     public override void Run() => receiver.Tell(message, sender);
 }
 
-/// <summary>An action at a time.</summary>
+/// <summary>A scheduled action.</summary>
 internal sealed class ScheduledAction(Action action, ICancelable? cancelable) : ScheduledWork(cancelable)
 {
     /// <inheritdoc />

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The traces of the library: one source, <see cref="SourceName"/>. Nothing is made while nobody listens.</summary>
+/// <summary>Creates the library's trace spans, all from the source <see cref="SourceName"/>. No spans are created without a listener.</summary>
 /// <remarks>Spans: <c>peerpigeon.join</c>, <c>.hub.connect</c>, <c>.fallback</c>, <c>.return</c>, <c>.publish</c>, <c>.direct</c>, <c>.dht.put</c>,
 /// <c>.dht.get</c>, <c>.dht.delete</c>.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -13,8 +13,8 @@ public static class MeshActivities
 
     private static readonly ActivitySource Source = new(SourceName);
 
-    /// <summary>Begins a span beside whatever runs here: it does not become the current one, for it ends somewhere else.</summary>
-    /// <returns>Null while nobody listens.</returns>
+    /// <summary>Starts a root span that does not become the current activity, because it ends in another execution context.</summary>
+    /// <returns>Null if there is no listener.</returns>
     internal static Activity? Begin(string name, SpanTags tags)
     {
         if (!Source.HasListeners())
@@ -26,7 +26,7 @@ public static class MeshActivities
         return begun;
     }
 
-    /// <summary>Runs a call of the API as a span. While nobody listens it is the bare call.</summary>
+    /// <summary>Runs an API call in a span, or directly if there is no listener.</summary>
     internal static Task<T> TraceAsync<T>(string name, MeshView view, Func<Task<T>> call, Func<T, string> outcome) =>
         Source.HasListeners() ? TracedAsync(name, view, call, outcome) : call();
 
@@ -50,7 +50,7 @@ public static class MeshActivities
     }
 }
 
-/// <summary>What every span says of its mesh.</summary>
+/// <summary>The tags that identify the mesh on every span.</summary>
 /// <param name="Peer">Its id.</param>
 /// <param name="Network">The active network.</param>
 /// <param name="Home">The home network.</param>

@@ -3,8 +3,8 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Turns what a mesh tells of itself into spans: joining, each attempt at a hub, falling back, returning.</summary>
-/// <remarks>It only looks on. A mesh tells these things one after another, so nothing is locked.</remarks>
+/// <summary>Creates spans from a mesh's status events: joining, each hub connection attempt, fallback and return.</summary>
+/// <remarks>It only observes. A mesh raises these events sequentially, so no locking is needed.</remarks>
 internal sealed class MeshTracer : IDisposable
 {
     private readonly MeshView _view;
@@ -22,7 +22,7 @@ internal sealed class MeshTracer : IDisposable
         view.LinkNoted += OnLinked;
     }
 
-    /// <summary>Follows a mesh, until the answer is disposed.</summary>
+    /// <summary>Traces a mesh until the returned object is disposed.</summary>
     public static IDisposable Watch(MeshView view) => new MeshTracer(view);
 
     public void Dispose()
@@ -82,7 +82,7 @@ internal sealed class MeshTracer : IDisposable
         }
     }
 
-    // From the moment in which home is thin to the flip, and from that in which it is viable again to the way back.
+    // The fallback span runs from home becoming thin to the switch; the return span from home being viable again to the switch back.
     private void FollowFallback(MeshStatusChanged change, SpanTags tags)
     {
         FallbackPhase phase = change.Status.Fallback.State;
