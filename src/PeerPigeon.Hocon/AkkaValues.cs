@@ -6,7 +6,7 @@ using AkkaValue = Akka.Configuration.Hocon.HoconValue;
 namespace PeerPigeon.Hocon;
 
 /// <summary>
-/// Our values as Akka.NET's, and back. They are handed over as values, not as text: Akka.NET's own parser never sees them.
+/// Converts between this parser's values and Akka.NET's. It builds the values directly, so Akka.NET's own parser is never used.
 /// </summary>
 internal static class AkkaValues
 {
@@ -63,7 +63,7 @@ internal static class AkkaValues
         return value.GetString() is { } plain ? HoconValue.Of(plain) : HoconValue.Null;
     }
 
-    /// <summary>A text as it was written: Akka.NET trims texts, and takes "null" in quotes for null.</summary>
+    /// <summary>A literal that preserves its exact text. Akka.NET trims strings, and treats a quoted "null" as null.</summary>
     private sealed class ExactText : HoconLiteral
     {
         public ExactText(string? text) => (Text, Value) = (text, text ?? "null");

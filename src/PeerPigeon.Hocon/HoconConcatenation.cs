@@ -2,10 +2,10 @@ using System.Text;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>Values side by side as one: all texts, all arrays, or all objects.</summary>
+/// <summary>Resolves a value concatenation: joins adjacent strings, arrays or objects into one value.</summary>
 internal sealed class HoconConcatenation(HoconResolver resolver, HoconConcatNode node)
 {
-    /// <returns>Null where nothing but unfound optional substitutions stands here.</returns>
+    /// <returns>Null if all pieces are undefined optional substitutions.</returns>
     public HoconValue? Join()
     {
         var pieces = new List<(string Space, HoconNode Node, HoconValue Value)>();

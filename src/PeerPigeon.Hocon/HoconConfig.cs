@@ -3,11 +3,11 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>Makes Akka.NET's configurations from HOCON text, read by a parser that names line and column of a fault.</summary>
+/// <summary>Creates Akka.NET configurations from HOCON text, using a parser that reports the line and column of errors.</summary>
 public static class HoconConfig
 {
-    /// <summary>Parses <paramref name="text"/> and puts its substitutions in, from the text itself or the environment.</summary>
-    /// <exception cref="HoconParserException">The text is not HOCON, or goes over a limit; the message names line and column.</exception>
+    /// <summary>Parses <paramref name="text"/> and resolves its substitutions from the text itself or from environment variables.</summary>
+    /// <exception cref="HoconParserException">The text is not valid HOCON, or exceeds a limit. The message gives the line and column.</exception>
     public static Config Parse(string text) => HoconValue.Parse(text).ToConfig();
 
     /// <summary>Parses a file.</summary>

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>A place in the text: looks ahead, steps on, reads quoted text, and words errors.</summary>
+/// <summary>The HOCON lexer: a position in the text, with lookahead, string scanning and error reporting.</summary>
 internal sealed class HoconCursor(string text)
 {
     private const string Quotes = "\"\"\"";
@@ -14,7 +14,7 @@ internal sealed class HoconCursor(string text)
 
     public bool AtEnd => At >= text.Length;
 
-    /// <summary>The character here; at the end NUL, which no rule below takes for anything else.</summary>
+    /// <summary>The current character; NUL at the end of the text, which matches no token.</summary>
     public char Here => AtEnd ? '\0' : text[At];
 
     public bool Sees(string expected) => text.AsSpan(At).StartsWith(expected, StringComparison.Ordinal);
@@ -26,7 +26,9 @@ internal sealed class HoconCursor(string text)
     public bool SeesUnquoted =>
         !AtEnd && !char.IsWhiteSpace(Here) && !char.IsControl(Here) && Here != '\ufeff' && !NotUnquoted.Contains(Here) && !SeesComment;
 
-    /// <summary><c>include "file"</c> or <c>include file(…)</c>, which we refuse; as a key, include is a word like others.</summary>
+    /// <summary>
+    /// Whether an unsupported <c>include "file"</c> or <c>include file(…)</c> follows. As a key, <c>include</c> is an ordinary word.
+    /// </summary>
     public bool SeesInclude
     {
         get
@@ -50,7 +52,7 @@ internal sealed class HoconCursor(string text)
         return text[start..At];
     }
 
-    /// <summary>Steps over spaces, line ends and comments; says whether a line ended.</summary>
+    /// <summary>Skips spaces, line breaks and comments, and returns whether it passed a line break.</summary>
     public bool SkipBlank()
     {
         for (var lineEnded = false; ;)
@@ -68,7 +70,7 @@ internal sealed class HoconCursor(string text)
         }
     }
 
-    /// <summary>Goes on to a character that only blanks, comments and line ends stand before; if another one follows them, it stays.</summary>
+    /// <summary>Skips spaces, comments and line breaks only if the given character follows them.</summary>
     public void SkipBlankTo(char next)
     {
         int start = At;

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hocon;
 
-/// <summary>What the parser makes of a text before substitutions are put in.</summary>
+/// <summary>A node of the HOCON syntax tree, before substitutions are resolved.</summary>
 internal abstract class HoconNode(int at)
 {
     /// <summary>Index into the text, for errors.</summary>
@@ -17,16 +17,16 @@ internal sealed class HoconArrayNode(int at, List<HoconNode> elements) : HoconNo
     public List<HoconNode> Elements { get; } = elements;
 }
 
-/// <summary>Values side by side on one line: texts become one text, arrays one array, objects one object.</summary>
+/// <summary>A value concatenation: adjacent strings, arrays or objects on one line, which are joined into one value.</summary>
 internal sealed class HoconConcatNode(int at, List<(string Space, HoconNode Node)> pieces) : HoconNode(at)
 {
     public List<(string Space, HoconNode Node)> Pieces { get; } = pieces;
 
-    /// <summary>True for what <c>+=</c> stands for: what the key had before, and an array of what was added.</summary>
+    /// <summary>Whether it represents <c>+=</c>: the key's previous value, followed by an array of the added elements.</summary>
     public bool Appends { get; init; }
 }
 
-/// <summary><c>${path}</c> or <c>${?path}</c>.</summary>
+/// <summary>A substitution: <c>${path}</c> or <c>${?path}</c>.</summary>
 internal sealed class HoconSubstitutionNode(int at, List<string> path, bool optional, HoconAssignment owner) : HoconNode(at)
 {
     public List<string> Path { get; } = path;
@@ -36,7 +36,7 @@ internal sealed class HoconSubstitutionNode(int at, List<string> path, bool opti
     public HoconAssignment Owner { get; } = owner;
 }
 
-/// <summary>What the key of <paramref name="owner"/> had before, if anything: the left side of <c>+=</c>.</summary>
+/// <summary>A reference to the previous value, if any, of the key of <paramref name="owner"/>: the left side of <c>+=</c>.</summary>
 internal sealed class HoconPreviousNode(int at, HoconAssignment owner) : HoconNode(at)
 {
     public HoconAssignment Owner { get; } = owner;
@@ -59,7 +59,7 @@ internal sealed class HoconField
 {
     public List<HoconAssignment> Assignments { get; } = [];
 
-    /// <summary>The object that a dotted key goes on in.</summary>
+    /// <summary>Returns the object in which a dotted key continues, creating it if needed.</summary>
     public HoconObjectNode Descend(int at)
     {
         if (Assignments is [.., { Value: HoconObjectNode last }])

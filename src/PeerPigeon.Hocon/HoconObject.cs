@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hocon;
 
-/// <summary>The keys and values of one pair of braces, in the order in which they were first written. Immutable.</summary>
+/// <summary>An immutable HOCON object, with its keys in the order in which they first appear.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconObject
 {

@@ -4,7 +4,7 @@ using System.Text;
 namespace PeerPigeon.Hocon;
 
 /// <summary>
-/// Text to nodes, by recursive descent:
+/// A recursive descent parser that turns HOCON text into a syntax tree, with this grammar:
 /// <code>
 /// document = '{' fields '}' | fields            fields = [field {separator field} [',']]     separator = ',' | end of line
 /// field    = path ('=' | ':' | '+=') value | path '{' …           path = segment {'.' segment}
@@ -18,7 +18,7 @@ internal sealed partial class HoconParser
 
     private HoconParser(string text) => _text = new(text);
 
-    /// <summary>The root object of <paramref name="text"/>, substitutions put in.</summary>
+    /// <summary>Returns the root object of <paramref name="text"/>, with substitutions resolved.</summary>
     /// <exception cref="HoconParserException">The text is not HOCON, or goes over one of <see cref="HoconLimits"/>.</exception>
     public static HoconValue Parse(string text)
     {

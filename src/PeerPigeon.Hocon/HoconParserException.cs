@@ -2,7 +2,7 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>HOCON text that does not parse. The message names line, column, what was found and what was expected.</summary>
+/// <summary>The exception thrown for invalid HOCON text. The message gives the line, the column, what was found and what was expected.</summary>
 public sealed class HoconParserException : ConfigurationException
 {
     internal HoconParserException(HoconPosition position, string fault)
@@ -12,11 +12,11 @@ public sealed class HoconParserException : ConfigurationException
         Column = position.Column;
     }
 
-    /// <summary>Where the fault was noticed.</summary>
-    /// <value>Line, from 1.</value>
+    /// <summary>The line at which the error was detected.</summary>
+    /// <value>The line number, starting at 1.</value>
     public int Line { get; }
 
-    /// <summary>Where in <see cref="Line"/> the fault was noticed.</summary>
-    /// <value>UTF-16 units, from 1.</value>
+    /// <summary>The column in <see cref="Line"/> at which the error was detected.</summary>
+    /// <value>The position in UTF-16 code units, starting at 1.</value>
     public int Column { get; }
 }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>Paths such as <c>akka.actor."/user/a.b".dispatcher</c>: dots separate, quotes hold a segment together.</summary>
+/// <summary>Splits and joins paths such as <c>akka.actor."/user/a.b".dispatcher</c>. Dots separate segments, except inside quotes.</summary>
 internal static class HoconPath
 {
     public static List<string> Split(string path)

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Hocon;
 
 /// <summary>
-/// Nodes to values: puts substitutions in, joins values that stand side by side, and merges what was assigned to one key.
-/// A substitution sees the last value of its path in the whole text; one that leads back to its own key sees what the key had before.
-/// What the text does not hold is looked up in the environment.
+/// Turns the syntax tree into values: resolves substitutions, joins concatenations, and merges the assignments to each key. A substitution takes the
+/// last value of its path in the whole text; a self-reference takes the key's previous value. Paths that are not in the text are looked up in the
+/// environment.
 /// </summary>
 internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
 {
@@ -15,7 +15,7 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
 
     public HoconValue Resolve() => Value(root) ?? HoconValue.EmptyObject;
 
-    /// <returns>Null where only optional substitutions stand that found nothing.</returns>
+    /// <returns>Null if the node consists only of undefined optional substitutions.</returns>
     internal HoconValue? Value(HoconNode node)
     {
         Enter(node);
@@ -81,7 +81,7 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
         return _resolved[node] = value;
     }
 
-    /// <summary>Goes down a path without resolving what stands beside it, so that siblings may use each other.</summary>
+    /// <summary>Follows a path without resolving its siblings, so that siblings can refer to each other.</summary>
     private HoconValue? Lookup(HoconObjectNode scope, List<string> path, int at, HoconAssignment owner)
     {
         if (!scope.Fields.TryGetValue(path[at], out var field))

@@ -4,7 +4,7 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>Texts as the types that settings have. <c>where</c> is the path that an error names.</summary>
+/// <summary>Converts HOCON values to booleans, numbers and string lists. <c>where</c> is the path to name in errors.</summary>
 internal static class HoconScalar
 {
     private const int ShownLength = 80;   // UTF-16 units of a wrong value that an error repeats

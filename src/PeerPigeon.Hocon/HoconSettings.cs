@@ -3,14 +3,14 @@ using Akka.Configuration;
 namespace PeerPigeon.Hocon;
 
 /// <summary>
-/// Settings, read by path (<c>"peerpigeon.fallback.delay"</c>; a segment with a dot in it is quoted). A missing path gives the default of the
-/// argument. A value that cannot be used throws <see cref="ConfigurationException"/>, which names path, value and what was expected.
+/// Typed access to settings by path (<c>"peerpigeon.fallback.delay"</c>; quote a segment that contains a dot). A missing path returns the given
+/// default. An invalid value throws <see cref="ConfigurationException"/> with the path, the value and the expected format.
 /// </summary>
 /// <param name="root">An object; its keys are the first segments.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconSettings(HoconValue root)
 {
-    /// <summary>What an actor system was configured with.</summary>
+    /// <summary>Creates settings from an actor system's configuration.</summary>
     /// <param name="config">The whole configuration.</param>
     /// <param name="section">The first segment of all paths that will be read; the rest of the configuration is left out.</param>
     public static HoconSettings Of(Config config, string section)
@@ -20,7 +20,7 @@ public sealed class HoconSettings(HoconValue root)
         return new(AkkaValues.From(config, section));
     }
 
-    /// <summary>Whether there is a value at <paramref name="path"/>, be it null.</summary>
+    /// <summary>Whether there is a value at <paramref name="path"/>, even a null one.</summary>
     public bool HasPath(string path) => Find(path) is not null;
 
     /// <summary>The value at <paramref name="path"/>; null where it is missing.</summary>
@@ -47,8 +47,8 @@ public sealed class HoconSettings(HoconValue root)
     /// <summary>
     /// A duration: a number that is not negative and one of ns, us, ms, s, m, h, d or their long names; without a unit, milliseconds.
     /// </summary>
-    /// <param name="path">Where it stands.</param>
-    /// <param name="otherwise">For a missing path.</param>
+    /// <param name="path">The setting's path.</param>
+    /// <param name="otherwise">The default for a missing path.</param>
     /// <param name="allowInfinite">Whether <c>infinite</c> is taken, as <see cref="Timeout.InfiniteTimeSpan"/>.</param>
     /// <exception cref="ConfigurationException">The value is no duration.</exception>
     public TimeSpan GetTimeSpan(string path, TimeSpan otherwise = default, bool allowInfinite = true) =>

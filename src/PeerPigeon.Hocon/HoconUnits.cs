@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>Durations and byte sizes: a number that is not negative, then a unit.</summary>
+/// <summary>Parses durations and byte sizes: a non-negative number followed by a unit.</summary>
 internal static class HoconUnits
 {
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789.");

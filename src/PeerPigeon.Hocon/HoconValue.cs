@@ -10,12 +10,12 @@ public sealed class HoconValue
 
     private HoconValue(object? content, int depth, long length) => (_content, Depth, Length) = (content, depth, length);
 
-    /// <summary>Parses <paramref name="text"/> and puts its substitutions in, from the text itself or the environment.</summary>
+    /// <summary>Parses <paramref name="text"/> and resolves its substitutions from the text itself or from environment variables.</summary>
     /// <returns>The root object.</returns>
     /// <exception cref="HoconParserException">The text is not HOCON, or goes over a limit; the message names line and column.</exception>
     public static HoconValue Parse(string text) => HoconParser.Parse(text);
 
-    /// <summary>Parses a file. Its lines may end as on any system, old ones with a carriage return alone too.</summary>
+    /// <summary>Parses a file with LF, CRLF or CR line endings.</summary>
     /// <exception cref="HoconParserException">The file is not HOCON, or not in UTF-8; the message names line and column.</exception>
     internal static HoconValue ParseFile(string path) => Parse(TextFile.LonelyReturn().Replace(TextFile.Read(path), "\n"));
 
@@ -23,7 +23,7 @@ public sealed class HoconValue
 
     internal static HoconValue EmptyObject { get; } = Of(HoconObject.Empty);
 
-    /// <summary><c>yes</c> without quotes: a switch, where a text in quotes is a text.</summary>
+    /// <summary>The unquoted boolean <c>yes</c>, as distinct from the quoted string.</summary>
     internal static HoconValue Yes { get; } = Of("yes");
 
     /// <summary><c>no</c> without quotes.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.Hocon;
 
-/// <summary>Values as HOCON text that parses to the same values: two spaces a level, one key a line, quotes only where they are needed.</summary>
+/// <summary>Writes values as HOCON text that round-trips: two-space indentation, one key per line, quotes only where needed.</summary>
 internal static class HoconWriter
 {
     public static string Write(HoconValue value)

@@ -5,12 +5,12 @@ using System.Text.RegularExpressions;
 namespace PeerPigeon.Hocon;
 
 /// <summary>
-/// Text of files as editors save it: UTF-8, or whatever a byte-order mark says. Anything else is
-/// refused; read all the same, names and secrets would be others.
+/// Reads a text file as UTF-8, or in the encoding of its byte-order mark. Other encodings are rejected, because decoding them would silently change
+/// names and secrets.
 /// </summary>
 internal static partial class TextFile
 {
-    /// <summary>Bytes of one file: as many as the longest text that is parsed may have.</summary>
+    /// <summary>The maximum file size: enough for the longest text that the parser accepts.</summary>
     public const int MaxBytes = HoconLimits.MaxTextLength * 4;
 
     private static readonly Encoding[] Marked =
@@ -22,7 +22,7 @@ internal static partial class TextFile
         new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
     ];
 
-    /// <summary>The whole text, without a mark.</summary>
+    /// <summary>Returns the whole text, without the byte-order mark.</summary>
     /// <exception cref="HoconParserException">The file is in another encoding, or too long; the message names line and encoding.</exception>
     public static string Read(string path)
     {
@@ -39,7 +39,7 @@ internal static partial class TextFile
         return Decode(bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
     }
 
-    /// <summary>The end of a line in files of old: no line feed follows it.</summary>
+    /// <summary>Matches a carriage return that no line feed follows (a classic Mac OS line ending).</summary>
     [GeneratedRegex(@"\r(?!\n)", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 10_000)]
     public static partial Regex LonelyReturn();
 
@@ -51,7 +51,7 @@ internal static partial class TextFile
                 return Decode(encoding, bytes[encoding.Preamble.Length..]);
         }
 
-        // Letters of UTF-16 have a NUL each, which is a character in UTF-8 too, but none that anybody types.
+        // ASCII characters in UTF-16 contain a zero byte, which is valid UTF-8 but does not occur in real text.
         var zero = bytes.IndexOf((byte)0);
         return zero < 0
             ? Decode(Marked[0], bytes)

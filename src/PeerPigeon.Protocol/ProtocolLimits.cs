@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a decoder takes at most. Each breach is a <see cref="RejectReason"/> of its own to count.</summary>
+/// <summary>The size and depth limits that decoders enforce. Each violation has its own <see cref="RejectReason"/>.</summary>
 /// <remarks>Properties are the operator's choice; constants are part of the protocol between native peers.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProtocolLimits
@@ -77,8 +77,8 @@ public sealed record ProtocolLimits
     /// <value>UTF-8 bytes after unescaping, default 128.</value>
     public int MaxIdLength { get; init => field = Positive(value, nameof(MaxIdLength)); } = 128;
 
-    /// <summary>Members of one object that the protocol knows, unknown ones included. Content of applications is not counted.</summary>
-    /// <value>Members, default 64.</value>
+    /// <summary>The maximum number of fields in one protocol object, including unknown ones. Application content is not counted.</summary>
+    /// <value>Fields, default 64.</value>
     public int MaxMembers { get; init => field = Positive(value, nameof(MaxMembers)); } = 64;
 
     private static int Positive(int value, string name) =>

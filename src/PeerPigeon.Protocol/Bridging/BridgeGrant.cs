@@ -6,39 +6,39 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>One network's leave for one bridge to carry messages in one direction, until a time.</summary>
+/// <summary>A network's time-limited permission for one bridge to relay messages in one direction.</summary>
 /// <remarks>
 /// <code>
 /// text = "pbg1." base64url(terms) "." base64url(tag)
 /// terms = by ":" from ":" to ":" reader ":" writer ":" expires      names have no ":"; expires in seconds since 1970
 /// tag = HMAC-SHA-256(bridge secret of the network "by", "peerpigeon-bridge/1" LF terms)
 /// </code>
-/// Whoever relays holds two, one by each network. The one of the network to which a message goes travels with it; another peer has no
-/// use for it, since it names the id that must have signed the frame.
+/// A bridge holds two grants, one from each network. The destination network's grant is attached to each message. Other peers cannot reuse it,
+/// because it names the id that must have signed the frame.
 /// </remarks>
 /// <param name="By">The network that grants: <paramref name="From"/> or <paramref name="To"/>.</param>
-/// <param name="From">Where messages may be taken.</param>
-/// <param name="To">Where they may be told.</param>
+/// <param name="From">The source network.</param>
+/// <param name="To">The destination network.</param>
 /// <param name="Reader">The bridge's id in <paramref name="From"/>.</param>
 /// <param name="Writer">The bridge's id in <paramref name="To"/>.</param>
-/// <param name="Expires">When it ends; whole seconds.</param>
+/// <param name="Expires">The expiry time, in whole seconds.</param>
 public sealed record BridgeGrant(NetworkName By, NetworkName From, NetworkName To, PeerId Reader, PeerId Writer, DateTimeOffset Expires)
 {
-    /// <summary>Length of a grant's text at most, in characters.</summary>
+    /// <summary>The maximum length of a grant's text, in characters.</summary>
     public const int MaxLength = ProtocolLimits.MaxTextLength;
 
-    /// <summary>Length of a bridge secret at least, in characters.</summary>
+    /// <summary>The minimum length of a bridge secret, in characters.</summary>
     public const int MinSecretLength = 16;
 
     private const string Prefix = "pbg1.";
 
-    /// <summary>The tag, base64url; empty until <see cref="Sign"/>.</summary>
+    /// <summary>The HMAC tag in base64url; empty until <see cref="Sign"/> is called.</summary>
     public string Tag { get; private init; } = "";
 
     private string Terms => string.Create(
         CultureInfo.InvariantCulture, $"{By.WireName}:{From.WireName}:{To.WireName}:{Reader}:{Writer}:{Expires.ToUnixTimeSeconds()}");
 
-    /// <summary>The grant with the tag that only the network's owner, and members who know its bridge secret, can make.</summary>
+    /// <summary>Returns a copy of the grant, signed with the granting network's bridge secret.</summary>
     public BridgeGrant Sign(string secret)
     {
         ArgumentException.ThrowIfNullOrEmpty(secret);
@@ -52,10 +52,10 @@ public sealed record BridgeGrant(NetworkName By, NetworkName From, NetworkName T
         return TryBytes(Tag, out byte[] tag) && CryptographicOperations.FixedTimeEquals(tag, Hash(secret));
     }
 
-    /// <summary>The text: letters, digits, <c>-</c>, <c>_</c> and <c>.</c>.</summary>
+    /// <summary>Returns the grant's text form, which consists of letters, digits, <c>-</c>, <c>_</c> and <c>.</c>.</summary>
     public override string ToString() => $"{Prefix}{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(Terms))}.{Tag}";
 
-    /// <summary>Reads what <see cref="ToString"/> wrote. The tag is not checked.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>. The tag is not verified.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out BridgeGrant? grant)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -4,25 +4,27 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The member <c>bridge</c> of a frame that a bridge re-originated: where the message comes from. 1.1.3 relays it untouched.</summary>
+/// <summary>
+/// The provenance of a bridged message: the <c>bridge</c> field of a frame that a bridge republished. Legacy peers forward it unchanged.
+/// </summary>
 /// <remarks>
 /// <code>"bridge":{"message":ID,"origin":PEER,"network":NAME,"proven":BOOL,"bridges":[PEER,…],"grant":TEXT}</code>
-/// The signature of the frame covers it. All of it is the last bridge's word.
+/// The frame's signature covers this field. All its values are claims by the last bridge.
 /// </remarks>
-/// <param name="Message">The id of the frame in which the origin said it; the same for every copy that any bridge makes.</param>
-/// <param name="Origin">Who said it.</param>
-/// <param name="Network">The network in which it was said.</param>
+/// <param name="Message">The id of the original frame. It is the same in every copy that any bridge makes.</param>
+/// <param name="Origin">The peer that originally sent the message.</param>
+/// <param name="Network">The network in which it was originally sent.</param>
 /// <param name="Proven">Whether the first bridge saw the origin's valid signature.</param>
-/// <param name="Bridges">The bridges that it passed, by the id under which each told it on, in order; the last is the frame's origin.</param>
+/// <param name="Bridges">The bridges it passed, in order, each by its id in the destination network. The last is the frame's origin.</param>
 /// <param name="Grant">The grant of the frame's network, as <see cref="BridgeGrant"/> writes it.</param>
 public sealed record BridgeTrail(FrameId Message, PeerId Origin, NetworkName Network, bool Proven, ImmutableArray<PeerId> Bridges, string Grant)
 {
-    /// <summary>Bridges that one message may have passed; a longer trail is refused.</summary>
+    /// <summary>The maximum number of bridges that a message may pass. A longer trail is rejected.</summary>
     public const int MostBridges = 8;
 
     private static readonly MemberNames Names = new("message", "origin", "network", "proven", "bridges", "grant");
 
-    /// <summary>Reads the member.</summary>
+    /// <summary>Parses the value of the <c>bridge</c> field.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out BridgeTrail? trail, out Rejection rejection)
     {
         trail = null;
@@ -50,7 +52,7 @@ public sealed record BridgeTrail(FrameId Message, PeerId Origin, NetworkName Net
         return true;
     }
 
-    /// <summary>Writes the member and says where its value stands.</summary>
+    /// <summary>Writes the field and returns the location of its value.</summary>
     internal JsonSlice Write(ref JsonOutput output)
     {
         output.Name("bridge"u8);

@@ -11,7 +11,7 @@ namespace PeerPigeon.Protocol;
 ///         | "!" owner "/" label                    frozen: the same, and the first value stays
 /// owner   = 40 lower-case hexadecimal characters   first 20 bytes of SHA-256 of the owner's SubjectPublicKeyInfo
 /// </code>
-/// The text says everything, so nothing can be lost on the way through 1.1.3, whose unsigned records simply do not fit an owned key.
+/// Ownership is encoded in the key text, so it survives legacy peers. Their unsigned records are never valid for an owned key.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DhtKey : IEquatable<DhtKey>
@@ -41,7 +41,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <summary>The name without owner.</summary>
     public string Label => Owner is null ? Name : Name[PrefixLength..];
 
-    /// <summary>Whose signature alone counts; null for a plain key.</summary>
+    /// <summary>The id of the only signer allowed to write; null for a plain key.</summary>
     public PeerId? Owner { get; }
 
     /// <summary>Whether only the owner writes here.</summary>
@@ -53,10 +53,10 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <summary>The key as it is stored and sent: <c>{network}:{name}</c>.</summary>
     public string Stored { get; }
 
-    /// <summary>Where the stored key stands on the ring.</summary>
+    /// <summary>The stored key's position on the ring.</summary>
     public RingPosition Position { get; }
 
-    /// <summary>The key of a name as an application gives it: plain, or owned where the name is spelled so.</summary>
+    /// <summary>Creates the key for an application-supplied name. It is an owned key if the name has an owner prefix.</summary>
     public static bool TryName(NetworkName network, string name, [NotNullWhen(true)] out DhtKey? key, [NotNullWhen(false)] out string? error)
     {
         ArgumentNullException.ThrowIfNull(name);
@@ -80,7 +80,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
         return error is null;
     }
 
-    /// <summary>Reads what <see cref="Stored"/> wrote, or 1.1.3.</summary>
+    /// <summary>Parses a key in the form of <see cref="Stored"/>, which 1.1.3 also uses.</summary>
     public static bool TryParse(string stored, [NotNullWhen(true)] out DhtKey? key, [NotNullWhen(false)] out string? error)
     {
         ArgumentNullException.ThrowIfNull(stored);
@@ -100,8 +100,8 @@ public sealed class DhtKey : IEquatable<DhtKey>
         : throw new ArgumentException("key is spelled as an owned one; ask for it as such", nameof(label));
 
     /// <summary>A key that one peer may write.</summary>
-    /// <param name="network">Where.</param>
-    /// <param name="owner">The id that the owner's key proves, which is not the peer's id where one was given.</param>
+    /// <param name="network">The network.</param>
+    /// <param name="owner">The id derived from the owner's key, which differs from the peer's id if that was set explicitly.</param>
     /// <param name="label">The name without owner.</param>
     /// <param name="frozen">Whether the first value stays.</param>
     /// <exception cref="ArgumentException">The label is empty, too long or unusable.</exception>

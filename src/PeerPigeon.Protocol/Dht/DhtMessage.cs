@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What 1.1.3 says about its DHT to a neighbour (docs/wire-protocol.md, "Records of the DHT").</summary>
+/// <summary>A legacy (1.1.3) DHT message between neighbours (docs/wire-protocol.md, "Records of the DHT").</summary>
 /// <remarks><c>{"type":"dht","messageType":…,"data":…,"from":…,"timestamp":…}</c></remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record DhtMessage
@@ -25,8 +25,8 @@ public abstract record DhtMessage
     }
 
     /// <summary>Asks for a record; the answer goes to the neighbour that asked, whatever <c>from</c> says.</summary>
-    /// <param name="Key">Which. Of any network: 1.1.3 does not check.</param>
-    /// <param name="Request">To be sent back as it is.</param>
+    /// <param name="Key">The key. It may belong to any network, because 1.1.3 does not check.</param>
+    /// <param name="Request">The request id, which the response echoes.</param>
     public sealed record Query(DhtKey Key, string Request) : DhtMessage
     {
         private protected override string Name => "dht_query";
@@ -41,7 +41,7 @@ public abstract record DhtMessage
     }
 
     /// <summary>Answers a query.</summary>
-    /// <param name="Request">The query's.</param>
+    /// <param name="Request">The query's request id.</param>
     /// <param name="Found">The record, or null.</param>
     public sealed record Response(string Request, DhtRecord? Found) : DhtMessage
     {
@@ -80,7 +80,7 @@ public abstract record DhtMessage
         return output.ToArray();
     }
 
-    /// <summary>Reads a frame of <see cref="DataFrameKind.Dht"/>; of a kind that we do not know, success and null.</summary>
+    /// <summary>Parses a <see cref="DataFrameKind.Dht"/> frame. For an unknown message type it returns true and a null message.</summary>
     /// <remarks><c>from</c> and the frame's <c>timestamp</c> decide nothing in 1.1.3 and are not looked at.</remarks>
     public static bool TryRead(RawJson frame, out DhtMessage? message, out Rejection rejection)
     {

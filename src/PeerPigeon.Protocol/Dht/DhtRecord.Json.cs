@@ -20,10 +20,10 @@ public sealed partial class DhtRecord
         return new(output.ToArray());
     }
 
-    /// <summary>Reads a record, of ours or of 1.1.3. The signature is not checked.</summary>
+    /// <summary>Parses a native or legacy record. The signature is not verified.</summary>
     /// <remarks>
-    /// Without <c>version</c>, <c>created</c> and <c>expires</c> they are 1, the timestamp, and 24 h after it. A label that is none of
-    /// 1.1.3's three counts as none in an unsigned record. The value is copied: nothing of <paramref name="json"/> is kept.
+    /// <c>version</c>, <c>created</c> and <c>expires</c> default to 1, the timestamp, and 24 h after it. In an unsigned record, a space other than
+    /// 1.1.3's three is ignored. The value is copied, so no reference to <paramref name="json"/> is kept.
     /// </remarks>
     public static bool TryRead(RawJson json, [NotNullWhen(true)] out DhtRecord? record, out Rejection rejection)
     {
@@ -104,7 +104,7 @@ public sealed partial class DhtRecord
         output.Close('}');
     }
 
-    // The record's own timestamp and publisher must stand in it: no value of an application looks so by chance.
+    // A tombstone must repeat the record's timestamp and publisher, so an application value cannot match by accident.
     private static bool IsDeletion(RawJson value, PeerId publisher, long timestamp)
     {
         if (value.Kind != RawJsonKind.Object)

@@ -8,10 +8,10 @@ namespace PeerPigeon.Protocol;
 
 public sealed partial class DhtRecord
 {
-    /// <summary>Names the content of the record, signature apart: half of the SHA-256 of <see cref="SignedBytes"/>.</summary>
+    /// <summary>Identifies the record's content, excluding the signature: the first half of the SHA-256 of <see cref="SignedBytes"/>.</summary>
     public UInt128 Fingerprint => BinaryPrimitives.ReadUInt128BigEndian(Hash);
 
-    /// <summary>Names the value: half of its SHA-256, in canonical form where it has one; 0 of a tombstone.</summary>
+    /// <summary>The first half of the value's SHA-256, over its canonical form if it has one; 0 for a tombstone.</summary>
     public UInt128 ValueHash => IsTombstone ? UInt128.Zero : BinaryPrimitives.ReadUInt128BigEndian(Signed().WrittenSpan[^SHA256.HashSizeInBytes..]);
 
     private byte[] Hash => _hash ?? Remember(Signed().WrittenSpan);
@@ -26,7 +26,7 @@ public sealed partial class DhtRecord
     /// </remarks>
     public byte[] SignedBytes()
     {
-        // Whoever signs or checks a record wants its fingerprint next, and these bytes cost more than their hash.
+        // Callers need the fingerprint next, and building these bytes costs more than hashing them, so cache the hash now.
         ReadOnlySpan<byte> signed = Signed().WrittenSpan;
         Remember(signed);
         return signed.ToArray();

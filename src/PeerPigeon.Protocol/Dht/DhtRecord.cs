@@ -1,8 +1,8 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>One value of the DHT, or the mark that it was deleted (a tombstone). Immutable.</summary>
+/// <summary>An immutable DHT record: a value or a tombstone.</summary>
 /// <remarks>
-/// The JSON form is 1.1.3's with more members, which 1.1.3 ignores:
+/// The JSON form is that of 1.1.3 with extra fields, which 1.1.3 ignores:
 /// <code>
 /// {"key":"work:doc","value":…,"networkName":"work","timestamp":MS,"publisher":PEER,"space":"public",
 ///  "version":1,"created":MS,"expires":MS,"sig":{"key":…,"value":…}}
@@ -13,19 +13,19 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class DhtRecord
 {
-    /// <summary>How long a record lives at most, and a tombstone exactly: a tombstone so outlives all that is older than it.</summary>
+    /// <summary>The maximum lifetime of a record and the exact lifetime of a tombstone, which therefore outlives all older records.</summary>
     /// <value>Milliseconds: 24 h, as 1.1.3 counts from <c>timestamp</c>.</value>
     public const long LifetimeMs = 86_400_000;
 
     /// <summary>Levels of <see cref="ProtocolLimits.MaxDepth"/> that frames and lists need around a record's value.</summary>
     public const int EnvelopeDepth = 4;
 
-    /// <summary>Bytes that the other members of a record, and the frame around it, take at most.</summary>
+    /// <summary>The maximum size in bytes of a record's other fields and its enclosing frame.</summary>
     public const int EnvelopeBytes = 8192;
 
     private static readonly int MaxValueDepth = ProtocolLimits.Default.MaxDepth - EnvelopeDepth;
 
-    // Told once; a race tells it twice, the same.
+    // Computed lazily; a race only computes the same value twice.
     private byte[]? _hash;
 
     private DhtRecord(DhtKey key, RawJson value, PeerId publisher, long timestamp)
@@ -36,7 +36,7 @@ public sealed partial class DhtRecord
         Timestamp = timestamp;
     }
 
-    /// <summary>Under what it is stored.</summary>
+    /// <summary>The key.</summary>
     public DhtKey Key { get; }
 
     /// <summary>The key as text: <c>{network}:{name}</c>.</summary>
@@ -57,7 +57,7 @@ public sealed partial class DhtRecord
     /// <summary>Who wrote it: a claim, until the signature is checked.</summary>
     public PeerId Publisher { get; }
 
-    /// <summary>When it was written, or written anew: <see cref="Written"/>.</summary>
+    /// <summary>When it was written or renewed; see also <see cref="Written"/>.</summary>
     /// <value>Milliseconds since 1970 by the publisher's clock.</value>
     public long Timestamp { get; }
 
@@ -69,11 +69,11 @@ public sealed partial class DhtRecord
     /// </summary>
     public long Version { get; private init; }
 
-    /// <summary>From when on it is no longer there.</summary>
+    /// <summary>The expiry time.</summary>
     /// <value>Milliseconds since 1970; at most <see cref="LifetimeMs"/> after <see cref="Timestamp"/>.</value>
     public long Expires { get; private init; }
 
-    /// <summary>The label.</summary>
+    /// <summary>The space label.</summary>
     public RecordSpace Space { get; private init; }
 
     /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
@@ -82,15 +82,15 @@ public sealed partial class DhtRecord
     /// <summary>The publisher's SubjectPublicKeyInfo, base64url; null if unsigned.</summary>
     public string? PublisherKey => Signature?.Key;
 
-    /// <summary>A record of ours, unsigned.</summary>
-    /// <param name="key">Where; a frozen key's record is labelled frozen.</param>
+    /// <summary>Creates an unsigned record.</summary>
+    /// <param name="key">The key. A record with a frozen key is labelled frozen.</param>
     /// <param name="value">Not absent, nested at most 28 deep.</param>
     /// <param name="publisher">Who writes.</param>
     /// <param name="timestamp">Milliseconds since 1970.</param>
     /// <param name="version">From 1.</param>
     /// <param name="lifetime">Milliseconds, 1 to <see cref="LifetimeMs"/>.</param>
     /// <param name="space">The label of a key that is not frozen.</param>
-    /// <param name="created">Of a frozen key that is published again: when its value was first written.</param>
+    /// <param name="created">When the value was first written, if a frozen key is republished.</param>
     /// <exception cref="ArgumentException">One of these breaks its bound; the message says which.</exception>
     public static DhtRecord Create(
         DhtKey key,
@@ -114,7 +114,7 @@ public sealed partial class DhtRecord
         });
     }
 
-    /// <summary>The mark that a key was deleted, unsigned.</summary>
+    /// <summary>Creates an unsigned tombstone.</summary>
     /// <exception cref="ArgumentException">The timestamp or the version breaks its bound.</exception>
     public static DhtRecord Tombstone(DhtKey key, PeerId publisher, long timestamp, long version = 1)
     {
@@ -140,7 +140,7 @@ public sealed partial class DhtRecord
         return rejection.Reason == RejectReason.None ? record : throw new ArgumentException(rejection.Detail, nameof(record));
     }
 
-    // What holds for every record, whoever made it.
+    // Checks the invariants of every record, local or received.
     private Rejection Fault()
     {
         if (Timestamp is < 0 or > JsonNumber.MaxSafeInteger - LifetimeMs)

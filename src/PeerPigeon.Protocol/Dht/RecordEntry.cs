@@ -5,9 +5,9 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>One record of a digest: enough to say which of two is newer.</summary>
 /// <param name="Key">The stored key, network included.</param>
-/// <param name="Timestamp">The record's, milliseconds since the Unix epoch.</param>
-/// <param name="Publisher">The record's.</param>
-/// <param name="Mark">Names content and proof: the same for the same.</param>
+/// <param name="Timestamp">The record's timestamp, in milliseconds since the Unix epoch.</param>
+/// <param name="Publisher">The record's publisher.</param>
+/// <param name="Mark">The fingerprint of content and proof.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordEntry(string Key, long Timestamp, PeerId Publisher, UInt128 Mark)
 {

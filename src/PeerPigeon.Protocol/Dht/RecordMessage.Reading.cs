@@ -8,10 +8,10 @@ public abstract partial record RecordMessage
         new("kind", "request", "key", "record", "nearer", "records", "kept", "refused", "entries", "wanted", "lease", "causes", "messages", "after",
             "said");
 
-    /// <summary>Reads the content of a frame; of a kind that we do not know, false and no fault.</summary>
+    /// <summary>Parses the content of a frame. For an unknown kind it returns false without a rejection.</summary>
     /// <param name="content">The content.</param>
     /// <param name="message">The message, or null.</param>
-    /// <param name="rejection">Why not; nothing if the kind is unknown.</param>
+    /// <param name="rejection">The reason for failure; empty if the kind is unknown.</param>
     public static bool TryRead(RawJson content, [NotNullWhen(true)] out RecordMessage? message, out Rejection rejection)
     {
         var members = new MemberReader(content, Names, stackalloc JsonSlice[Names.Count]);

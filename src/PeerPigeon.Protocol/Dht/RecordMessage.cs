@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What two native members say to each other about records: the content of a <see cref="Subtypes.Dht"/> frame.</summary>
+/// <summary>A DHT request or response between native members: the content of a <see cref="Subtypes.Dht"/> frame.</summary>
 /// <remarks>
 /// <code>
 /// {"kind":"find","request":7,"key":"team:a"}                     -> {"kind":"found","request":7,"record":{…},"nearer":["…"]}
@@ -12,10 +12,10 @@ namespace PeerPigeon.Protocol;
 /// {"kind":"changed","request":0,"records":[{…}]}                 no answer
 /// {"kind":"batch","request":0,"messages":[{…},{…}]}              each is answered by itself
 /// {"kind":"busy","request":7,"after":250}                        in place of an answer
-/// {"kind":"documents","request":0,"said":{…}}                    for who declares storage/1; a DocumentMessage
+/// {"kind":"documents","request":0,"said":{…}}                    a DocumentMessage, for peers that declare storage/1
 /// </code>
-/// An answer names records and entries by their positions in the request. A digest without entries says that its sender begins anew.
-/// Records are <see cref="RawJson"/> here; what they hold is judged by whoever takes them.
+/// A response refers to records and entries by their index in the request. An empty digest means that its sender has restarted. Records are unparsed
+/// <see cref="RawJson"/> here; the receiver validates them.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial record RecordMessage
@@ -31,7 +31,7 @@ public abstract partial record RecordMessage
 
     private RecordMessage(long request) => Request = request;
 
-    /// <summary>Names the request in its answers; drawn by whoever asks.</summary>
+    /// <summary>The request id, chosen by the requester and echoed in responses.</summary>
     public long Request { get; }
 
     /// <summary>Whether it answers something.</summary>
@@ -76,7 +76,7 @@ public abstract partial record RecordMessage
         }
     }
 
-    /// <summary>What became of them.</summary>
+    /// <summary>The response to <see cref="Store"/>.</summary>
     /// <param name="Request">The request.</param>
     /// <param name="Kept">Positions of those that are held now, as durably as the answerer holds anything.</param>
     /// <param name="Refused">Positions of those that are not.</param>
@@ -84,7 +84,7 @@ public abstract partial record RecordMessage
     public sealed record Stored(
         long Request, ImmutableArray<int> Kept, ImmutableArray<int> Refused, ImmutableArray<RawJson> Records) : RecordMessage(Request)
     {
-        /// <summary>For each refused one why, in a word: those that the sender can do something about. Empty from who does not say.</summary>
+        /// <summary>A one-word reason for each refused record, where the sender can act on it. Empty if the responder gives none.</summary>
         public ImmutableArray<string> Causes { get; init; } = [];
 
         /// <inheritdoc />
@@ -102,7 +102,7 @@ public abstract partial record RecordMessage
         }
     }
 
-    /// <summary>Tells what the sender holds, so that the other says what it lacks.</summary>
+    /// <summary>Lists the versions that the sender holds, so that the receiver can request those it lacks.</summary>
     public sealed record Digest(long Request, ImmutableArray<RecordEntry> Entries) : RecordMessage(Request)
     {
         private protected override void Write(ref JsonOutput output)
@@ -142,10 +142,10 @@ public abstract partial record RecordMessage
         }
     }
 
-    /// <summary>As <see cref="Find"/>, and asks to be told of changes for a while.</summary>
+    /// <summary>Like <see cref="Find"/>, and also subscribes to changes for the duration of a lease.</summary>
     /// <param name="Request">The request.</param>
     /// <param name="Key">The stored key.</param>
-    /// <param name="Lease">Milliseconds; 0: tell no more.</param>
+    /// <param name="Lease">The lease in milliseconds; 0 unsubscribes.</param>
     public sealed record Watch(long Request, string Key, long Lease) : RecordMessage(Request)
     {
         private protected override void Write(ref JsonOutput output)
@@ -157,7 +157,7 @@ public abstract partial record RecordMessage
         }
     }
 
-    /// <summary>Tells who watches a key of its new records. It is not answered.</summary>
+    /// <summary>Notifies a key's watcher of new records. It has no response.</summary>
     public sealed record Changed(ImmutableArray<RawJson> Records) : RecordMessage(0)
     {
         private protected override void Write(ref JsonOutput output)
@@ -169,8 +169,7 @@ public abstract partial record RecordMessage
     }
 
     /// <summary>
-    /// Several messages in one frame, so that one signature is made and checked for all of
-    /// them. For who declares <see cref="Capabilities.DhtBatches"/>.
+    /// Several messages in one frame, sharing one signature. Sent only to peers that declare <see cref="Capabilities.DhtBatches"/>.
     /// </summary>
     /// <param name="Messages">Each as it would stand alone; none is a batch.</param>
     public sealed record Batch(ImmutableArray<RawJson> Messages) : RecordMessage(0)
@@ -183,7 +182,9 @@ public abstract partial record RecordMessage
         }
     }
 
-    /// <summary>The answerer has too much to do, and did not look at the request. For who declares <see cref="Capabilities.DhtBatches"/>.</summary>
+    /// <summary>
+    /// The responder is overloaded and did not process the request. Sent only to peers that declare <see cref="Capabilities.DhtBatches"/>.
+    /// </summary>
     /// <param name="Request">The request.</param>
     /// <param name="After">Milliseconds after which to ask again.</param>
     public sealed record Busy(long Request, long After) : RecordMessage(Request)
@@ -200,8 +201,8 @@ public abstract partial record RecordMessage
     }
 
     /// <summary>
-    /// Something about documents. It travels with what is said about records, since members that do not know documents pass it on.
-    /// For who declares <see cref="Capabilities.Documents"/>.
+    /// A document message, wrapped in a DHT message so that members without document support still forward it. Sent only to peers that declare
+    /// <see cref="Capabilities.Documents"/>.
     /// </summary>
     /// <param name="Said">A <see cref="DocumentMessage"/>.</param>
     public sealed record Documents(RawJson Said) : RecordMessage(0)
@@ -215,7 +216,7 @@ public abstract partial record RecordMessage
     }
 
     /// <summary>
-    /// What a hub would bring: an offer, an answer or a candidate. It travels with what is said about records, since all native members pass that on.
+    /// A signaling message (offer, answer or candidate) sent without a hub. It is wrapped in a DHT message because all native members forward those.
     /// </summary>
     /// <param name="Said">A <see cref="SignalMessage"/> without sender, target and network.</param>
     public sealed record Signal(RawJson Said) : RecordMessage(0)

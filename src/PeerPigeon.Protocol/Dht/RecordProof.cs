@@ -7,20 +7,20 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum ProofLevel
 {
-    /// <summary>There is a signature, and it was not made with the key beside it over this record.</summary>
+    /// <summary>The signature is invalid for this record and the attached key.</summary>
     Forged,
 
-    /// <summary>There is none, as in every record of 1.1.3 and in every one of ours that lost it there.</summary>
+    /// <summary>There is no signature: the record is from a legacy peer, or lost its signature at one.</summary>
     Unsigned,
 
-    /// <summary>Signed, by a key that does not prove the publisher's id: of a peer whose id was given to it.</summary>
+    /// <summary>The signature is valid, but the publisher's id is not derived from the key, because it was set explicitly.</summary>
     Unproven,
 
     /// <summary>Signed by the key whose hash the publisher's id is.</summary>
     Verified,
 }
 
-/// <summary>The result of checking a record's signature; the check itself needs a verifier, which this project has none of.</summary>
+/// <summary>The result of verifying a record's signature. The verification itself is done outside this project.</summary>
 /// <param name="Level">What is proven.</param>
 /// <param name="Signer">The id that the signing key proves; null unless the signature holds.</param>
 [StructLayout(LayoutKind.Auto)]
@@ -30,6 +30,6 @@ public readonly record struct RecordProof(ProofLevel Level, PeerId? Signer)
     /// <summary>No signature.</summary>
     public static RecordProof Unsigned => new(ProofLevel.Unsigned, Signer: null);
 
-    /// <summary>A signature that does not hold.</summary>
+    /// <summary>An invalid signature.</summary>
     public static RecordProof Forged => new(ProofLevel.Forged, Signer: null);
 }

@@ -1,11 +1,13 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>The space that a record is labelled with, by 1.1.3's names.</summary>
-/// <remarks>The label alone protects nothing, because 1.1.3 puts it on keys that everybody shares. Who
-/// may write is said by the key: <see cref="DhtKey"/>.</remarks>
+/// <summary>The storage space label of a DHT record, with the names used by PeerPigeon 1.1.3.</summary>
+/// <remarks>
+/// The label provides no protection, because 1.1.3 puts it on keys that any peer can write. The key determines write access: see
+/// <see cref="DhtKey"/>.
+/// </remarks>
 public enum RecordSpace
 {
-    /// <summary>No member <c>space</c>.</summary>
+    /// <summary>The record has no <c>space</c> field.</summary>
     None,
 
     /// <summary><c>private</c></summary>

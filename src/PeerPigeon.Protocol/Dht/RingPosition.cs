@@ -4,12 +4,12 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Where a key or a peer stands on a network's ring: the SHA-256 of its UTF-8 text, 256 bits, big-endian.</summary>
-/// <remarks>Positions order as numbers, the ring closes behind the greatest. Who owns what is decided by XOR: <see cref="Nearer"/>.</remarks>
+/// <summary>The position of a key or peer on a network's hash ring: the SHA-256 of its UTF-8 text, as a big-endian number.</summary>
+/// <remarks>Positions are ordered numerically and wrap around. Responsibility for keys follows XOR distance: <see cref="Nearer"/>.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RingPosition : IComparable<RingPosition>
 {
-    // A member is heard of again and again, and hashing its id costs more than all else about it. An entry never changes, so threads may share them.
+    // A cache: the same ids recur often, and hashing dominates their cost. Entries are immutable, so threads can share them.
     private static readonly Known?[] Recent = new Known?[16384];
 
     private readonly UInt128 _high;
@@ -29,7 +29,7 @@ public readonly record struct RingPosition : IComparable<RingPosition>
     }
 
     /// <summary>The position of a peer: of its 40 lower-case hexadecimal characters.</summary>
-    /// <remarks>Remembered for some thousand peers, whichever were asked for last.</remarks>
+    /// <remarks>The positions of several thousand recently used peers are cached.</remarks>
     public static RingPosition OfPeer(PeerId peer)
     {
         ref Known? recent = ref Recent[(uint)peer.GetHashCode() % Recent.Length];
@@ -43,7 +43,7 @@ public readonly record struct RingPosition : IComparable<RingPosition>
     {
         Span<byte> text = stackalloc byte[PeerId.TextLength];
         peer.Format(text);
-        // Digits have the bit that makes letters small already.
+        // Converts to lower case. Digits already have this bit set.
         foreach (ref byte character in text)
             character |= 0x20;
         return Of(text);
@@ -69,7 +69,7 @@ public readonly record struct RingPosition : IComparable<RingPosition>
         return (int)((ulong)(_high >> 112) * (ulong)count >> 16);
     }
 
-    /// <summary>The first 64 of the 256 bits: enough to measure arcs with, or to draw lots.</summary>
+    /// <summary>The first 64 of the 256 bits, which suffice for measuring arcs and for sampling.</summary>
     public ulong Prefix => (ulong)(_high >> 64);
 
     /// <inheritdoc />

@@ -3,7 +3,9 @@ using System.Globalization;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a version of an entry has seen, and what ends it (docs/protocol.md, "Causal order"). Version 0.2.0 ignores it.</summary>
+/// <summary>
+/// The causal metadata of an entry version: its dot, version vector and expiry (docs/protocol.md, "Causal order"). Version 0.2.0 ignores it.
+/// </summary>
 /// <param name="Dot">Identifies the write.</param>
 /// <param name="Clock">The hybrid logical clock, which orders concurrent writes: milliseconds shifted by <see cref="LogicalBits"/>.</param>
 internal sealed record Causality(Dot Dot, long Clock)
@@ -20,10 +22,12 @@ internal sealed record Causality(Dot Dot, long Clock)
     /// <summary>The creations that it descends from. It is deleted once removals have ended all of them.</summary>
     public ImmutableArray<Dot> Origins { get; init; } = [];
 
-    /// <summary>The <see cref="DocumentEntry.Life"/> in which its history began. A tombstone of that life or a later one deletes it.</summary>
+    /// <summary>
+    /// The generation (<see cref="DocumentEntry.Life"/>) in which its history began. A tombstone of that or a later generation deletes it.
+    /// </summary>
     public long Since { get; init; } = 1;
 
-    /// <summary>Whether it was created on condition that there is none, before its writer had compared with a member.</summary>
+    /// <summary>Whether it was a create-if-absent write, made before its writer had synchronized with any member.</summary>
     public bool IsProvisional { get; init; }
 
     /// <summary>When it expires, in milliseconds since 1970; 0: never.</summary>

@@ -8,12 +8,14 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>A document, an item of one that merges, or the mark that it was deleted. Immutable; it does not expire.</summary>
+/// <summary>
+/// An immutable unit of replicated storage: a document, an entry of a map, set or counter, or a tombstone. It has no fixed lifetime.
+/// </summary>
 /// <remarks>
 /// <code>
 /// {"key":"work:doc","value":…,"writer":PEER,"time":MS,"life":1,"space":"private","kind":"map","item":"a","sig":{"key":…,"value":…}}
 /// </code>
-/// Without <c>value</c> it was deleted. <c>space</c>, <c>kind</c> and <c>item</c> are left out where they say nothing.
+/// A tombstone has no <c>value</c>. <c>space</c>, <c>kind</c> and <c>item</c> are omitted when they have their default values.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DocumentEntry
@@ -24,7 +26,7 @@ public sealed class DocumentEntry
     /// <summary>Bytes that everything but the value takes at most.</summary>
     public const int EnvelopeBytes = 8192;
 
-    /// <summary>Bytes of JSON that a document has at most, in however many parts. Settings allow less.</summary>
+    /// <summary>The maximum JSON size of a document across all its parts, in bytes. Settings can lower it.</summary>
     public const int MaxDocumentBytes = 16 << 20;
 
     /// <summary>Parts of one document at most.</summary>
@@ -41,7 +43,7 @@ public sealed class DocumentEntry
     private static readonly string[] Kinds = ["", "map", "set", "counter", "part", "removal", "cleared", "note"];
     private static readonly int MaxValueDepth = ProtocolLimits.Default.MaxDepth - DhtRecord.EnvelopeDepth;
 
-    // Told once; a race tells it twice, the same.
+    // Computed lazily; a race only computes the same value twice.
     private byte[]? _hash, _causalHash;
 
     private DocumentEntry(DhtKey key, RawJson value, PeerId writer, long time, long life)
@@ -52,10 +54,10 @@ public sealed class DocumentEntry
     /// <summary>Its network and its name there, which says who may write it.</summary>
     public DhtKey Key { get; }
 
-    /// <summary>What it is a part of.</summary>
+    /// <summary>The kind of entry.</summary>
     public DocumentKind Kind { get; private init; }
 
-    /// <summary>Which item of what merges; empty for a document.</summary>
+    /// <summary>The item's name within a map, set or counter; empty for a document.</summary>
     public string Item { get; private init; } = "";
 
     /// <summary>The value; absent if it was deleted.</summary>
@@ -67,28 +69,30 @@ public sealed class DocumentEntry
     /// <summary>Who wrote it: a claim, until the signature is checked.</summary>
     public PeerId Writer { get; }
 
-    /// <summary>When.</summary>
+    /// <summary>The time of the write.</summary>
     /// <value>Milliseconds since 1970 by the writer's clock.</value>
     public long Time { get; }
 
-    /// <summary>Counts how often it was made anew after a deletion, from 1. A deletion ends one life, whatever was written in it.</summary>
+    /// <summary>
+    /// The generation, starting at 1. It increases when the entry is recreated after a deletion, which ends all writes of its generation.
+    /// </summary>
     public long Life { get; }
 
-    /// <summary>Whether only some can read the value.</summary>
+    /// <summary>Whether the value is encrypted for selected readers.</summary>
     public bool IsPrivate { get; private init; }
 
     /// <summary>
-    /// In how many parts the value is; 0: it is here. Else <see cref="Value"/> tells how long all of it is, and its SHA-256. The item of a part is
-    /// <see cref="Time"/>, <see cref="Writer"/> and the number of the part, with points between them.
+    /// The number of parts that hold the value; 0 if it is inline. With parts, <see cref="Value"/> holds the total length and SHA-256. A part's item
+    /// is <see cref="Time"/>, <see cref="Writer"/> and the part number, separated by dots.
     /// </summary>
     public int Parts { get; private init; }
 
     /// <summary>
-    /// Who wrote the versions before, as the writers of later ones say; the last one first. If there were more, those before the first are left out.
+    /// The previous versions as reported by later writers, newest first. A longer history is cut, but the original version is kept.
     /// </summary>
     public ImmutableArray<PastVersion> Past { get; private init; } = [];
 
-    /// <summary>The first version, as the writers say.</summary>
+    /// <summary>The original version, as reported by the writers.</summary>
     public PastVersion First => Past.IsEmpty ? new(Writer, Time) : Past[^1];
 
     /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
@@ -97,10 +101,10 @@ public sealed class DocumentEntry
     /// <summary>Where it is stored: whatever has the same slot takes its place. Concurrent versions of a document have a slot each.</summary>
     public DocumentSlot Slot => new(Causality is null ? Key.Stored : VersionedKey(Key.Stored, Id), Kind, Item);
 
-    /// <summary>Names the content, signature apart.</summary>
+    /// <summary>A hash of the content, excluding the signature.</summary>
     public ulong Fingerprint => BinaryPrimitives.ReadUInt64BigEndian(Hash);
 
-    /// <summary>What it has seen; null in the format of version 0.2.0.</summary>
+    /// <summary>The causal metadata; null in the format of version 0.2.0.</summary>
     internal Causality? Causality { get; private init; }
 
     /// <summary>As <see cref="Fingerprint"/>, and it covers <see cref="Causality"/> too.</summary>
@@ -110,16 +114,16 @@ public sealed class DocumentEntry
 
     private byte[] CausalHash => _causalHash ??= SHA256.HashData([.. Hash, .. Encoding.UTF8.GetBytes(Causality!.SignedText())]);
 
-    /// <summary>An entry of ours, unsigned.</summary>
+    /// <summary>Creates an unsigned entry.</summary>
     /// <param name="key">Its name.</param>
     /// <param name="value">The value; absent: it is deleted.</param>
     /// <param name="writer">Who writes.</param>
     /// <param name="time">Milliseconds since 1970.</param>
     /// <param name="life">From 1, and no more than <paramref name="time"/> + 1.</param>
-    /// <param name="isPrivate">Whether the value is encrypted for some.</param>
-    /// <param name="kind">What it is a part of.</param>
-    /// <param name="item">Which item.</param>
-    /// <param name="parts">In how many parts the value is; 0: it is here.</param>
+    /// <param name="isPrivate">Whether the value is encrypted for selected readers.</param>
+    /// <param name="kind">The kind of entry.</param>
+    /// <param name="item">The item's name within a map, set or counter.</param>
+    /// <param name="parts">The number of parts that hold the value; 0 if it is inline.</param>
     /// <param name="past">Who wrote the versions before, the last one first.</param>
     /// <exception cref="ArgumentException">One of these breaks its bound; the message says which.</exception>
     public static DocumentEntry Create(
@@ -286,12 +290,12 @@ public sealed class DocumentEntry
         return null;
     }
 
-    // What holds for every entry, whoever made it.
+    // Checks the invariants of every entry, local or received.
     private Rejection Fault()
     {
         if (Time is < 0 or > JsonNumber.MaxSafeInteger - 1)
             return new(RejectReason.BadNumber, $"time must be 0 to {JsonNumber.MaxSafeInteger - 1}");
-        // A greater one could not be followed by another within the life of its key.
+        // Bounds the generation, so that a writer cannot choose one too large to be superseded.
         if (Life < 1 || Life > Time + 1)
             return new(RejectReason.BadNumber, "life must be 1 to time + 1");
         if (Item.Length > MaxItemLength || !NetworkName.IsWellFormed(Item))
@@ -312,9 +316,9 @@ public sealed class DocumentEntry
     }
 }
 
-/// <summary>Which entry: two with the same slot are versions of one.</summary>
+/// <summary>The identity of an entry in a store. Two entries with the same slot are versions of each other.</summary>
 /// <param name="Key">The stored key; where there may be concurrent versions, followed by a tab and the version.</param>
-/// <param name="Kind">What it is a part of.</param>
-/// <param name="Item">Which item.</param>
+/// <param name="Kind">The kind of entry.</param>
+/// <param name="Item">The item's name within a map, set or counter.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DocumentSlot(string Key, DocumentKind Kind, string Item);

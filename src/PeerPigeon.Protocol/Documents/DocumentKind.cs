@@ -1,7 +1,9 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What an entry is a part of.</summary>
-/// <remarks>A document is one entry. What merges has one for each item, so that changes of several do not collide.</remarks>
+/// <summary>The kind of data that a storage entry belongs to.</summary>
+/// <remarks>
+/// A document is one entry. A map, set or counter has one entry per item, so concurrent changes to different items do not conflict.
+/// </remarks>
 public enum DocumentKind
 {
     /// <summary>A document: one value.</summary>
@@ -19,12 +21,12 @@ public enum DocumentKind
     /// <summary>A part of a document that is too large for one entry. It is kept as long as the document names it.</summary>
     Part,
 
-    /// <summary>A summary of deletions: which of one writer's creations have ended.</summary>
+    /// <summary>A compact record of deletions: which of one writer's creations have been removed.</summary>
     Removal,
 
-    /// <summary>How much of one writer's sum a clearing of the counter has subtracted.</summary>
+    /// <summary>The amount subtracted from one writer's sum by clearing the counter.</summary>
     Cleared,
 
-    /// <summary>A note that peers keep about the store itself.</summary>
+    /// <summary>Internal metadata that peers keep about the store.</summary>
     Note,
 }

@@ -5,7 +5,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What two members say to find out which documents one of them lacks, and to hand them over.</summary>
+/// <summary>A message of the document sync protocol, in which two members compare hash trees and exchange missing entries.</summary>
 /// <remarks>
 /// <code>
 /// {"step":"branches","places":[3],"numbers":"…"}          -> "leaves"
@@ -15,7 +15,7 @@ namespace PeerPigeon.Protocol;
 /// </code>
 /// Numbers are unsigned, of 64 bits, big-endian, one after another in base64url.
 /// </remarks>
-/// <param name="Step">Which.</param>
+/// <param name="Step">The protocol step.</param>
 /// <param name="Places">The branch to begin with; branches that differ; or leaves that are compared.</param>
 /// <param name="Numbers">Hashes; or the number and the version of each entry; or the numbers of entries that are wanted.</param>
 /// <param name="Entries">Entries.</param>
@@ -51,7 +51,9 @@ public sealed record DocumentMessage(
     /// <summary>Pairs an answer with its request.</summary>
     internal int? Request { get; init; }
 
-    /// <summary>With <see cref="DocumentStep.Leaves"/>: whether the sender has compared itself. With a confirmation: whether it has a disk.</summary>
+    /// <summary>
+    /// With <see cref="DocumentStep.Leaves"/>: whether the sender has itself synchronized. With a confirmation: whether it stores to disk.
+    /// </summary>
     internal bool IsSettled { get; init; }
 
     /// <summary>The JSON form.</summary>
@@ -78,7 +80,7 @@ public sealed record DocumentMessage(
         return new(output.ToArray());
     }
 
-    /// <summary>Reads a message. What its entries hold is judged by whoever takes them.</summary>
+    /// <summary>Parses a message. The receiver validates the entries.</summary>
     public static bool TryRead(RawJson json, [NotNullWhen(true)] out DocumentMessage? message, out Rejection rejection)
     {
         message = null;
@@ -133,7 +135,7 @@ public sealed record DocumentMessage(
     }
 }
 
-/// <summary>How far two members are in comparing their documents.</summary>
+/// <summary>A step of the document sync protocol.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DocumentStep
 {
@@ -143,7 +145,7 @@ public enum DocumentStep
     /// <summary>The branches that differ, from the asked one on, and the hashes of the leaves of the first of them.</summary>
     Leaves,
 
-    /// <summary>What is in some leaves.</summary>
+    /// <summary>The numbers and versions of the entries in some leaves.</summary>
     Versions,
 
     /// <summary>What the other lacks, and which entries are wanted.</summary>
@@ -152,6 +154,6 @@ public enum DocumentStep
     /// <summary>Asks which of some entries are on the other's disk.</summary>
     Confirm,
 
-    /// <summary>Those of them that are.</summary>
+    /// <summary>The reply to <see cref="Confirm"/>: the entries that are on disk.</summary>
     Confirmed,
 }

@@ -4,12 +4,12 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.Protocol;
 
 /// <summary>An earlier version of a document.</summary>
-/// <param name="Writer">Who wrote it.</param>
-/// <param name="Time">When: milliseconds since 1970 by the writer's clock.</param>
+/// <param name="Writer">The peer that wrote it.</param>
+/// <param name="Time">The time of the write, in milliseconds since 1970 by the writer's clock.</param>
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct PastVersion(PeerId Writer, long Time)
 {
-    /// <summary>Reads what <see cref="ToString"/> wrote.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>.</summary>
     public static bool TryParse(string text, out PastVersion version)
     {
         ArgumentNullException.ThrowIfNull(text);

@@ -2,15 +2,15 @@ using System.Buffers.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Writes a gossip frame as a relay sends it: another <c>ttl</c>, one id more in <c>path</c>, every other byte as received.</summary>
+/// <summary>Encodes a gossip frame for forwarding: updates <c>ttl</c>, appends an id to <c>path</c>, and copies all other bytes.</summary>
 internal static class ForwardedFrame
 {
     /// <param name="source">The frame as received.</param>
-    /// <param name="ttl">Where its <c>ttl</c> stands.</param>
-    /// <param name="hopsLeft">What it becomes.</param>
-    /// <param name="path">Where its <c>path</c> stands.</param>
-    /// <param name="isPathEmpty">Whether nobody is in it yet.</param>
-    /// <param name="self">The relay.</param>
+    /// <param name="ttl">The location of its <c>ttl</c>.</param>
+    /// <param name="hopsLeft">The new <c>ttl</c>.</param>
+    /// <param name="path">The location of its <c>path</c>.</param>
+    /// <param name="isPathEmpty">Whether the path is empty.</param>
+    /// <param name="self">The forwarding peer.</param>
     public static byte[] Encode(ReadOnlySpan<byte> source, JsonSlice ttl, int hopsLeft, JsonSlice path, bool isPathEmpty, PeerId self)
     {
         // Two edits: the number, and the space before the path's closing bracket; whichever stands first is made first.

@@ -5,10 +5,10 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What makes a gossip frame one and the same on every path: 128 bits.</summary>
+/// <summary>The 128-bit id of a gossip frame, used for deduplication.</summary>
 /// <remarks>
-/// 32 lower-case hex characters, which 1.1.3 and we send, are read as they stand; any other text counts by the first 16 bytes of
-/// its SHA-256, so that a seen-set holds 16 bytes a frame whatever a stranger sends.
+/// The usual form, 32 lower-case hex characters, is parsed directly. Any other text is reduced to the first 16 bytes of its SHA-256, so a duplicate
+/// cache needs 16 bytes per frame for any input.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
@@ -34,10 +34,10 @@ public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
         ? new(bytes)
         : throw new ArgumentException($"a frame id has {ByteLength} bytes, not {bytes.Length}", nameof(bytes));
 
-    /// <summary>The id of a text, in the way of the wire.</summary>
+    /// <summary>Converts an id as it appears on the wire, hashing it if it is not in the usual form.</summary>
     public static FrameId FromText(string text) => FromText(Encoding.UTF8.GetBytes(text));
 
-    /// <summary>The id of a text, in the way of the wire.</summary>
+    /// <summary>Converts an id as it appears on the wire, hashing it if it is not in the usual form.</summary>
     public static FrameId FromText(ReadOnlySpan<byte> utf8)
     {
         Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes];

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Where the parts of an encoded gossip frame stand that are read late or re-written.</summary>
+/// <summary>The locations, in an encoded gossip frame, of the fields that are parsed lazily or rewritten.</summary>
 internal struct FrameLayout
 {
     public JsonSlice Id;

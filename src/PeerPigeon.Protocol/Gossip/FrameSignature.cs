@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>The member <c>sig</c> of a frame, which 1.1.3 relays untouched, and of a record of the DHT.</summary>
+/// <summary>The <c>sig</c> field of a gossip frame or DHT record. Legacy peers forward it unchanged in frames.</summary>
 /// <param name="Key">The origin's or publisher's SubjectPublicKeyInfo, base64url.</param>
 /// <param name="Value">ECDSA P-256 with SHA-256 over <see cref="GossipFrame.SignedBytes"/> or
 /// <see cref="DhtRecord.SignedBytes"/>, r and s of 32 bytes each, base64url.</param>
@@ -9,13 +9,13 @@ public sealed record FrameSignature(string Key, string Value)
 {
     private static readonly MemberNames Names = new("key", "value", "tree", "leaf", "path");
 
-    /// <summary>Where the frame stands among those that share the signature, which then covers the root of a <see cref="SignatureTree"/>.</summary>
+    /// <summary>The frame's position in a batch that shares one signature over the root of a <see cref="SignatureTree"/>.</summary>
     /// <value>Null: the signature is the frame's own.</value>
     public TreePlace? Place { get; init; }
 
-    /// <summary>Reads the member; null if it is absent or not of our form, for then the frame is simply unsigned.</summary>
-    /// <param name="value">The member.</param>
-    /// <param name="mayShare">Whether others may have the same signature. Records have one each: they outlive those written with them.</param>
+    /// <summary>Parses the field; null if it is absent or in an unknown form, in which case the frame counts as unsigned.</summary>
+    /// <param name="value">The field's value.</param>
+    /// <param name="mayShare">Whether a batch signature is allowed. Records have their own, because they outlive the rest of a batch.</param>
     internal static FrameSignature? Read(RawJson value, bool mayShare = false)
     {
         if (value.Kind != RawJsonKind.Object)
@@ -29,7 +29,7 @@ public sealed record FrameSignature(string Key, string Value)
         return members.Done(out _) ? signature : null;
     }
 
-    /// <summary>Writes the member and says where its value stands.</summary>
+    /// <summary>Writes the field and returns the location of its value.</summary>
     internal JsonSlice Write(ref JsonOutput output)
     {
         output.Name("sig"u8);
@@ -40,7 +40,7 @@ public sealed record FrameSignature(string Key, string Value)
             output.Text("value"u8, Value);
         else
         {
-            // Whoever does not know the tree finds no "value", and takes the frame for unsigned, not for forged.
+            // A peer without batch signature support finds no "value", and treats the frame as unsigned rather than forged.
             output.Text("tree"u8, Value);
             output.Integer("leaf"u8, Place.Leaf);
             output.Text("path"u8, Place.Path);

@@ -7,8 +7,8 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>One frame of gossip (docs/wire-protocol.md, "Gossip"), as read from a link or made here.</summary>
 /// <remarks>
-/// It refers to the bytes it was read from and re-writes only what a relay must: <c>ttl</c> and <c>path</c>. Whether it is new, of
-/// the right network, still alive and not in a circle is the router's question, not the decoder's.
+/// It refers to the bytes it was read from, and forwarding rewrites only <c>ttl</c> and <c>path</c>. The router, not the decoder, checks for
+/// duplicates, foreign networks, exhausted hops and loops.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipFrame
@@ -33,22 +33,22 @@ public sealed class GossipFrame
         _layout = layout;
     }
 
-    /// <summary>What makes the frame one and the same on every path.</summary>
+    /// <summary>The frame's id, which is the same on every path.</summary>
     public FrameId Id { get; internal init; }
 
     /// <summary>The id as its origin spelled it; 1.1.3 hands it to applications as the message id.</summary>
     public string IdText => JsonText.ToText(_layout.Id.BodyOf(Utf8.Span), _layout.Id.Escaped);
 
-    /// <summary>What kind of gossip it is: <see cref="Subtypes"/>, or one that we do not know and relay all the same.</summary>
+    /// <summary>The gossip subtype: one of <see cref="Subtypes"/>, or an unknown one, which is still forwarded.</summary>
     public required string Subtype { get; init; }
 
-    /// <summary>What the origin says; never absent, though it may be null.</summary>
+    /// <summary>The payload. It is never absent, but may be JSON null.</summary>
     public RawJson Content { get; internal init; }
 
-    /// <summary>The origin, which nothing but a signature proves.</summary>
+    /// <summary>The claimed origin, which only a signature proves.</summary>
     public PeerId From { get; internal init; }
 
-    /// <summary>The addressee, of a direct message for one.</summary>
+    /// <summary>The addressee, for example of a direct message.</summary>
     /// <remarks>1.1.3 compares it without regard to case: test with <see cref="PeerId.SameBytes"/>.</remarks>
     public PeerId? To { get; internal init; }
 
@@ -84,7 +84,7 @@ public sealed class GossipFrame
     /// </summary>
     public FrameId? Message => IdAt(_layout.Message);
 
-    /// <summary>What a bridge says of where the message comes from, unread: <see cref="BridgeTrail"/>; absent where no bridge brought it.</summary>
+    /// <summary>The unparsed <see cref="BridgeTrail"/>; absent if the message did not come through a bridge.</summary>
     public RawJson Bridge => _layout.Bridge.Kind is RawJsonKind.Absent or RawJsonKind.Null
         ? default
         : new(Utf8.Slice(_layout.Bridge.Start, _layout.Bridge.Length));
@@ -106,7 +106,7 @@ public sealed class GossipFrame
     /// <summary>The frame as a value of its own, in memory of its own: to be kept, or handed on inside another frame.</summary>
     public RawJson ToJson() => new(Utf8.Trim(" \t\r\n"u8).ToArray());
 
-    /// <summary>A new frame of ours, encoded once.</summary>
+    /// <summary>Creates and encodes a new frame.</summary>
     /// <param name="id">Random.</param>
     /// <param name="subtype">What kind of gossip.</param>
     /// <param name="content">Not absent.</param>
@@ -116,7 +116,7 @@ public sealed class GossipFrame
     /// <param name="timestamp">Milliseconds since 1970.</param>
     /// <param name="signature">Over <see cref="SignedBytes"/> of the same frame without signature, or over a tree that has it.</param>
     /// <param name="message">The message that the frame carries, if it is to be acknowledged.</param>
-    /// <param name="bridge">Where the message comes from, if a bridge tells it on.</param>
+    /// <param name="bridge">The bridge trail, if a bridge relays the message.</param>
     /// <exception cref="ArgumentException">There is no content, or no subtype.</exception>
     public static GossipFrame Create(
         FrameId id,
@@ -198,7 +198,7 @@ public sealed class GossipFrame
         };
     }
 
-    /// <summary>The frame as a relay sends it: one hop less, its own id at the end of the path, every other byte as received.</summary>
+    /// <summary>Encodes the frame for forwarding: one hop less, the local id appended to the path, all other bytes unchanged.</summary>
     /// <exception cref="InvalidOperationException">No hop is left.</exception>
     public byte[] EncodeForward(PeerId self)
     {
@@ -221,7 +221,7 @@ public sealed class GossipFrame
         JsonSlice written = signature.Write(ref output);
         output.Close('}');
 
-        // The signature is the last member: {…} and {"sig":…} become {…,"sig":…}.
+        // The signature is the last field: {…} and {"sig":…} become {…,"sig":…}.
         FrameLayout layout = _layout;
         layout.Signature = written with { Start = Utf8.Length + written.Start - 1 };
         byte[] utf8 = [.. Utf8.Span[..^1], (byte)',', .. output.ToArray().AsSpan(1)];
@@ -257,8 +257,8 @@ public sealed class GossipFrame
     /// each as its length in four bytes (big-endian) and its bytes; <c>to</c> and <c>message</c> are empty if there is none, <c>timestamp</c> is
     /// decimal. <c>form</c> is <c>canonical</c>: the hash is over the RFC 8785 text. Content that has none (a number beyond double, half a surrogate
     /// pair, a name that stands twice) is hashed as it stands, <c>form</c> being <c>raw</c>: such a signature holds only as long as nobody
-    /// re-serialises the frame. A frame with a member <c>bridge</c> has two fields more, the form and hash of its value in the same way; one without
-    /// has the same bytes as ever. <c>ttl</c> and <c>path</c> change on the way and are not covered.
+    /// re-serialises the frame. If there is a <c>bridge</c> field, the form and hash of its value are appended in the same way. <c>ttl</c> and
+    /// <c>path</c> change in transit and are not covered.
     /// </remarks>
     public byte[] SignedBytes()
     {
@@ -278,13 +278,13 @@ public sealed class GossipFrame
     }
 
     /// <summary>
-    /// Whether what was signed stays the same when the frame is serialised anew: its content, and what a bridge said, have an RFC 8785 text.
+    /// Whether the signature survives re-serialisation, because the content and the bridge trail have an RFC 8785 form.
     /// </summary>
     public bool HasCanonicalForm => IsCanonical(Content) && (Bridge.IsAbsent || IsCanonical(Bridge));
 
     /// <summary>
-    /// Whether the other frame is this one on another way: equal byte for byte, but for <c>ttl</c> and <c>path</c>. The same is signed in both,
-    /// by the same signature. A frame that somebody serialised anew is no copy, though it may mean the same.
+    /// Whether the other frame is byte-identical except for <c>ttl</c> and <c>path</c>, and so has the same signed data and signature. A
+    /// re-serialised frame is not a copy, even if it is equivalent.
     /// </summary>
     public bool IsCopyOf(GossipFrame other)
     {

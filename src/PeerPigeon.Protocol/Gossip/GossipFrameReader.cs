@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Reads the members of a gossip frame, each with the bounds and the leniency of 1.1.3.</summary>
+/// <summary>Parses and validates the fields of a gossip frame, with the same limits and leniency as 1.1.3.</summary>
 internal static class GossipFrameReader
 {
     public const int TypeSlot = 1;
@@ -16,7 +16,7 @@ internal static class GossipFrameReader
     private const int IdSlot = 0, SubtypeSlot = 2, ContentSlot = 3, FromSlot = 4, ToSlot = 5, NetworkSlot = 6, TimestampSlot = 7, TtlSlot = 8,
         PathSlot = 9, SignatureSlot = 10, MessageSlot = 11, BridgeSlot = 12, NumbersSlot = 13, SaltSlot = 14, SequenceSlot = 15;
 
-    /// <summary>Reads a frame whose members are found and whose type is known to be gossip.</summary>
+    /// <summary>Parses a frame whose fields are already located and whose type is gossip.</summary>
     public static bool TryRead(
         ReadOnlyMemory<byte> source, ReadOnlySpan<JsonSlice> slots, ProtocolLimits limits,
         [NotNullWhen(true)] out GossipFrame? frame, out Rejection rejection)

@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a frame of <see cref="Subtypes.Ack"/> says to the origin of a direct message or of a search.</summary>
-/// <remarks>It is worth what the frame's signature is worth; the router decides.</remarks>
+/// <summary>The content of a <see cref="Subtypes.Ack"/> frame: the reply to the origin of a direct message or route search.</summary>
+/// <remarks>It is only as trustworthy as the frame's signature, which the router checks.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RouteNotice
 {
@@ -32,7 +32,7 @@ public abstract record RouteNotice
         }
     }
 
-    /// <summary>Whom a search looked for is here, or next to here: <c>{"search":…,"found":…}</c>.</summary>
+    /// <summary>The peer that a route search looked for is the sender or its neighbour: <c>{"search":…,"found":…}</c>.</summary>
     /// <param name="Search">The id of the frame that asked.</param>
     /// <param name="Peer">Who was looked for.</param>
     public sealed record Found(FrameId Search, PeerId Peer) : RouteNotice
@@ -54,7 +54,7 @@ public abstract record RouteNotice
         return new(output.ToArray());
     }
 
-    /// <summary>Reads the content of a frame; false for one that says nothing of the kind.</summary>
+    /// <summary>Parses the content of a frame; false if it is not a route notice.</summary>
     public static bool TryRead(RawJson content, [NotNullWhen(true)] out RouteNotice? notice)
     {
         notice = null;

@@ -3,10 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The content of a direct message that only its addressee can read: <c>{"sealed":{…}}</c>, encrypted as RFC 9180 says.</summary>
-/// <param name="Key">Names the addressee's key: <see cref="NameLength"/> characters.</param>
-/// <param name="Share">The sender's part of the secret (<c>enc</c>).</param>
-/// <param name="Number">Of the messages with this share, which one this is.</param>
+/// <summary>The end-to-end encrypted content of a direct message: <c>{"sealed":{…}}</c>, using HPKE (RFC 9180).</summary>
+/// <param name="Key">The id of the addressee's key: <see cref="NameLength"/> characters.</param>
+/// <param name="Share">The sender's encapsulated key (<c>enc</c>).</param>
+/// <param name="Number">The message's sequence number under this encapsulated key.</param>
 /// <param name="Data">The encrypted content with its tag.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long Number, ReadOnlyMemory<byte> Data)
@@ -38,7 +38,7 @@ public sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long 
         return new(output.ToArray());
     }
 
-    /// <summary>Reads a content that has this form; any other is what the sender says in clear.</summary>
+    /// <summary>Parses encrypted content. Content in any other form is plaintext, and returns false.</summary>
     public static bool TryRead(RawJson content, [NotNullWhen(true)] out SealedContent? read)
     {
         read = null;

@@ -5,14 +5,14 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>One signature for several frames of an origin: it covers the root of a hash tree, and each frame carries its way there.</summary>
+/// <summary>A Merkle tree for batch signing: one signature covers the root, and each frame carries its inclusion proof.</summary>
 /// <remarks>
 /// <code>
 /// leaf = H(0x00 GossipFrame.SignedBytes)      node = H(0x01 left right)      H = first 16 bytes of SHA-256
 /// signed: "peerpigeon-frames/1" root          fields as in GossipFrame.SignedBytes
 /// </code>
-/// Missing leaves up to a power of two are 16 zero bytes. Nobody but the origin can find a frame for a leaf, and to find one is as hard as to break
-/// AES-128; two frames with one leaf would be two frames that the origin signed.
+/// The leaves are padded to a power of two with 16 zero bytes each. Forging a frame for a leaf is as hard as breaking AES-128. Only the origin could
+/// produce a collision, and it would then have signed both frames.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SignatureTree
@@ -44,8 +44,8 @@ public sealed class SignatureTree
     /// <summary>What the one signature covers.</summary>
     public byte[] SignedBytes() => SignedBytes(Node(1));
 
-    /// <summary>Where a frame stands.</summary>
-    /// <param name="leaf">Its place in the list.</param>
+    /// <summary>Returns the inclusion proof of a frame.</summary>
+    /// <param name="leaf">The frame's index in the list.</param>
     public TreePlace PlaceOf(int leaf)
     {
         var path = new byte[BitOperations.Log2((uint)_leaves) * NodeBytes];

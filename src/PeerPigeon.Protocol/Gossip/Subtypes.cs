@@ -1,6 +1,8 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Kinds of gossip: those of 1.1.3 (docs/wire-protocol.md, "Gossip"), and ours, which go only to who said that it knows them.</summary>
+/// <summary>
+/// The gossip subtypes: those of 1.1.3 (docs/wire-protocol.md, "Gossip"), and native ones, which are sent only to peers that declare support.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Subtypes
 {
@@ -16,10 +18,10 @@ public static class Subtypes
     /// <summary>Public keys for a neighbour.</summary>
     public const string KeyExchange = "key_exchange";
 
-    /// <summary>The answer to them.</summary>
+    /// <summary>The reply to a key exchange.</summary>
     public const string KeyExchangeResponse = "key_exchange_response";
 
-    /// <summary>A peer tells of itself.</summary>
+    /// <summary>A peer announces itself.</summary>
     public const string PeerAnnouncement = "peer-announcement";
 
     /// <summary>A media stream started or stopped.</summary>
@@ -34,36 +36,36 @@ public static class Subtypes
     /// <summary>A DHT message, routed to <c>to</c>.</summary>
     public const string DhtRouting = "dht-routing";
 
-    /// <summary>Ours: teaches the network a way back to its origin.</summary>
+    /// <summary>Native: a leader beacon, from which peers also learn a route back to its origin.</summary>
     public const string Beacon = "pigeon-beacon";
 
-    /// <summary>Ours: what became of a direct message, or of a search: <see cref="RouteNotice"/>, routed to <c>to</c>.</summary>
+    /// <summary>Native: the outcome of a direct message or route search, a <see cref="RouteNotice"/> routed to <c>to</c>.</summary>
     public const string Ack = "pigeon-ack";
 
-    /// <summary>Ours: a member tells of itself, or of another that may be gone.</summary>
+    /// <summary>Native: a member announces itself, leaves, or suspects another member.</summary>
     public const string Member = "pigeon-member";
 
-    /// <summary>Ours: a request or an answer of the DHT, routed to <c>to</c>.</summary>
+    /// <summary>Native: a DHT request or response, routed to <c>to</c>.</summary>
     public const string Dht = "pigeon-dht";
 
     /// <summary>
-    /// Ours: a member confirms a broadcast that asked for it, routed to its origin; <see cref="GossipFrame.Message"/> names the broadcast.
+    /// Native: a requested confirmation of a broadcast, routed to its origin; <see cref="GossipFrame.Message"/> identifies the broadcast.
     /// </summary>
     public const string Confirm = "pigeon-confirm";
 
     /// <summary>
-    /// Ours: asks every member where a peer is, <c>{"peer":…}</c>; it answers with a <see cref="RouteNotice.Found"/>, or a neighbour for it.
+    /// Native: a route search, <c>{"peer":…}</c>. The peer, or a neighbour on its behalf, replies with a <see cref="RouteNotice.Found"/>.
     /// </summary>
     public const string Search = "pigeon-search";
 
-    /// <summary>Ours: documents that their writer has changed, for every member: <c>{"entries":[…]}</c> of <see cref="DocumentEntry"/>.</summary>
+    /// <summary>Native: changed documents, broadcast by their writer: <c>{"entries":[…]}</c> of <see cref="DocumentEntry"/>.</summary>
     public const string Document = "pigeon-document";
 
     internal static readonly MemberNames Known = new(
         Chat, DirectMessage, Beacon, Ack, Encrypted, KeyExchange, KeyExchangeResponse, PeerAnnouncement, MediaEvent, StreamChunk, StreamControl,
         DhtRouting, Member, Dht, Search, Confirm, Document);
 
-    /// <summary>What a neighbour must have said that it understands before it gets frames of this kind; null: 1.1.3 knows them.</summary>
+    /// <summary>The capability that a neighbour must declare to receive this subtype; null for subtypes that 1.1.3 knows.</summary>
     public static string? CapabilityFor(string subtype) => subtype switch
     {
         Beacon or Ack => Capabilities.Topology,
@@ -75,6 +77,6 @@ public static class Subtypes
         _ => null,
     };
 
-    /// <summary>Whether frames of this kind are for the peer that <c>to</c> names, and take one way there.</summary>
+    /// <summary>Whether frames of this subtype are routed along one path to the peer named in <c>to</c>.</summary>
     public static bool IsRouted(string subtype) => subtype is DirectMessage or DhtRouting or Ack or Dht or Confirm;
 }

@@ -4,19 +4,19 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Where a frame stands in a <see cref="SignatureTree"/>.</summary>
-/// <param name="Leaf">Its number, from 0.</param>
-/// <param name="Path">The nodes beside its way to the root, from the leaf up, base64url.</param>
+/// <summary>A frame's Merkle inclusion proof in a <see cref="SignatureTree"/>.</summary>
+/// <param name="Leaf">The leaf index, from 0.</param>
+/// <param name="Path">The sibling hashes from the leaf to the root, in base64url.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TreePlace(int Leaf, string Path)
 {
-    // More than a tree has: whoever makes greater ones some day is understood.
+    // More levels than current trees have, so that larger future trees are accepted.
     private const int MostLevels = 16;
 
     /// <summary>Longest path that is read, in characters.</summary>
     internal const int MostText = (((MostLevels * SignatureTree.NodeBytes) + 2) / 3) * 4;
 
-    /// <summary>What the signature covers if it covers this frame; false: the path is none.</summary>
+    /// <summary>Computes the bytes that the signature must cover if this frame is in the tree; false if the proof is malformed.</summary>
     public bool TryGetSignedBytes(GossipFrame frame, [NotNullWhen(true)] out byte[]? covered)
     {
         ArgumentNullException.ThrowIfNull(frame);

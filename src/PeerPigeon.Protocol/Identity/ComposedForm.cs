@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// Which characters Unicode's form NFC writes otherwise. .NET knows, but not where it runs without cultures (<c>InvariantGlobalization</c>): there it
-/// holds every text for normalized. Derived from the Unicode Character Database 14.0, but for letters beyond U+FFFF.
+/// Detects characters that Unicode normalization form NFC would change. .NET cannot do this under <c>InvariantGlobalization</c>, where it reports all
+/// text as normalized. Derived from the Unicode Character Database 14.0, excluding characters beyond U+FFFF.
 /// </summary>
 internal static class ComposedForm
 {
@@ -17,7 +17,7 @@ internal static class ComposedForm
         + "\u2000\u2001\u2126\u2126\u212a\u212b\u2329\u232a\u2adc\u2adc\uf900\ufa0d\ufa10\ufa10\ufa12\ufa12\ufa15\ufa1e\ufa20\ufa20\ufa22\ufa22\ufa25\ufa26"
         + "\ufa2a\ufa6d\ufa70\ufad9\ufb1d\ufb1d\ufb1f\ufb1f\ufb2a\ufb36\ufb38\ufb3c\ufb3e\ufb3e\ufb40\ufb41\ufb43\ufb44\ufb46\ufb4e";
 
-    // By the second character: the first ones with which it becomes one.
+    // Maps a combining character to the base characters with which it composes.
     private static readonly FrozenDictionary<char, string> Joining = new Dictionary<char, string>
     {
         ['\u0300'] = "AEINOUWYaeinouwy\u00a8ÂÊÔÜâêôüĂăĒēŌōƠơƯư\u0391\u0395\u0397\u0399\u039f\u03a5\u03a9\u03b1\u03b5\u03b7\u03b9\u03bf\u03c5\u03c9\u03ca\u03cb\u0415\u0418\u0435\u0438\u1f00\u1f01\u1f08\u1f09\u1f10\u1f11\u1f18\u1f19\u1f20\u1f21\u1f28\u1f29\u1f30\u1f31\u1f38\u1f39\u1f40\u1f41\u1f48\u1f49\u1f50\u1f51\u1f59\u1f60\u1f61\u1f68\u1f69\u1fbf\u1ffe",

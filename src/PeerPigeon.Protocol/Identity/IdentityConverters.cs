@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What System.Text.Json makes of an id or a name: its text, also as the key of an object.</summary>
+/// <summary>The base System.Text.Json converter for values written as strings, also as property names.</summary>
 internal abstract class TextConverter<T> : JsonConverter<T>
     where T : struct
 {
@@ -32,19 +32,19 @@ internal abstract class TextConverter<T> : JsonConverter<T>
     }
 }
 
-/// <summary>A name as its text; the empty string is the global network.</summary>
+/// <summary>Converts a network name to and from a JSON string. The empty string is the global network.</summary>
 internal sealed class NetworkNameConverter : TextConverter<NetworkName>
 {
     protected override NetworkName Parse(string text) => NetworkName.Parse(text);
 }
 
-/// <summary>An id as its 40 characters.</summary>
+/// <summary>Converts a peer id to and from its 40-character JSON string.</summary>
 internal sealed class PeerIdConverter : TextConverter<PeerId>
 {
     protected override PeerId Parse(string text) => PeerId.Parse(text);
 }
 
-/// <summary>The same for Newtonsoft.Json.</summary>
+/// <summary>The Newtonsoft.Json converter that writes peer ids and network names as strings.</summary>
 internal sealed class IdentityTextConverter : Newtonsoft.Json.JsonConverter
 {
     public override bool CanConvert(Type objectType) => objectType == typeof(PeerId) || objectType == typeof(NetworkName);

@@ -4,13 +4,13 @@ using System.Text;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// How a network's name can be mistaken for another. Names are compared as they are:
-/// whoever types one that only looks the same is in another network.
+/// Detects and displays characters that make a network name look like another. Names are compared exactly, so a lookalike name is a different
+/// network.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class NameSpelling
 {
-    /// <summary>What in a name cannot be seen or is written in an unusual way, in words; null: nothing.</summary>
+    /// <summary>Describes an invisible or unusually encoded character in the name; null if there is none.</summary>
     public static string? Pitfall(NetworkName name)
     {
         string text = name.Value;
@@ -27,7 +27,7 @@ public static class NameSpelling
         return null;
     }
 
-    /// <summary>The name with all of that as escapes, as <c>team\u{20}</c>; a name without any as it is.</summary>
+    /// <summary>The name with such characters escaped, as in <c>team\u{20}</c>.</summary>
     public static string Visible(NetworkName name)
     {
         string text = name.Value;

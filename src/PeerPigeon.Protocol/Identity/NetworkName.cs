@@ -5,8 +5,8 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>The name of a network: 1 to 64 UTF-16 units, no control characters, no <c>:</c>, compared ordinally.</summary>
 /// <remarks>
-/// The default value is <see cref="Global"/>, as a missing <c>networkName</c> means on the wire. Two names are equal if hubs and peers cannot tell
-/// them apart: by <see cref="WireName"/>.
+/// The default value is <see cref="Global"/>, which is also what a missing <c>networkName</c> means on the wire. Names are compared by
+/// <see cref="WireName"/>, as hubs and peers compare them.
 /// </remarks>
 [JsonConverter(typeof(NetworkNameConverter))]
 [Newtonsoft.Json.JsonConverter(typeof(IdentityTextConverter))]
@@ -22,13 +22,13 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
 
     private NetworkName(string value, string? wireName = null) => (_value, _wireName) = (value, wireName);
 
-    /// <summary>The shared network into which others fall back.</summary>
+    /// <summary>The shared global network, to which peers of other networks fall back.</summary>
     public static NetworkName Global => default;
 
     /// <summary>The namespace in which 1.1.3's hubs meet; reserved, no native peer may join it.</summary>
     public static NetworkName HubMesh { get; } = new("pigeonhub-mesh");
 
-    /// <summary>The text of the name, as people chose it.</summary>
+    /// <summary>The name as the user specified it.</summary>
     public string Value => _value ?? GlobalValue;
 
     /// <summary>The name by which hubs and other peers know the network. It differs from <see cref="Value"/> for a private one.</summary>
@@ -37,17 +37,17 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
     /// <summary>Whether this is the shared network.</summary>
     public bool IsGlobal => WireName == GlobalValue;
 
-    /// <summary>Whether others know the network by another name.</summary>
+    /// <summary>Whether the network is private, so that its wire name differs from <see cref="Value"/>.</summary>
     public bool IsPrivate => _wireName is not null;
 
-    /// <summary>The same name for people, with another one for hubs and peers.</summary>
+    /// <summary>Returns a name with the same <see cref="Value"/> and a different wire name.</summary>
     /// <exception cref="FormatException"><paramref name="wireName"/> is not a network name.</exception>
     public NetworkName KnownAs(string wireName) => new(Value, Parse(wireName).Value);
 
     /// <summary>Reads a name; null and the empty string mean <see cref="Global"/>, as in 1.1.3.</summary>
-    /// <param name="text">What a person, a configuration or a peer gave.</param>
-    /// <param name="name">The name, or <see cref="Global"/> when refused.</param>
-    /// <param name="error">Null, or what is wrong and which bound it breaks.</param>
+    /// <param name="text">The text to parse.</param>
+    /// <param name="name">The parsed name, or <see cref="Global"/> on failure.</param>
+    /// <param name="error">The error message; null on success.</param>
     public static bool TryParse(string? text, out NetworkName name, [NotNullWhen(false)] out string? error)
     {
         name = default;
@@ -105,7 +105,7 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
     /// <summary>Ordinal order.</summary>
     public static bool operator >=(NetworkName left, NetworkName right) => left.CompareTo(right) >= 0;
 
-    // Half a pair cannot be written as UTF-8, so two spellings of such a name could meet on the wire.
+    // A lone surrogate cannot be encoded in UTF-8, so two different names could become equal on the wire.
     internal static bool IsWellFormed(string text)
     {
         for (var i = 0; i < text.Length; i++)

@@ -7,11 +7,10 @@ using System.Text.Json.Serialization;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The name of a peer: 20 bytes, written as 40 hexadecimal characters, lower case where we choose the spelling.</summary>
+/// <summary>The identifier of a peer: 20 bytes, written as 40 hexadecimal characters. Generated ids are lower case.</summary>
 /// <remarks>
-/// 1.1.3 compares ids as text, so <c>AB…</c> and <c>ab…</c> are two peers to it. The spelling is therefore
-/// part of the identity here, is kept when relaying, and orders ordinally: digits, then <c>A–F</c>, then <c>a–f</c>.
-/// XOR distance looks at the bytes alone.
+/// PeerPigeon 1.1.3 compares ids as text, so it treats <c>AB…</c> and <c>ab…</c> as two peers. Letter case is therefore part of equality and is
+/// preserved when forwarding. Ids sort ordinally: digits, then <c>A–F</c>, then <c>a–f</c>. XOR distance uses only the bytes.
 /// </remarks>
 [JsonConverter(typeof(PeerIdConverter))]
 [Newtonsoft.Json.JsonConverter(typeof(IdentityTextConverter))]
@@ -93,7 +92,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         ? Read(bytes, upper: 0)
         : throw new ArgumentException($"a peer id has {ByteLength} bytes, not {bytes.Length}", nameof(bytes));
 
-    /// <summary>The id that a public key proves: the first 20 bytes of SHA-256 of its SubjectPublicKeyInfo.</summary>
+    /// <summary>Derives an id from a public key: the first 20 bytes of the SHA-256 of its SubjectPublicKeyInfo.</summary>
     public static PeerId FromPublicKey(ReadOnlySpan<byte> subjectPublicKeyInfo)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
@@ -130,10 +129,10 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
             chars[i] = (char)utf8[i];
     });
 
-    /// <summary>The first eight characters, for people.</summary>
+    /// <summary>The first eight characters, for display.</summary>
     public string ToShortString() => ToString()[..8];
 
-    /// <summary>Whether both name the same 20 bytes, however spelled (1.1.3 tests the addressee of a direct message so).</summary>
+    /// <summary>Whether both ids have the same 20 bytes, ignoring letter case, as 1.1.3 compares the addressee of a direct message.</summary>
     public bool SameBytes(PeerId other) => _high == other._high && _middle == other._middle && _low == other._low;
 
     /// <summary>Orders <paramref name="left"/> and <paramref name="right"/> by XOR distance to <paramref name="target"/>, nearest first.</summary>
@@ -145,7 +144,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         return order != 0 ? order : (left._low ^ target._low).CompareTo(right._low ^ target._low);
     }
 
-    /// <summary>Ordinal order of the spelled text, which decides who offers.</summary>
+    /// <summary>Compares the text of two ids ordinally. This order decides which peer makes a link offer.</summary>
     public int CompareTo(PeerId other)
     {
         if (Upper == other.Upper)
@@ -170,7 +169,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is PeerId other && Equals(other);
 
     /// <inheritdoc />
-    /// <remarks>The same in every process, so that nothing which follows it depends on chance.</remarks>
+    /// <remarks>The hash code is the same in every process, which keeps behaviour deterministic.</remarks>
     public override int GetHashCode()
     {
         ulong mixed = (_high ^ (_middle * 0x9E3779B97F4A7C15UL) ^ _low) * 0xBF58476D1CE4E5B9UL;

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Who a peer is: the 20 bytes of its id, in whatever case they were spelled.</summary>
+/// <summary>A case-insensitive peer id, used as the key of per-peer state.</summary>
 /// <remarks>
 /// A <see cref="PeerId"/> is an address. It keeps its spelling, because hubs and legacy peers treat <c>AB…</c> and <c>ab…</c> as two sessions.
 /// Anybody can write either, so whatever is known about a peer (its key, its routes, its score) is kept under this type. Every id converts to

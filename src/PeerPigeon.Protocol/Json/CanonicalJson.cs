@@ -6,8 +6,8 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>RFC 8785: the one text of a JSON value that its re-serialisations share, so that it can be signed.</summary>
-/// <remarks>Members in UTF-16 order, numbers as ECMAScript writes them, no white space, the fewest escapes.</remarks>
+/// <summary>Writes canonical JSON (RFC 8785), which is the same for every re-serialisation of a value and can therefore be signed.</summary>
+/// <remarks>Fields in UTF-16 order, numbers as ECMAScript writes them, no white space, the fewest escapes.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class CanonicalJson
 {
@@ -27,7 +27,7 @@ public static class CanonicalJson
         return written;
     }
 
-    /// <summary>A hash that equal values share, whatever their member order and spelling. Unlike the canonical text it covers every digit.</summary>
+    /// <summary>A hash that equal values share, whatever their field order and formatting. Unlike the canonical text it covers every digit.</summary>
     internal static bool TryHash(RawJson value, [NotNullWhen(true)] out string? hash, out Rejection rejection)
     {
         hash = null;
@@ -114,7 +114,7 @@ public static class CanonicalJson
         return true;
     }
 
-    // What has no escapes is canonical as it stands.
+    // A string without escapes is already canonical.
     private static bool TryWriteText(ReadOnlySpan<byte> quoted, bool isEscaped, ref JsonOutput output, ref Rejection rejection)
     {
         if (!isEscaped)
@@ -134,6 +134,7 @@ public static class CanonicalJson
         return true;
     }
 
+    /// <summary>The location of one field of an object.</summary>
     /// <param name="Name">Its name, in quotes.</param>
     /// <param name="Value">Its value.</param>
     /// <param name="IsPlain">Whether the name is ASCII without escapes, whose bytes are in UTF-16 order.</param>

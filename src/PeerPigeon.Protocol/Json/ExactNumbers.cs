@@ -4,7 +4,9 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The member <c>numbers</c> of a frame or a record (docs/protocol.md, "Exact numbers").</summary>
+/// <summary>
+/// Writes and applies the <c>numbers</c> field of a frame or record, which preserves exact numbers (docs/protocol.md, "Exact numbers").
+/// </summary>
 /// <remarks>
 /// A legacy peer parses what it relays and writes it again, which rounds every number to a double. It leaves strings alone, so the numbers
 /// that it would change are repeated in a string: <c>0:1.10,3:9007199254740993</c>. A position counts the numbers and nulls of the value
@@ -24,7 +26,7 @@ internal static class ExactNumbers
 
     /// <summary>Puts the listed numbers back. An entry applies only where the value has the same double, so a list cannot change more.</summary>
     /// <param name="value">As received.</param>
-    /// <param name="list">The member. If it is absent or malformed, the value stays as it is.</param>
+    /// <param name="list">The <c>numbers</c> field. If it is absent or malformed, the value is unchanged.</param>
     public static RawJson Restore(RawJson value, RawJson list)
     {
         if (list.Kind != RawJsonKind.String)

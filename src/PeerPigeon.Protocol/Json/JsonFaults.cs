@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Words for what the scanner found.</summary>
+/// <summary>Converts a <see cref="JsonScanner"/> error into a <see cref="Rejection"/>.</summary>
 internal static class JsonFaults
 {
     public static Rejection Describe(JsonScanner scanner, int maxDepth) => scanner.Fault == RejectReason.TooDeep

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Numbers as JavaScript understands and writes them.</summary>
+/// <summary>Parses and formats JSON numbers as JavaScript does.</summary>
 internal static class JsonNumber
 {
     /// <summary>Longest text that <see cref="Format"/> writes, in bytes.</summary>
@@ -15,7 +15,7 @@ internal static class JsonNumber
     /// <summary>Reads a number whose double is an integer from <paramref name="min"/> to <paramref name="max"/>.</summary>
     public static bool TryInteger(ReadOnlySpan<byte> text, long min, long max, out long value)
     {
-        // A safe integer is exact; anything greater, or with a fraction or an exponent, takes the way of the double.
+        // A safe integer is parsed exactly; anything greater, or with a fraction or an exponent, is parsed as a double.
         if (!Utf8Parser.TryParse(text, out value, out int read) || read != text.Length || value is < -MaxSafeInteger or > MaxSafeInteger)
         {
             double number = ToDouble(text);

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
-// Whole members, left out where there is no value. Names are known to need no escape.
+// Methods that write a whole field, or nothing if there is no value. Names must not need escaping.
 internal ref partial struct JsonOutput
 {
-    /// <summary>A member, unless the text is null.</summary>
+    /// <summary>Writes a field, unless the text is null.</summary>
     public void Text(ReadOnlySpan<byte> name, string? text)
     {
         if (text is null)
@@ -14,7 +14,7 @@ internal ref partial struct JsonOutput
         Text(text);
     }
 
-    /// <summary>A member, unless the id is null.</summary>
+    /// <summary>Writes a field, unless the id is null.</summary>
     public void Peer(ReadOnlySpan<byte> name, PeerId? id)
     {
         if (id is not { } value)
@@ -23,7 +23,7 @@ internal ref partial struct JsonOutput
         Peer(value);
     }
 
-    /// <summary>A member, unless the number is null.</summary>
+    /// <summary>Writes a field, unless the number is null.</summary>
     public void Integer(ReadOnlySpan<byte> name, long? value)
     {
         if (value is not { } integer)
@@ -32,7 +32,7 @@ internal ref partial struct JsonOutput
         Integer(integer);
     }
 
-    /// <summary>A member, unless the truth is null.</summary>
+    /// <summary>Writes a field, unless the value is null.</summary>
     public void Boolean(ReadOnlySpan<byte> name, bool? value)
     {
         if (value is not { } truth)
@@ -41,7 +41,7 @@ internal ref partial struct JsonOutput
         Boolean(truth);
     }
 
-    /// <summary>A member, unless the value is absent.</summary>
+    /// <summary>Writes a field, unless the value is absent.</summary>
     public void Value(ReadOnlySpan<byte> name, RawJson value)
     {
         if (value.IsAbsent)
@@ -50,7 +50,7 @@ internal ref partial struct JsonOutput
         Raw(value.Utf8.Span);
     }
 
-    /// <summary>A member, unless the list is empty.</summary>
+    /// <summary>Writes a field, unless the list is empty.</summary>
     public void Texts(ReadOnlySpan<byte> name, ImmutableArray<string> texts)
     {
         if (texts.IsDefaultOrEmpty)
@@ -66,7 +66,7 @@ internal ref partial struct JsonOutput
         Close(']');
     }
 
-    /// <summary>A member, unless the list is empty.</summary>
+    /// <summary>Writes a field, unless the list is empty.</summary>
     public void Peers(ReadOnlySpan<byte> name, ImmutableArray<PeerId> peers)
     {
         if (peers.IsDefaultOrEmpty)
@@ -82,7 +82,7 @@ internal ref partial struct JsonOutput
         Close(']');
     }
 
-    /// <summary>A member, unless the list is empty.</summary>
+    /// <summary>Writes a field, unless the list is empty.</summary>
     public void Values(ReadOnlySpan<byte> name, ImmutableArray<RawJson> values)
     {
         if (values.IsDefaultOrEmpty)
@@ -98,7 +98,7 @@ internal ref partial struct JsonOutput
         Close(']');
     }
 
-    /// <summary>A member, unless the list is empty.</summary>
+    /// <summary>Writes a field, unless the list is empty.</summary>
     public void FrameIds(ReadOnlySpan<byte> name, ImmutableArray<FrameId> ids)
     {
         if (ids.IsDefaultOrEmpty)
@@ -114,7 +114,7 @@ internal ref partial struct JsonOutput
         Close(']');
     }
 
-    /// <summary>A member, unless the list is empty.</summary>
+    /// <summary>Writes a field, unless the list is empty.</summary>
     public void Integers(ReadOnlySpan<byte> name, ImmutableArray<int> values)
     {
         if (values.IsDefaultOrEmpty)
@@ -130,7 +130,7 @@ internal ref partial struct JsonOutput
         Close(']');
     }
 
-    /// <summary>A member, unless the list is empty.</summary>
+    /// <summary>Writes a field, unless the list is empty.</summary>
     public void Urls(ReadOnlySpan<byte> name, ImmutableArray<Uri> urls) =>
         Texts(name, urls.IsDefaultOrEmpty ? [] : [.. urls.Select(url => url.AbsoluteUri)]);
 }

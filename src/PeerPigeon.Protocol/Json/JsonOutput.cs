@@ -21,14 +21,14 @@ internal ref partial struct JsonOutput(int capacity)
 
     public void Close(char bracket) => Add((byte)bracket);
 
-    /// <summary>Before each element of an array.</summary>
+    /// <summary>Writes a comma if one is needed. Call it before each array element.</summary>
     public void Separate()
     {
         if (_buffer[_length - 1] is not ((byte)'[' or (byte)'{'))
             Add((byte)',');
     }
 
-    /// <summary>Before the value of a member. The name is known to need no escape.</summary>
+    /// <summary>Writes a field name, which must not need escaping.</summary>
     public void Name(ReadOnlySpan<byte> name)
     {
         Separate();
@@ -52,7 +52,7 @@ internal ref partial struct JsonOutput(int capacity)
         _length += utf8.Length;
     }
 
-    /// <summary>Members that are written already, comma-joined.</summary>
+    /// <summary>Appends already encoded, comma-separated fields.</summary>
     public void Members(ReadOnlySpan<byte> extra)
     {
         if (extra.IsEmpty)
@@ -103,7 +103,7 @@ internal ref partial struct JsonOutput(int capacity)
         Add((byte)'"');
     }
 
-    /// <summary>What was written; the writer is used up.</summary>
+    /// <summary>Returns the written bytes and disposes the writer.</summary>
     public byte[] ToArray()
     {
         byte[] result = Written.ToArray();

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Small rules that decoders share.</summary>
+/// <summary>Checks shared by the decoders: JavaScript falsiness, peer ids and base64url.</summary>
 internal static class JsonRules
 {
     /// <summary>Whether JavaScript's <c>||</c> would pass the value over: absent, null, false, "" and zero.</summary>

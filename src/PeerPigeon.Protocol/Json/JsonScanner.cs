@@ -2,9 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Walks RFC 8259 text that is known to be UTF-8: no recursion, no allocation, no exception.</summary>
+/// <summary>A validating JSON (RFC 8259) scanner for valid UTF-8, without recursion, allocations or exceptions.</summary>
 /// <remarks>
-/// One scanner walks the members of one object, or the elements of one array, or skips one value. Nesting inside a skipped
+/// One scanner walks the fields of one object, or the elements of one array, or skips one value. Nesting inside a skipped
 /// value is one bit per level (object or array), hence the bound of 64 levels.
 /// </remarks>
 internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
@@ -39,7 +39,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
         return true;
     }
 
-    /// <summary>The next member of the opened object; false at its end or at a fault.</summary>
+    /// <summary>Reads the next field of the opened object; false at its end or on an error.</summary>
     public bool TryNextMember(out JsonSlice name, out JsonSlice value)
     {
         name = value = default;
@@ -194,7 +194,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
         return true;
     }
 
-    // Programs write no white space, so one comparison is mostly all of it.
+    // Generated JSON has no white space, so one comparison usually suffices.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void SkipWhite()
     {

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Where one value or name stands in a text.</summary>
+/// <summary>The location and kind of one value or field name in JSON text.</summary>
 /// <param name="Start">First byte; of a string, its opening quote.</param>
 /// <param name="Length">Bytes, quotes included; zero when absent.</param>
 /// <param name="Kind">What it is.</param>
@@ -16,6 +16,6 @@ internal readonly record struct JsonSlice(int Start, int Length, RawJsonKind Kin
 
     public ReadOnlySpan<byte> Of(ReadOnlySpan<byte> utf8) => utf8.Slice(Start, Length);
 
-    /// <summary>What stands between the quotes of a string.</summary>
+    /// <summary>The bytes between the quotes of a string.</summary>
     public ReadOnlySpan<byte> BodyOf(ReadOnlySpan<byte> utf8) => utf8.Slice(Start + 1, Length - 2);
 }

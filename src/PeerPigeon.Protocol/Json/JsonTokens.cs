@@ -5,7 +5,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Between <see cref="RawJson"/> and the tokens that applications handle. Recursion is bounded by the depth of a value.</summary>
+/// <summary>Converts between <see cref="RawJson"/> and Newtonsoft.Json tokens. Recursion is bounded by the depth of a value.</summary>
 internal static class JsonTokens
 {
     private static readonly int MaxOwnDepth = ProtocolLimits.Default.MaxDepth - ProtocolLimits.EnvelopeDepth;

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The member names that one kind of object knows, in the order in which they are usually written.</summary>
+/// <summary>A lookup table of the known field names of one JSON object type, in their usual order. Also used for well-known string values.</summary>
 internal sealed class MemberNames
 {
     private readonly byte[][] _utf8;
@@ -22,7 +22,7 @@ internal sealed class MemberNames
 
     public int IndexOf(string name)
     {
-        // Nearly always it is the same literal that the names were made of.
+        // The argument is nearly always the same string literal that the table was built from.
         for (var i = 0; i < _names.Length; i++)
         {
             if (ReferenceEquals(_names[i], name))
@@ -32,7 +32,7 @@ internal sealed class MemberNames
         return Array.IndexOf(_names, name);
     }
 
-    /// <summary>Which name this is, or -1. Members usually come in order, so the one after the last hit is tried first.</summary>
+    /// <summary>The index of a name, or -1. Fields usually come in order, so the hint, the one after the last match, is tried first.</summary>
     public int Find(ReadOnlySpan<byte> utf8, JsonSlice name, int hint)
     {
         ReadOnlySpan<byte> body = name.BodyOf(utf8);

@@ -7,7 +7,7 @@ internal ref partial struct MemberReader
 {
     private const int LongestKnownList = 1024;      // bytes
 
-    // Nearly everybody has the same.
+    // Cached, because nearly all peers send the same list.
     private static readonly RecentReadings<ImmutableArray<string>> KnownCapabilities = new(slots: 64);
 
     public ImmutableArray<string> Texts(string member, int maxCount, int maxLength, MemberNames? known = null)
@@ -79,7 +79,7 @@ internal ref partial struct MemberReader
         return values.DrainToImmutable();
     }
 
-    /// <summary>Values of any kind, as they stand.</summary>
+    /// <summary>Reads a list of unparsed values of any kind.</summary>
     public ImmutableArray<RawJson> Values(string member, int maxCount)
     {
         if (Slot(member).IsAbsent)

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Reads the known members of one object; after the first fault every further member reads as its default.</summary>
-/// <remarks>So a reader of a record is one expression, and <see cref="Done"/> says whether it counts.</remarks>
+/// <summary>Reads and validates the known fields of one JSON object. After the first error, every field reads as its default.</summary>
+/// <remarks>A record can therefore be read in one expression, followed by one call to <see cref="Done"/> to check for errors.</remarks>
 internal ref partial struct MemberReader
 {
     private readonly ReadOnlyMemory<byte> _source;
@@ -20,7 +20,7 @@ internal ref partial struct MemberReader
     {
     }
 
-    /// <summary>Opens a text that is known to be UTF-8 and nothing else.</summary>
+    /// <summary>Opens valid UTF-8 that has not been validated as JSON yet.</summary>
     public MemberReader(ReadOnlyMemory<byte> utf8, MemberNames names, Span<JsonSlice> slots, int maxDepth, int maxMembers)
     {
         _source = utf8;
@@ -43,7 +43,7 @@ internal ref partial struct MemberReader
         return _fault.Reason == RejectReason.None;
     }
 
-    /// <summary>As <see cref="Done(out Rejection)"/>; what was read of a faulty text is forgotten.</summary>
+    /// <summary>Like <see cref="Done(out Rejection)"/>, and sets the result to null if there was an error.</summary>
     public readonly bool Done<T>([NotNullWhen(true)] ref T? read, out Rejection rejection) where T : class
     {
         if (Done(out rejection))
@@ -81,10 +81,10 @@ internal ref partial struct MemberReader
 
     public string? OptionalText(string member, int max) => TextOf(Slot(member), member, max);
 
-    /// <summary>A text that JavaScript takes for absent when it is empty.</summary>
-    /// <param name="member">The member.</param>
+    /// <summary>Reads a required string. An empty string counts as missing, as in JavaScript.</summary>
+    /// <param name="member">The field name.</param>
     /// <param name="max">UTF-16 units at most.</param>
-    /// <param name="known">Texts that are to be expected; they are not decoded anew.</param>
+    /// <param name="known">Expected values, which are returned without allocating.</param>
     public string NonEmptyText(string member, int max, MemberNames? known = null) =>
         TextOf(Slot(member), member, max, known) is { Length: > 0 } text ? text : Missing(member, "");
 
@@ -138,7 +138,7 @@ internal ref partial struct MemberReader
         return null;
     }
 
-    /// <summary>The unknown members as they stand, joined by commas.</summary>
+    /// <summary>The raw text of the unknown fields, joined by commas.</summary>
     public readonly ReadOnlyMemory<byte> Extra()
     {
         if (_unknown == 0 || _fault.Reason != RejectReason.None)

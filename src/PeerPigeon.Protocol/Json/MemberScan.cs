@@ -1,15 +1,15 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>One pass over an object that notes where each known member's value stands.</summary>
+/// <summary>Scans a JSON object once and records the location of each known field's value.</summary>
 internal static class MemberScan
 {
     /// <summary>Reads a whole text, which must be one object and is known to be UTF-8.</summary>
     /// <param name="utf8">The text.</param>
-    /// <param name="names">What is known.</param>
-    /// <param name="slots">One per name; absent where the member is.</param>
-    /// <param name="maxDepth">Levels, this object included.</param>
-    /// <param name="maxMembers">Members, unknown ones included.</param>
-    /// <param name="unknown">How many members are not known.</param>
+    /// <param name="names">The known field names.</param>
+    /// <param name="slots">Receives one location per name; absent if the field is missing.</param>
+    /// <param name="maxDepth">The maximum nesting depth, including this object.</param>
+    /// <param name="maxMembers">The maximum number of fields, including unknown ones.</param>
+    /// <param name="unknown">The number of unknown fields.</param>
     /// <param name="rejection">The first grammar fault if there is one, else the first duplicate or excess.</param>
     public static bool TryRun(
         ReadOnlySpan<byte> utf8, MemberNames names, Span<JsonSlice> slots, int maxDepth, int maxMembers, out int unknown, out Rejection rejection)

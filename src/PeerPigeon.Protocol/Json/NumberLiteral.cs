@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>The text of a JSON number, which may hold more than the double that JavaScript makes of it.</summary>
+/// <summary>Analyses and normalizes JSON number literals, which may be more precise than the double that JavaScript parses them into.</summary>
 internal static class NumberLiteral
 {
     /// <summary>Significant digits that survive a conversion to a double and back, whatever the value.</summary>

@@ -4,7 +4,7 @@ using Newtonsoft.Json.Linq;
 namespace PeerPigeon.Protocol;
 
 /// <summary>One JSON value as UTF-8, known to be well-formed and not nested too deeply. The default is no value at all.</summary>
-/// <remarks>Nobody writes to the memory again. Two values are equal when their bytes are.</remarks>
+/// <remarks>The underlying memory must not be modified. Two values are equal when their bytes are.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly struct RawJson : IEquatable<RawJson>
 {
@@ -79,7 +79,7 @@ public readonly struct RawJson : IEquatable<RawJson>
     }
 
     /// <summary>The value for an application. Text that looks like a date stays text; numbers keep their value.</summary>
-    /// <returns>A token of its own; undefined when absent. Of a member that stands twice the last counts, as in JavaScript.</returns>
+    /// <returns>A new token; undefined if the value is absent. For a duplicate field the last one wins, as in JavaScript.</returns>
     public JToken ToToken() => JsonTokens.Read(this);
 
     /// <summary>The text, when this is a JSON string.</summary>
@@ -102,7 +102,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         return body.Contains((byte)'\\') ? JsonText.ToText(body, escaped: true) == ascii : System.Text.Ascii.Equals(body, ascii);
     }
 
-    /// <summary>A member of an object; of one that stands twice the last, as in JavaScript.</summary>
+    /// <summary>Gets a field of an object. For a duplicate field the last one wins, as in JavaScript.</summary>
     public bool TryGetMember(string name, out RawJson value)
     {
         ArgumentNullException.ThrowIfNull(name);

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a <see cref="RawJson"/> is, told by its first byte.</summary>
+/// <summary>The JSON type of a <see cref="RawJson"/> value, determined by its first byte.</summary>
 #pragma warning disable CA1720 // these are JSON's own names for its types
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RawJsonKind : byte

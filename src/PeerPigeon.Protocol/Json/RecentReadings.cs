@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What texts that come again and again were read as: some few of them, whichever came last.</summary>
-/// <remarks>An entry never changes, so threads may share them.</remarks>
+/// <summary>A small direct-mapped cache from recurring UTF-8 text to its parsed value.</summary>
+/// <remarks>Entries are immutable, so threads can share them.</remarks>
 internal sealed class RecentReadings<T>(int slots) where T : notnull
 {
     private readonly Entry?[] _recent = new Entry?[slots];

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Fields of what is signed, each as its length in four bytes (big-endian) and its bytes.</summary>
+/// <summary>Encodes the fields that a signature covers, each as a four-byte big-endian length followed by its bytes.</summary>
 internal static class SignedFields
 {
     public static void Append(ArrayBufferWriter<byte> output, ReadOnlySpan<byte> field)
@@ -14,7 +14,7 @@ internal static class SignedFields
         output.Write(field);
     }
 
-    /// <summary>Two fields: the form that was hashed, canonical where the value has one, else as it stands; and its SHA-256.</summary>
+    /// <summary>Appends two fields: the form that was hashed (canonical if possible, otherwise raw), and the value's SHA-256.</summary>
     public static void AppendHash(ArrayBufferWriter<byte> output, RawJson value)
     {
         var canonical = new ArrayBufferWriter<byte>(value.Utf8.Length + 16);

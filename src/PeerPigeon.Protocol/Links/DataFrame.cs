@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>One text frame of a link, read as far as its type says.</summary>
+/// <summary>A decoded text frame from a link. Its kind determines which property is set.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DataFrame
 {

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Reads what arrives on a link as text. Gossip takes one pass; the other types look again for their own members.</summary>
+/// <summary>Decodes the text frames that arrive on a link. Gossip takes one pass; other types are scanned again for their own fields.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DataFrameCodec
 {

@@ -6,7 +6,7 @@ namespace PeerPigeon.Protocol;
 // Slow members (capability backlog/1).
 public abstract partial record LinkControl
 {
-    /// <summary>Broadcasts wait here for the other side, because the link does not take them fast enough.</summary>
+    /// <summary>Notifies the receiver that broadcasts are queued for it, because the link is too slow.</summary>
     internal sealed record Behind : LinkControl
     {
         private protected override void Write(ref JsonOutput output) => output.Text("kind"u8, "behind");

@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
-// Gossip by ids (capability gossip/1). A link is in one network, so no network is named.
+// Lazy gossip (capability gossip/1). A link belongs to one network, so no network is named.
 //
-//   have   {"ids":[…],"hops":[…],"ages":[…]}   "these frames are with me"
-//   want   {"ids":[…],"graft":true}            "send them", and with graft "and from now on what those origins say, at once"
-//   dont-want {"ids":[…]}                      "these large frames are here already: do not send them"
-//   prune  {"origin":…}                        "what this origin says comes to me another way: ids will do"
-//   graft  {"origin":…}                        "send me what this origin says, at once"
-//   sync   {"here":…}                          "so long I have been in this network: tell me what I missed"
+//   have   {"ids":[…],"hops":[…],"ages":[…]}   announces frames that the sender has
+//   want   {"ids":[…],"graft":true}            requests frames; with graft, also all further frames of their origins
+//   dont-want {"ids":[…]}                      declines large frames that the sender already has
+//   prune  {"origin":…}                        requests only ids for this origin, whose frames arrive by another path
+//   graft  {"origin":…}                        requests full frames for this origin
+//   sync   {"here":…}                          reports the time in this network, and requests the frames missed in it
 public abstract partial record LinkControl
 {
     /// <summary>Frames that the sender has.</summary>
@@ -29,7 +29,7 @@ public abstract partial record LinkControl
 
     /// <summary>Asks for frames that the other side said it has.</summary>
     /// <param name="Ids">At most <see cref="ProtocolLimits.MaxFrameIds"/>.</param>
-    /// <param name="Grafts">Whether what their origins say is to come in full from now on.</param>
+    /// <param name="Grafts">Whether further frames of their origins are to be sent in full.</param>
     public sealed record Want(ImmutableArray<FrameId> Ids, bool Grafts) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)
@@ -41,7 +41,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>Large frames that came in: sending them here once more would waste the link.</summary>
+    /// <summary>Declines large frames that the sender already has, to save bandwidth.</summary>
     /// <param name="Ids">At most <see cref="ProtocolLimits.MaxFrameIds"/>.</param>
     public sealed record DontWant(ImmutableArray<FrameId> Ids) : LinkControl
     {
@@ -52,7 +52,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>What this origin says comes another way: its ids will do.</summary>
+    /// <summary>Requests only ids for this origin, because its frames arrive by another path.</summary>
     public sealed record Prune(PeerId Origin) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)
@@ -62,7 +62,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>What this origin says is to come in full again.</summary>
+    /// <summary>Requests full frames for this origin again.</summary>
     public sealed record Graft(PeerId Origin) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)
@@ -72,7 +72,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>How long the sender has been in this network without interruption; it wants to hear of what was said since.</summary>
+    /// <summary>Reports how long the sender has been in this network without interruption, and requests the ids of frames sent since.</summary>
     /// <param name="Here">Milliseconds.</param>
     public sealed record Sync(long Here) : LinkControl
     {

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What two native peers say to each other on a link, beside gossip: <c>{"type":"pigeon","kind":…}</c>. 1.1.3 drops it.</summary>
+/// <summary>A control frame between two native neighbours: <c>{"type":"pigeon","kind":…}</c>. Legacy peers drop it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial record LinkControl
 {
@@ -16,7 +16,7 @@ public abstract partial record LinkControl
     }
 
     /// <summary>The first frame on a link.</summary>
-    /// <param name="Agent">What runs here.</param>
+    /// <param name="Agent">The sender's software name and version.</param>
     /// <param name="Capabilities">What it understands: <see cref="Protocol.Capabilities"/>.</param>
     /// <param name="Links">Links that it has now, in this network.</param>
     /// <param name="MaxPeers">Links that it wants at most.</param>
@@ -65,7 +65,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>Hands the other side over: it is to connect to one of these, for the link between us ends.</summary>
+    /// <summary>Asks the receiver to link with one of these peers, to replace a link that the sender closes.</summary>
     /// <param name="Peers">At most <see cref="ProtocolLimits.MaxPeerList"/>.</param>
     public sealed record Handover(ImmutableArray<PeerId> Peers) : LinkControl
     {
@@ -76,7 +76,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>A routed frame of the other side is ours to bring on.</summary>
+    /// <summary>The hop-by-hop acknowledgement of a routed frame: the sender takes over forwarding it.</summary>
     /// <param name="Frame">Its id.</param>
     public sealed record Taken(FrameId Frame) : LinkControl
     {
@@ -87,7 +87,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>From here a routed frame of the other side comes no further: it was here before, or no link leads on.</summary>
+    /// <summary>Reports that the sender cannot forward a routed frame: it has seen the frame before, or has no next hop.</summary>
     /// <param name="Frame">Its id.</param>
     public sealed record NoWay(FrameId Frame) : LinkControl
     {
@@ -98,17 +98,17 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>What the other side says without a signature is not heard here: its id has shown a key.</summary>
+    /// <summary>Reports that the receiver's unsigned frames are dropped, because its id is known to have a key.</summary>
     public sealed record KeyMissing : LinkControl
     {
         private protected override void Write(ref JsonOutput output) => output.Text("kind"u8, "key-missing");
     }
 
     /// <summary>
-    /// Whom the sender knows to be a member of the network; answered with <see cref="Announcements"/> of those whom it seems to lack.
+    /// The sender's member list. The receiver replies with the <see cref="Announcements"/> that the sender seems to lack.
     /// </summary>
-    /// <param name="Known">Who is here, as far as it knows; at most <see cref="KnownMember.MaxCount"/>.</param>
-    /// <param name="Gone">Who left or is held for gone; at most as many.</param>
+    /// <param name="Known">The current members; at most <see cref="KnownMember.MaxCount"/>.</param>
+    /// <param name="Gone">The members that left or were declared gone; the same limit applies.</param>
     public sealed record KnownMembers(ImmutableArray<KnownMember> Known, ImmutableArray<KnownMember> Gone) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)
@@ -138,7 +138,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>What the sender says to the other side about records, on a link that is sealed: it needs no signature there.</summary>
+    /// <summary>A DHT message for a neighbour on a sealed link, where it needs no signature.</summary>
     /// <param name="Content">A <see cref="RecordMessage"/>.</param>
     public sealed record Records(RawJson Content) : LinkControl
     {
@@ -161,7 +161,7 @@ public abstract partial record LinkControl
         return output.ToArray();
     }
 
-    /// <summary>Reads a notice; of a kind that we do not know, success and null.</summary>
+    /// <summary>Parses a control frame. For an unknown kind it returns true and null.</summary>
     internal static bool TryRead(RawJson raw, out LinkControl? control, out Rejection rejection)
     {
         var members = new MemberReader(raw, Names, stackalloc JsonSlice[Names.Count]);

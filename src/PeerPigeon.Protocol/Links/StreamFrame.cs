@@ -22,10 +22,10 @@ public abstract record StreamFrame(string StreamId)
     /// <param name="Timestamp">Clock of the sender, milliseconds since the Unix epoch.</param>
     public sealed record Init(string StreamId, string Kind, long Timestamp) : StreamFrame(StreamId)
     {
-        /// <summary>Name of the file, as the sender says; never a path to be used as it stands.</summary>
+        /// <summary>The file name that the sender claims. Never use it as a path without sanitizing it.</summary>
         public string? FileName { get; init; }
 
-        /// <summary>What is in it, as the sender says.</summary>
+        /// <summary>The content type that the sender claims.</summary>
         public string? MimeType { get; init; }
 
         /// <summary>Bytes that will come, if the sender knows.</summary>
@@ -82,7 +82,7 @@ public abstract record StreamFrame(string StreamId)
 
     /// <summary>The stream is given up; from a sender, or, between native peers, from a receiver.</summary>
     /// <param name="StreamId">Its name.</param>
-    /// <param name="Reason">In words.</param>
+    /// <param name="Reason">A human-readable reason.</param>
     public sealed record Abort(string StreamId, string Reason) : StreamFrame(StreamId)
     {
         private protected override DataFrameKind Type => DataFrameKind.StreamAbort;

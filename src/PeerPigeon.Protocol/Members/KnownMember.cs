@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>How much of a member somebody knows: the last announcement of it that was believed. <c>ID.INCARNATION.SEQUENCE</c> on the wire.</summary>
+/// <summary>A member's id with the version of its last accepted announcement. <c>ID.INCARNATION.SEQUENCE</c> on the wire.</summary>
 /// <param name="Id">The member.</param>
-/// <param name="Incarnation">The announcement's.</param>
-/// <param name="Sequence">The announcement's.</param>
+/// <param name="Incarnation">The announcement's incarnation.</param>
+/// <param name="Sequence">The announcement's sequence number.</param>
 [StructLayout(LayoutKind.Auto)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequence)
@@ -36,7 +36,7 @@ public readonly record struct KnownMember(PeerId Id, long Incarnation, long Sequ
 
 /// <summary>An announcement that is handed on to a neighbour: the frame as its origin signed it.</summary>
 /// <param name="Frame">The gossip frame, byte for byte as it was received.</param>
-/// <param name="Left">What is left of its lease, in milliseconds, as the one who hands it on reckons; it can only shorten the lease.</param>
+/// <param name="Left">The remaining lease in milliseconds, according to the sender. It can only shorten the lease.</param>
 [StructLayout(LayoutKind.Auto)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct HandedAnnouncement(RawJson Frame, long Left)

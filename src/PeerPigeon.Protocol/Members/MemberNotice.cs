@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// What a frame of the subtype <see cref="Subtypes.Member"/> says about who is here; its origin is the frame's, and so is its network.
+/// A membership message (alive, suspect or gone): the content of a <see cref="Subtypes.Member"/> frame, which supplies its origin and network.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -16,7 +16,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MemberNotice
 {
-    /// <summary>Longest lease that is believed.</summary>
+    /// <summary>The longest lease that is accepted.</summary>
     /// <value>Milliseconds: a day.</value>
     public const long MaxLease = 24L * 3600 * 1000;
 
@@ -35,16 +35,18 @@ public abstract record MemberNotice
     /// <summary>Which announcement of that run, from 1.</summary>
     public long Sequence { get; }
 
-    /// <summary>The origin is here, and will say so again before <paramref name="Lease"/> is over.</summary>
-    /// <param name="Incarnation">Which run.</param>
-    /// <param name="Sequence">Which announcement.</param>
+    /// <summary>The origin is alive, and will announce itself again before <paramref name="Lease"/> expires.</summary>
+    /// <param name="Incarnation">The origin's incarnation.</param>
+    /// <param name="Sequence">The announcement's sequence number.</param>
     /// <param name="Lease">Milliseconds, 1 to <see cref="MaxLease"/>.</param>
     /// <param name="Capabilities">What it understands.</param>
-    /// <param name="Agent">What runs there, if it says so.</param>
+    /// <param name="Agent">Its software name and version, if given.</param>
     public sealed record Alive(
         long Incarnation, long Sequence, long Lease, ImmutableArray<string> Capabilities, string? Agent = null) : MemberNotice(Incarnation, Sequence)
     {
-        /// <summary>With which messages for the origin are encrypted: a P-256 point, base64url. Null: it opens none.</summary>
+        /// <summary>
+        /// The public key for encrypting messages to the origin: a P-256 point in base64url. Null if it accepts no encrypted messages.
+        /// </summary>
         public string? EncryptionKey { get; init; }
 
         private protected override void Write(ref JsonOutput output)
@@ -60,9 +62,9 @@ public abstract record MemberNotice
     }
 
     /// <summary>The origin believes that another member may be gone; if it lives, it announces itself with a greater sequence.</summary>
-    /// <param name="Peer">The other.</param>
-    /// <param name="Incarnation">The other's, as the origin knows it.</param>
-    /// <param name="Sequence">The other's, as the origin knows it.</param>
+    /// <param name="Peer">The suspected member.</param>
+    /// <param name="Incarnation">Its incarnation, as known to the origin.</param>
+    /// <param name="Sequence">Its sequence number, as known to the origin.</param>
     public sealed record Suspect(PeerId Peer, long Incarnation, long Sequence) : MemberNotice(Incarnation, Sequence)
     {
         /// <summary>
@@ -103,7 +105,7 @@ public abstract record MemberNotice
         return new(output.ToArray());
     }
 
-    /// <summary>Reads the content of a frame; of a kind that we do not know, success and null.</summary>
+    /// <summary>Parses the content of a frame. For an unknown kind it returns true and null.</summary>
     public static bool TryRead(RawJson content, out MemberNotice? notice, out Rejection rejection)
     {
         var members = new MemberReader(content, Names, stackalloc JsonSlice[Names.Count]);
