@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Content as the JSON that it is, for System.Text.Json, which knows nothing of <see cref="JToken"/>.</summary>
+/// <summary>Reads and writes a <see cref="JToken"/> as plain JSON in System.Text.Json, which does not support that type.</summary>
 internal sealed class ContentConverter : JsonConverter<JToken>
 {
     public override bool HandleNull => true;
@@ -29,7 +29,7 @@ internal sealed class ContentConverter : JsonConverter<JToken>
     }
 }
 
-/// <summary>Bytes as base64, for Newtonsoft.Json; so System.Text.Json writes them by itself.</summary>
+/// <summary>Reads and writes bytes as base64 in Newtonsoft.Json, matching the default of System.Text.Json.</summary>
 internal sealed class BytesConverter : Newtonsoft.Json.JsonConverter<ReadOnlyMemory<byte>>
 {
     public override ReadOnlyMemory<byte> ReadJson(

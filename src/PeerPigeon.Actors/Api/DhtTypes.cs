@@ -6,89 +6,95 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>How a value is written.</summary>
+/// <summary>Options for writing a value to the distributed hash table (DHT).</summary>
 public sealed record DhtPutOptions
 {
-    /// <summary>A plain key of the active network, for 24 hours.</summary>
+    /// <summary>The default options: a shared key in the active network, with a lifetime of 24 hours.</summary>
     public static DhtPutOptions Default { get; } = new();
 
-    /// <summary>The space, by 1.1.3's names. <see cref="RecordSpace.Private"/> and <see cref="RecordSpace.Frozen"/> make an owned key.</summary>
-    /// <remarks>Private says who may write, not who may read: <see cref="Readers"/> does.</remarks>
+    /// <summary>
+    /// The storage space, named as in PeerPigeon 1.1.3. <see cref="RecordSpace.Private"/> and <see cref="RecordSpace.Frozen"/> create an owned key.
+    /// </summary>
+    /// <remarks>The private space restricts writing only. To restrict reading, set <see cref="Readers"/>.</remarks>
     public RecordSpace Space { get; init; }
 
-    /// <summary>Whether only this peer may write the key: its key's hash becomes part of the name (<see cref="DhtPutResult.Key"/>).</summary>
+    /// <summary>
+    /// Whether only this peer may write the key. The hash of its public key becomes part of the full key (<see cref="DhtPutResult.Key"/>).
+    /// </summary>
     public bool Owned { get; init; }
 
-    /// <summary>
-    /// Who can read the value, beside this peer; none: every member. Each must have announced a key, or the call fails with
-    /// <see cref="MeshErrors.NotEncrypted"/>. A reader can open it for two weeks; write it anew before.
-    /// </summary>
+    /// <summary>The peers that can read the value, in addition to this peer. If empty, every member can read it.</summary>
+    /// <remarks>
+    /// Each reader must have announced an encryption key, or the call fails with <see cref="MeshErrors.NotEncrypted"/>. Readers can decrypt the value
+    /// for two weeks, so write it again within that time.
+    /// </remarks>
     public ImmutableArray<PeerId> Readers { get; init; } = [];
 
-    /// <summary>How long it lives; null: 24 hours, and written anew while this peer lives.</summary>
-    /// <value>From 1 ms to 24 hours; it is not written anew.</value>
+    /// <summary>The lifetime of the record. If null, it is 24 hours and the record is renewed while this peer runs.</summary>
+    /// <value>From 1 ms to 24 hours. A record with an explicit lifetime is not renewed.</value>
     public TimeSpan? TimeToLive { get; init; }
 
-    /// <summary>Whether it fails with <see cref="MeshErrors.HomeAway"/> while the peer is in the global network because home is empty.</summary>
+    /// <summary>Whether the call fails with <see cref="MeshErrors.HomeAway"/> while the peer has fallen back to the global network.</summary>
     public bool HomeOnly { get; init; }
 
     /// <summary>
-    /// Whether a peer of a private network that is away in the network "global" means the records there, which strangers read. Default false: the
-    /// call fails with <see cref="MeshErrors.HomeAway"/>.
+    /// Whether a peer of a private network may write to the global network while it has fallen back there. Non-members can read those records. The
+    /// default is false: the call fails with <see cref="MeshErrors.HomeAway"/>.
     /// </summary>
     public bool InGlobal { get; init; }
 }
 
-/// <summary>How a key is spelled, for reading, deleting and subscribing.</summary>
+/// <summary>Options that identify a DHT key to read, delete or subscribe to.</summary>
 public sealed record DhtGetOptions
 {
-    /// <summary>A plain key, or one spelled out, of the active network.</summary>
+    /// <summary>The default options: a shared key or a full key in the active network.</summary>
     public static DhtGetOptions Default { get; } = new();
 
-    /// <summary>Whose owned key it is; null: a plain key, or one spelled out as <see cref="DhtPutResult.Key"/> is.</summary>
+    /// <summary>The owner of the key. Null for a shared key, or for a full key as returned in <see cref="DhtPutResult.Key"/>.</summary>
     public PeerId? Owner { get; init; }
 
-    /// <summary>Whether the owner's key is a frozen one.</summary>
+    /// <summary>Whether the owned key is frozen (write-once).</summary>
     public bool Frozen { get; init; }
 
-    /// <summary>Whether it fails with <see cref="MeshErrors.HomeAway"/> while the peer is in the global network because home is empty.</summary>
+    /// <summary>Whether the call fails with <see cref="MeshErrors.HomeAway"/> while the peer has fallen back to the global network.</summary>
     public bool HomeOnly { get; init; }
 
     /// <summary>
-    /// Whether a peer of a private network that is away in the network "global" means the records there, which strangers read. Default false: the
-    /// call fails with <see cref="MeshErrors.HomeAway"/>.
+    /// Whether a peer of a private network may use the records of the global network while it has fallen back there. Non-members can read those
+    /// records. The default is false: the call fails with <see cref="MeshErrors.HomeAway"/>.
     /// </summary>
     public bool InGlobal { get; init; }
 }
 
-/// <summary>What a value came to.</summary>
-/// <param name="Key">The key in full: with its owner, if it has one. Reads it from anywhere.</param>
-/// <param name="NetworkName">The network in which it is written.</param>
-/// <param name="Owners">Members that acknowledged that they hold it, durably where they have a state
-/// directory; at most 3. This peer's own copy comes on top.</param>
+/// <summary>The result of writing or deleting a DHT value.</summary>
+/// <param name="Key">The full key, including its owner if it has one. Any peer can read the value with this key.</param>
+/// <param name="NetworkName">The network in which the value was written.</param>
+/// <param name="Owners">The number of other members that acknowledged a replica, at most 3. Members with a state directory have stored it on disk.
+/// The copy of this peer is not counted.</param>
 public sealed record DhtPutResult(string Key, NetworkName NetworkName, int Owners)
 {
     /// <summary>
-    /// Why no member took it, in words, while <see cref="Owners"/> is 0; else null. This peer's own copy is there, and is offered again.
+    /// Explains why no member accepted the value when <see cref="Owners"/> is 0; otherwise null. This peer keeps its own copy and retries the
+    /// replication.
     /// </summary>
     public string? Shortfall { get; init; }
 }
 
-/// <summary>A value that was found.</summary>
-/// <param name="Key">The key in full.</param>
+/// <summary>A value read from the DHT, with its metadata.</summary>
+/// <param name="Key">The full key, including its owner if it has one.</param>
 /// <param name="Value">The value.</param>
-/// <param name="Publisher">Who wrote it; proven only if <paramref name="Verified"/>.</param>
-/// <param name="Timestamp">When it was written, by the publisher's clock, milliseconds since the Unix epoch. It
-/// stays the same while the publisher renews the record.</param>
-/// <param name="NetworkName">The network in which it was found.</param>
-/// <param name="Verified">Whether a valid signature by the key behind <paramref name="Publisher"/> covers it.</param>
-/// <param name="Expires">When it ends, milliseconds since the Unix epoch.</param>
+/// <param name="Publisher">The peer that wrote the value. It is authenticated only if <paramref name="Verified"/> is true.</param>
+/// <param name="Timestamp">The time of the write by the publisher's clock, in milliseconds since the Unix epoch. Renewing the record does not change
+/// it.</param>
+/// <param name="NetworkName">The network in which the value was found.</param>
+/// <param name="Verified">Whether the record has a valid signature of <paramref name="Publisher"/>.</param>
+/// <param name="Expires">The expiry time, in milliseconds since the Unix epoch.</param>
 public sealed record DhtValue(
     string Key, [property: JsonConverter(typeof(ContentConverter))] JToken Value,
     PeerId Publisher, long Timestamp, NetworkName NetworkName, bool Verified, long Expires)
 {
-    /// <summary>The value as a type of your own, read by Newtonsoft.Json.</summary>
-    /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
+    /// <summary>Deserializes the value to <typeparamref name="T"/> with Newtonsoft.Json.</summary>
+    /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
     public T? GetValue<T>() => ExactTokenReader.Read<T>(Value);
 
     internal static DhtValue? From(ProvenRecord? found) => found is not { Record: { IsTombstone: false } record } ? null : new(
@@ -96,7 +102,7 @@ public sealed record DhtValue(
         record.Expires);
 }
 
-/// <summary>A watched key has another value.</summary>
-/// <param name="Key">The key in full.</param>
-/// <param name="Value">The value; null: it was deleted.</param>
+/// <summary>A change of a DHT key that the application subscribed to.</summary>
+/// <param name="Key">The full key, including its owner if it has one.</param>
+/// <param name="Value">The new value, or null if it was deleted.</param>
 public sealed record DhtChange(string Key, DhtValue? Value);

@@ -3,27 +3,28 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Values that the members of a network hold for each other, by key.</summary>
+/// <summary>A distributed hash table (DHT): a key-value store whose records are replicated among the members of a network.</summary>
 /// <remarks>
 /// <para>
-/// Everything happens in the active network, which is named in every answer: home, or global while home is empty, unless the options say
-/// <c>HomeOnly</c>. A record never leaves its network.
+/// Operations use the active network, which every result names. That is the home network, or the global network during a fallback. Set
+/// <c>HomeOnly</c> in the options to fail during a fallback instead. A record never leaves its network.
 /// </para>
 /// <para>
-/// A plain key is shared: the last writer wins, by the clocks of the writers (at most 5 minutes ahead), and anybody may write and delete. An
-/// owned key takes its owner's signature alone. Reading asks the members nearest to the key and takes the newest record that holds good.
+/// Any member can write or delete a shared key. The last write wins, by the writers' clocks, which may be at most 5 minutes ahead. An owned key
+/// accepts only writes signed by its owner. A read queries the members closest to the key and returns the newest valid record.
 /// </para>
 /// </remarks>
 public interface IMeshDht
 {
-    /// <summary>How many records each shard holds here, in all networks of this peer; empty before the mesh has started.</summary>
+    /// <summary>Gets the number of records in each local shard, summed over all networks of this peer. Empty before the mesh has started.</summary>
     ImmutableArray<long> GetShards() => [];
 
-    /// <summary>Writes a value. Completes when the members responsible for the key have answered.</summary>
-    /// <returns> How many members acknowledged that they hold it, beside this peer. With <c>n</c> of them the value outlives any <c>n</c> of these
-    /// <c>n</c> + 1 peers failing at the same moment without leaving anything; after about half a minute the members that are left have made the
-    /// copies three again. A member with a state directory acknowledges after the value is on its disk, and has it again when it comes back. With 0
-    /// it is here alone, and goes to others as soon as there are any.
+    /// <summary>Writes a value. Completes when the members responsible for the key have responded.</summary>
+    /// <returns>
+    /// The result, with the number of other members that acknowledged a replica. With <c>n</c> replicas, the value survives the simultaneous loss of
+    /// any <c>n</c> of those <c>n</c> + 1 peers and their data. The remaining members restore three replicas after about 30 seconds. A member with a
+    /// state directory acknowledges once the value is on disk, and still has it after a restart. With 0 replicas, only this peer has the value, and
+    /// replicates it as soon as other members are available.
     /// </returns>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.BadKey"/>, <see cref="MeshErrors.TooLarge"/>, <see cref="MeshErrors.NotOwner"/>, <see cref="MeshErrors.Frozen"/>,
@@ -32,23 +33,24 @@ public interface IMeshDht
     /// </exception>
     Task<DhtPutResult> PutAsync(string key, JToken value, DhtPutOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads a value; null: there is none, or it was deleted.</summary>
-    /// <exception cref="MeshException">As <see cref="PutAsync"/>, as far as it applies.</exception>
+    /// <summary>Reads a value.</summary>
+    /// <returns>The value, or null if the key does not exist or was deleted.</returns>
+    /// <exception cref="MeshException">See <see cref="PutAsync"/> for the error codes.</exception>
     Task<DhtValue?> GetAsync(string key, DhtGetOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes a value: a mark that it was deleted takes its place for 24 hours, so that no old copy comes back.</summary>
-    /// <exception cref="MeshException">As <see cref="PutAsync"/>, as far as it applies.</exception>
+    /// <summary>Deletes a value. A tombstone replaces it for 24 hours, so that stale replicas cannot restore it.</summary>
+    /// <exception cref="MeshException">See <see cref="PutAsync"/> for the error codes.</exception>
     Task<DhtPutResult> DeleteAsync(string key, DhtGetOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Tells of every change of a key from now on, in the active network, also after it has become another one. Dispose the result to end it.
+    /// Subscribes to future changes of a key. The subscription follows the active network when that changes. Dispose the result to unsubscribe.
     /// </summary>
     /// <param name="key">The key.</param>
-    /// <param name="changed">Called in turn with the handlers of events, and may wait for every call as they may. Of changes in quick succession the
-    /// last is told always, others may be left out.</param>
-    /// <param name="options">How the key is spelled.</param>
-    /// <param name="cancellationToken">Ends the wait, not the subscription.</param>
-    /// <exception cref="MeshException">As <see cref="PutAsync"/>, as far as it applies.</exception>
+    /// <param name="changed">The callback. It runs in sequence with the event handlers of the mesh and, like them, may wait for any call to the mesh.
+    /// Rapid changes may be coalesced, but the last one is always delivered.</param>
+    /// <param name="options">Options that identify the key.</param>
+    /// <param name="cancellationToken">Cancels this call. It does not end the subscription.</param>
+    /// <exception cref="MeshException">See <see cref="PutAsync"/> for the error codes.</exception>
     Task<IAsyncDisposable> SubscribeAsync(
         string key, Action<DhtChange> changed, DhtGetOptions? options = null, CancellationToken cancellationToken = default);
 }

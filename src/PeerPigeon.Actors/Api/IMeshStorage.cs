@@ -3,128 +3,141 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Documents that the members of the home network share. They live until they are deleted, also while their writers are away.</summary>
+/// <summary>
+/// A document store that is replicated among the members of the home network. Documents persist until they are deleted, even while their writers are
+/// offline.
+/// </summary>
 /// <remarks>
 /// <para>
-/// Every member that takes part has all documents of the network. So reading, writing and listing work without any other peer, before the mesh is
-/// connected and while it is away in the global network; the members compare what they have once they meet.
+/// Every participating member holds all documents of the network. Reading, writing and listing therefore need no other peer, and also work before the
+/// mesh connects and during a fallback to the global network. Members synchronize when they connect to each other.
 /// </para>
 /// <para>
-/// A name without an owner means the document of this peer, if there is one, and else the shared one. <c>@{owner}/name</c> and
-/// <c>!{owner}/name</c>, as <see cref="Document.Name"/> has them, mean one document from everywhere.
+/// A name without an owner refers to this peer's document if one exists, and otherwise to the shared document. The full names <c>@{owner}/name</c>
+/// and <c>!{owner}/name</c>, as in <see cref="Document.Name"/>, refer to the same document on every peer.
 /// </para>
 /// </remarks>
 public interface IMeshStorage
 {
-    /// <summary>The network of these documents: home.</summary>
+    /// <summary>The network that the documents belong to. This is always the home network.</summary>
     NetworkName NetworkName { get; }
 
-    /// <summary>Changes made here that no other member is known to have yet.</summary>
+    /// <summary>The number of local changes that no other member is known to have received yet.</summary>
     int PendingCount { get; }
 
-    /// <summary>Whether this peer has the documents that its network has. Readiness checks wait for that.</summary>
+    /// <summary>Whether this peer has caught up with the documents of its network. Readiness checks wait for this.</summary>
     CatchUpState CatchUp => CatchUpState.Alone;
 
     /// <summary>Waits until <see cref="CatchUp"/> is no longer pending.</summary>
-    /// <param name="timeout">At most a day.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The state then; <see cref="CatchUpState.Pending"/> if the timeout came first.</returns>
+    /// <param name="timeout">The maximum time to wait, at most one day.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The resulting state, or <see cref="CatchUpState.Pending"/> if the timeout elapsed.</returns>
     Task<CatchUpState> WaitUntilCaughtUpAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => Task.FromResult(CatchUp);
 
-    /// <summary>Waits until every write and deletion that has completed at this peer is on the disks of other members.</summary>
-    /// <param name="members">How many, from 1. Only members with a state directory count.</param>
-    /// <param name="timeout">At most a day.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="MeshException"><see cref="MeshErrors.NotAcknowledged"/>: the timeout came first. The writes stay, and still spread.</exception>
+    /// <summary>Waits until other members have stored on disk every write and deletion that has completed on this peer.</summary>
+    /// <param name="members">The number of members required, at least 1. Only members with a state directory count.</param>
+    /// <param name="timeout">The maximum time to wait, at most one day.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.NotAcknowledged"/>: the timeout elapsed. The writes are kept and continue to replicate.
+    /// </exception>
     Task WaitForCopiesAsync(int members, TimeSpan timeout, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Writes a document. Completes when it is here: on the disk, if the mesh has a state directory.</summary>
-    /// <remarks>Others get it at once, or when there are any.</remarks>
+    /// <summary>Writes a document. Completes when it is stored locally, on disk if the mesh has a state directory.</summary>
+    /// <remarks>Other members receive the document immediately, or as soon as they connect.</remarks>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.BadKey"/>, <see cref="MeshErrors.BadContent"/>, <see cref="MeshErrors.TooLarge"/>, <see cref="MeshErrors.NotOwner"/>,
-    /// <see cref="MeshErrors.Frozen"/>, <see cref="MeshErrors.StoreFull"/>; <see cref="MeshErrors.Conflict"/>: it is not the version that
-    /// <see cref="StoreOptions.IfVersion"/> names.
+    /// <see cref="MeshErrors.Frozen"/>, <see cref="MeshErrors.StoreFull"/>; <see cref="MeshErrors.Conflict"/>: the current version does not match
+    /// <see cref="StoreOptions.IfVersion"/>.
     /// </exception>
     Task<Document> StoreAsync(string name, JToken value, StoreOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads a document; null: there is none, or it was deleted.</summary>
+    /// <summary>Reads a document.</summary>
+    /// <returns>The document, or null if it does not exist or was deleted.</returns>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.BadKey"/>; <see cref="MeshErrors.NotReadable"/>: it is for others; <see cref="MeshErrors.Busy"/>: it is large, and
-    /// parts of it are still on their way.
+    /// <see cref="MeshErrors.BadKey"/>; <see cref="MeshErrors.NotReadable"/>: the document is encrypted for other peers;
+    /// <see cref="MeshErrors.Busy"/>: the document is large, and some of its parts have not arrived yet.
     /// </exception>
     Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads the value of a document as a type of your own; the default of that type: there is none.</summary>
-    /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
-    /// <exception cref="MeshException">As <see cref="GetAsync(string, DocumentOptions?, CancellationToken)"/>.</exception>
+    /// <summary>Reads a document and deserializes its value to <typeparamref name="T"/>.</summary>
+    /// <returns>The value, or the default of the type if the document does not exist.</returns>
+    /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
+    /// <exception cref="MeshException">See <see cref="GetAsync(string, DocumentOptions?, CancellationToken)"/> for the error codes.</exception>
     async Task<T?> GetAsync<T>(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default) =>
         await GetAsync(name, options, cancellationToken) is { } found ? found.GetValue<T>() : default;
 
-    /// <summary>Reads a document, changes it, and writes it if nobody was faster, as far as this peer has heard.</summary>
+    /// <summary>Reads, modifies and writes a document with optimistic concurrency, checked against the local replica.</summary>
     /// <remarks>
-    /// Of two concurrent writes the later one wins, and the other is in <see cref="Document.Conflicts"/>. Where both changes are to stay, use a map,
-    /// a set or a counter.
+    /// If two peers write concurrently, the later write wins and the other appears in <see cref="Document.Conflicts"/>. To keep both changes, use a
+    /// map, a set or a counter.
     /// </remarks>
-    /// <param name="name">The document; it need not be there.</param>
-    /// <param name="change">Gets the value, or null, and gives the new one; null: nothing is written.</param>
-    /// <param name="options">Its time to live, and its space if it is not there yet.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The document as it is now. With <see cref="DocumentUpdate.IsConflict"/> somebody else wrote it meanwhile: update that.</returns>
-    /// <exception cref="MeshException">As <see cref="StoreAsync"/>, conflicts apart.</exception>
+    /// <param name="name">The name of the document. It does not have to exist.</param>
+    /// <param name="change">Receives the current value, or null if there is none, and returns the new value. Return null to write nothing.</param>
+    /// <param name="options">The time to live, and the space to use if the document is new.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The current document. If <see cref="DocumentUpdate.IsConflict"/> is true, another write came first; retry the update.</returns>
+    /// <exception cref="MeshException">See <see cref="StoreAsync"/> for the error codes. A conflict does not throw.</exception>
     Task<DocumentUpdate> UpdateAsync(
         string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes a document. It does not return, also not by a member that was away and changed it meanwhile.</summary>
-    /// <returns>Whether there was one.</returns>
-    /// <exception cref="MeshException">As <see cref="StoreAsync"/>, as far as it applies.</exception>
+    /// <summary>Deletes a document. The deletion also wins over changes that an offline member made in the meantime.</summary>
+    /// <returns>True if the document existed.</returns>
+    /// <exception cref="MeshException">See <see cref="StoreAsync"/> for the error codes.</exception>
     Task<bool> DeleteAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Lets a peer read a private document of this peer, from now on and as long as it has its key.</summary>
+    /// <summary>Grants a peer read access to a private document of this peer. The access lasts as long as the reader keeps its key.</summary>
     /// <exception cref="MeshException">
-    /// As <see cref="StoreAsync"/>; <see cref="MeshErrors.NotEncrypted"/>: the peer was never seen here, or has no key, because its id was given;
-    /// <see cref="MeshErrors.NotFound"/>: there is no such private document.
+    /// The codes of <see cref="StoreAsync"/>; <see cref="MeshErrors.NotEncrypted"/>: this peer has never seen the reader, or the reader has an
+    /// explicit id and therefore no key; <see cref="MeshErrors.NotFound"/>: the private document does not exist.
     /// </exception>
     Task<Document> GrantAsync(string name, PeerId reader, CancellationToken cancellationToken = default);
 
-    /// <summary>Lets a peer read a private document no more. What it has read, or kept, it still has; later versions it cannot read.</summary>
-    /// <exception cref="MeshException">As <see cref="GrantAsync"/>.</exception>
+    /// <summary>
+    /// Revokes a peer's read access to a private document. The peer keeps what it has already read or stored, but cannot read later versions.
+    /// </summary>
+    /// <exception cref="MeshException">See <see cref="GrantAsync"/> for the error codes.</exception>
     Task<Document> RevokeAsync(string name, PeerId reader, CancellationToken cancellationToken = default);
 
-    /// <summary>Lists documents by name, a page at a time.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: <see cref="DocumentQuery.After"/> is no name.</exception>
+    /// <summary>Lists one page of documents, ordered by name.</summary>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: <see cref="DocumentQuery.After"/> is not a valid name.</exception>
     Task<DocumentPage> ListAsync(DocumentQuery? query = null, CancellationToken cancellationToken = default);
 
-    /// <summary>A map that every member changes.</summary>
+    /// <summary>Gets a replicated map that all members can change concurrently.</summary>
     ISharedMap Map(string name);
 
-    /// <summary>A set that every member changes.</summary>
+    /// <summary>Gets a replicated set that all members can change concurrently.</summary>
     ISharedSet Set(string name);
 
-    /// <summary>A counter that every member changes.</summary>
+    /// <summary>Gets a replicated counter that all members can change concurrently.</summary>
     ISharedCounter Counter(string name);
 
-    /// <summary>Tells of changes from now on, until the enumeration ends. Of several quick changes of one document it tells the last.</summary>
-    /// <param name="prefix">What the names begin with; empty: all documents. As in <see cref="DocumentQuery.Prefix"/>.</param>
+    /// <summary>Streams future document changes until the enumeration ends. Rapid changes of one document are coalesced into the last one.</summary>
+    /// <param name="prefix">The name prefix to match, as in <see cref="DocumentQuery.Prefix"/>. An empty prefix matches all documents.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     IAsyncEnumerable<DocumentChange> SubscribeAsync(string prefix = "", CancellationToken cancellationToken = default);
 
-    /// <summary>Tells of every document that is there, and then of changes as <see cref="SubscribeAsync"/> does. It may tell a version twice.</summary>
+    /// <summary>
+    /// Streams every existing document, and then future changes like <see cref="SubscribeAsync"/>. A version may be reported twice.
+    /// </summary>
     /// <inheritdoc cref="SubscribeAsync" path="/param" />
     IAsyncEnumerable<DocumentChange> WatchAsync(string prefix = "", CancellationToken cancellationToken = default) =>
         Watches.Documents(this, prefix, SubscribeAsync(prefix, cancellationToken), cancellationToken);
 
-    /// <summary>Says what fills the store, and names all maps, sets and counters.</summary>
+    /// <summary>Gets a breakdown of the space used in the store, including the names of all maps, sets and counters.</summary>
     Task<StorageUsage> GetUsageAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Drops all documents of an owner from this peer, and takes none of them again. Other members keep theirs.</summary>
-    /// <returns>How many were dropped.</returns>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadPeerId"/>: it is this peer; <see cref="MeshErrors.StoreFull"/>.</exception>
+    /// <summary>Removes all documents of an owner from this peer and rejects them from now on. Other members keep their copies.</summary>
+    /// <returns>The number of documents removed.</returns>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadPeerId"/>: the owner is this peer; <see cref="MeshErrors.StoreFull"/>.</exception>
     Task<int> BlockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Takes an owner's documents again, as far as other members still have them.</summary>
+    /// <summary>Accepts the documents of a blocked owner again. They are restored if other members still have them.</summary>
     Task UnblockOwnerAsync(PeerId owner, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
-    /// <summary>Encrypts everything that this peer may write with the newest network key, and lists what is left.</summary>
+    /// <summary>
+    /// Re-encrypts all entries that this peer may write with the newest network key, and lists the entries that still use an older key.
+    /// </summary>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.Conflict"/>: the newest key is not in use yet; <see cref="MeshErrors.StoreFull"/>.
     /// </exception>

@@ -7,163 +7,167 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One local peer in one named network: what a service talks to.</summary>
+/// <summary>A local peer in a named peer-to-peer network. Use it to send and receive messages, and to access shared data.</summary>
 /// <remarks>
-/// Every member may be called from any thread, also in a handler. Events are raised one at a time, in order, beside the actors: a handler that
-/// waits slows the neighbours down (links stop reading), it never loses messages; a handler that throws is logged.
+/// All members are thread-safe and may be called from an event handler. Events are raised one at a time, in order, outside the actors. A slow handler
+/// applies backpressure to the neighbours and does not lose messages. Exceptions thrown by a handler are logged.
 /// </remarks>
 public interface IPeerPigeonMesh
 {
     /// <summary>The id of this peer.</summary>
     PeerId PeerId { get; }
 
-    /// <summary>The network in which this peer publishes now.</summary>
+    /// <summary>The active network, in which this peer currently sends. It is the home network, or the global network during a fallback.</summary>
     NetworkName NetworkName { get; }
 
-    /// <summary>The network that this peer was configured with.</summary>
+    /// <summary>The home network: the network that this peer was configured with.</summary>
     NetworkName OriginalNetworkName { get; }
 
-    /// <summary>Whether the peer is in the global network because home has too few peers.</summary>
+    /// <summary>Whether this peer has fallen back to the global network because its home network has too few peers.</summary>
     bool IsUsingGlobalFallback { get; }
 
-    /// <summary>Values that the members of the active network hold for each other.</summary>
+    /// <summary>The distributed hash table (key-value store) of the active network.</summary>
     IMeshDht Dht { get; }
 
-    /// <summary>Documents that the members of the home network share.</summary>
-    /// <exception cref="NotSupportedException">This mesh has none.</exception>
+    /// <summary>The replicated document store of the home network.</summary>
+    /// <exception cref="NotSupportedException">This implementation has no document store.</exception>
     IMeshStorage Storage => throw new NotSupportedException("this mesh has no documents");
 
-    /// <summary>Something about this mesh changed: connection, network, a setting.</summary>
+    /// <summary>Occurs when the status of the mesh changes, for example its hub connection, its network or a setting.</summary>
     event EventHandler<MeshStatusChanged>? StatusChanged;
 
-    /// <summary>A chat or a direct message arrived; never one's own.</summary>
+    /// <summary>Occurs when a broadcast or a direct message arrives. It is not raised for this peer's own messages.</summary>
     event EventHandler<MeshMessage>? MessageReceived;
 
-    /// <summary>A neighbour sent bytes.</summary>
+    /// <summary>Occurs when a binary message arrives from a neighbour (a directly linked peer).</summary>
     event EventHandler<MeshBinary>? BinaryReceived;
 
-    /// <summary>A neighbour began a stream, to be read or aborted. While nobody listens here, streams are refused.</summary>
+    /// <summary>
+    /// Occurs when a peer starts sending a stream. The handler must read or abort it. Streams are refused while this event has no handler.
+    /// </summary>
     event EventHandler<MeshStream>? StreamReceived;
 
-    /// <summary>A link opened.</summary>
+    /// <summary>Occurs when a link to a peer opens.</summary>
     event EventHandler<PeerLinked>? PeerConnected;
 
-    /// <summary>A link ended.</summary>
+    /// <summary>Occurs when a link to a peer closes.</summary>
     event EventHandler<PeerUnlinked>? PeerDisconnected;
 
-    /// <summary>A member of the network came into view: it joined, or came back, or took the place of one that is gone.</summary>
+    /// <summary>
+    /// Occurs when a member is added to this peer's membership view: it joined, rejoined, or replaced a departed member in the view.
+    /// </summary>
     event EventHandler<MemberJoined>? MemberJoined;
 
-    /// <summary>A member left, or is held for gone.</summary>
+    /// <summary>Occurs when a member leaves the network or is considered failed.</summary>
     event EventHandler<MemberLeft>? MemberLeft;
 
-    /// <summary>Broadcasts of a member did not arrive.</summary>
+    /// <summary>Occurs when this peer detects that it missed broadcasts of a member.</summary>
     event EventHandler<MessagesMissed>? MessagesMissed
     {
         add { }
         remove { }
     }
 
-    /// <summary>Names another home network; only while disconnected.</summary>
+    /// <summary>Changes the home network. The mesh must be disconnected.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.ConnectedAlready"/>, <see cref="MeshErrors.BadNetworkName"/>.</exception>
     void SetNetworkName(string name);
 
-    /// <summary>Allows or forbids the fall to the global network.</summary>
+    /// <summary>Sets whether this peer may fall back to the global network when its home network has too few peers.</summary>
     void SetAllowGlobalFallback(bool allow);
 
-    /// <summary>The state of this mesh, as of its last change.</summary>
+    /// <summary>Gets the latest status snapshot of this mesh.</summary>
     MeshStatus GetStatus();
 
-    /// <summary>The remote peers that this mesh is linked with or is opening a link to.</summary>
+    /// <summary>Gets the remote peers to which a link is open or being opened.</summary>
     IReadOnlyList<MeshPeer> GetPeers();
 
     /// <summary>
-    /// Who is in the active network, as far as this peer knows: native peers, however many hops
-    /// away, this one left out. Legacy peers say nothing of the kind.
+    /// Gets the known members of the active network, at any hop distance. This peer is not listed, and neither are legacy (PeerPigeon 1.1.3) peers,
+    /// which do not announce their membership.
     /// </summary>
     MeshMembers GetMembers();
 
-    /// <summary>
-    /// The networks that the hub lists, by name, with their counts; unlisted ones are left out. Asks the hub in use, else the configured one.
-    /// </summary>
+    /// <summary>Gets the networks that the hub lists, ordered by name, with their peer counts. Unlisted networks are omitted.</summary>
+    /// <remarks>Queries the hub in use, or otherwise the configured hub.</remarks>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.NoSignalingUrl"/>; <see cref="MeshErrors.HubUnreachable"/>, also where the hub keeps no list, as 1.1.3's.
+    /// <see cref="MeshErrors.NoSignalingUrl"/>; <see cref="MeshErrors.HubUnreachable"/>, also if the hub has no list, like a PeerPigeon 1.1.3 hub.
     /// </exception>
     Task<ImmutableArray<NetworkListing>> ListNetworksAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>
-    /// Goes to the configured hub, or to <paramref name="hub"/>. Completes when the command is taken; the hub may be down, the mesh retries for ever.
-    /// </summary>
-    /// <exception cref="ArgumentException">The URL does not begin with ws, wss, http or https, or holds a user and password.</exception>
+    /// <summary>Starts connecting to <paramref name="hub"/>, or to the configured hub if it is null.</summary>
+    /// <remarks>Completes when the request is accepted, not when the connection opens. If the hub is down, the mesh retries indefinitely.</remarks>
+    /// <exception cref="ArgumentException">The URL scheme is not ws, wss, http or https, or the URL contains a user name and password.</exception>
     /// <exception cref="MeshException"><see cref="MeshErrors.NoSignalingUrl"/> when no URL is configured or given.</exception>
     Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Says goodbye, closes every link and the hub connection. Completes when all of it is done.</summary>
+    /// <summary>Leaves the network gracefully. Completes when all links and the hub connection are closed.</summary>
     Task DisconnectAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Sends text to every member of the active network. Completes when a link took it; with
-    /// <see cref="SendOptions.Track"/> when members had that time to confirm.
+    /// Broadcasts text to every member of the active network. Completes when a link has accepted the message or, with
+    /// <see cref="SendOptions.Track"/>, when the confirmations have been collected.
     /// </summary>
-    /// <param name="content">Text with at least one character that is not white space.</param>
-    /// <param name="options">How long and where it may wait; null: <see cref="SendOptions.Default"/>.</param>
-    /// <param name="cancellationToken">Ends the wait, not what was sent already.</param>
+    /// <param name="content">The text. It must not be empty or only white space.</param>
+    /// <param name="options">The send options, or null for <see cref="SendOptions.Default"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait. It does not recall a message that was already sent.</param>
     /// <exception cref="ArgumentOutOfRangeException"><see cref="SendOptions.Track"/> is less than 0.1 s or more than 5 minutes.</exception>
-    /// <exception cref="MeshException"> <see cref="MeshErrors.Busy"/>: too many tracked at once;
-    /// <see cref="MeshErrors.BadContent"/>, <see cref="MeshErrors.TooLarge"/>, <see cref="MeshErrors.OutboxFull"/>,
-    /// <see cref="MeshErrors.OutboxExpired"/>, <see cref="MeshErrors.NotConnected"/>.
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.Busy"/>: too many broadcasts are being tracked; <see cref="MeshErrors.BadContent"/>, <see cref="MeshErrors.TooLarge"/>,
+    /// <see cref="MeshErrors.OutboxFull"/>, <see cref="MeshErrors.OutboxExpired"/>, <see cref="MeshErrors.NotConnected"/>.
     /// </exception>
     Task<SentMessage> SendMessageAsync(string content, SendOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Joins a group of PeerPigeon 1.1.3: what is said to it is read from now on, and <see cref="SendOptions.Group"/> speaks there. Until the process ends.
+    /// Adds the key of a PeerPigeon 1.1.3 encryption group. Messages to the group are decrypted from now on, and <see cref="SendOptions.Group"/> can
+    /// send to it. The key is kept until the process exits.
     /// </summary>
-    /// <exception cref="NotSupportedException">This mesh has no groups.</exception>
+    /// <exception cref="NotSupportedException">This implementation does not support groups.</exception>
     void AddGroupKey(GroupKey key) => throw new NotSupportedException("this mesh has no groups");
 
-    /// <summary>Sends a JSON value to one member of the active network, however many hops away, and waits for its acknowledgement.</summary>
+    /// <summary>Sends a JSON value to one member of the active network, at any hop distance, and waits for its acknowledgement.</summary>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.UnknownPeer"/>: nobody by that id; <see cref="MeshErrors.NotAcknowledged"/>: a native peer did not
-    /// answer in time, or nobody can tell that a legacy peer has the message; and what <see cref="SendMessageAsync"/> throws.
+    /// <see cref="MeshErrors.UnknownPeer"/>: no peer with that id was found; <see cref="MeshErrors.NotAcknowledged"/>: a native peer did not
+    /// acknowledge in time, or delivery to a legacy peer could not be confirmed; and the codes of <see cref="SendMessageAsync"/>.
     /// </exception>
     Task<SentDirectMessage> SendDirectMessageAsync(
         PeerId to, JToken content, SendOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Sends bytes to a neighbour.</summary>
+    /// <summary>Sends a binary message to a neighbour (a directly linked peer).</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.UnknownPeer"/>: no open link; <see cref="MeshErrors.TooLarge"/>;
     /// <see cref="MeshErrors.LinkFull"/>.</exception>
     Task SendBinaryAsync(PeerId to, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Sends a stream of bytes to a member. Completes when the link took all of it, or with <see cref="StreamOptions.Confirm"/> when the
+    /// Sends a stream of bytes to a member. Completes when the link has accepted all data or, with <see cref="StreamOptions.Confirm"/>, when the
     /// receiver has confirmed it.
     /// </summary>
     /// <remarks>
-    /// A link is opened for it if the member is not a neighbour, and the stream resumes if its link breaks. A peer of an older version takes streams
-    /// only as a neighbour, and does not resume them.
+    /// If the member is not a neighbour, a link is opened for the stream. The stream resumes if its link breaks. Peers of older versions accept
+    /// streams only from neighbours, and do not resume them.
     /// </remarks>
-    /// <param name="to">The member.</param>
-    /// <param name="content">Is read from where it stands to its end; stays open.</param>
-    /// <param name="options">What the receiver is told; null: nothing but the length, if <paramref name="content"/> can seek.</param>
-    /// <param name="progress">Hears how much the link has taken.</param>
-    /// <param name="cancellationToken">Aborts the stream; the receiver is told.</param>
+    /// <param name="to">The receiving member.</param>
+    /// <param name="content">The data. It is read from its current position to its end, and is left open.</param>
+    /// <param name="options">The metadata and options of the stream. If null, only the length is sent, provided that <paramref name="content"/> can
+    /// seek.</param>
+    /// <param name="progress">Receives reports of how many bytes the link has accepted.</param>
+    /// <param name="cancellationToken">Aborts the stream and notifies the receiver.</param>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.UnknownPeer"/>: it is neither a neighbour nor a member that takes streams from others;
-    /// <see cref="MeshErrors.PeerUnreachable"/>: no link to it opened; <see cref="MeshErrors.Busy"/>: too many streams at once;
-    /// <see cref="MeshErrors.StreamAborted"/>: the receiver gave it up, or the link ended and no other opened in time.
+    /// <see cref="MeshErrors.UnknownPeer"/>: the peer is neither a neighbour nor a member that accepts streams from non-neighbours;
+    /// <see cref="MeshErrors.PeerUnreachable"/>: no link could be opened; <see cref="MeshErrors.Busy"/>: too many concurrent streams;
+    /// <see cref="MeshErrors.StreamAborted"/>: the receiver aborted the stream, or the link closed and was not replaced in time.
     /// </exception>
     Task<SentStream> SendStreamAsync(
         PeerId to, Stream content, StreamOptions? options = null, IProgress<StreamProgress>? progress = null,
         CancellationToken cancellationToken = default);
 
-    /// <summary>
-    /// The messages that arrive from now on, one after another, for <c>await foreach</c>. Ends with the mesh, or when its host stops.
-    /// </summary>
-    /// <param name="capacity">Messages that may wait for the reader. Beyond them the links are read no faster than the reader reads, so that none is
-    /// lost; relaying slows down with it.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
-    /// <remarks>Each reader gets every message, and so do the handlers of <see cref="MessageReceived"/>. A mesh of another implementation keeps the
-    /// latest messages alone, unless it says more.</remarks>
+    /// <summary>Streams the messages that arrive from now on, for use with <c>await foreach</c>. Ends when the mesh or its host stops.</summary>
+    /// <param name="capacity">The number of messages to buffer for the reader. A full buffer applies backpressure to the links, so no message is
+    /// lost. This also slows down forwarding to other peers.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <remarks>
+    /// Every reader and every <see cref="MessageReceived"/> handler receives each message. Other implementations of this interface drop the oldest
+    /// messages when the buffer is full, unless they override this method.
+    /// </remarks>
     async IAsyncEnumerable<MeshMessage> ReadMessagesAsync(int capacity = 1024, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         var messages = Channel.CreateBounded<MeshMessage>(new BoundedChannelOptions(capacity) { FullMode = BoundedChannelFullMode.DropOldest });

@@ -2,106 +2,106 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The codes under which a mesh reports failures: one fixed list for exceptions, JSON lines and HTTP.</summary>
+/// <summary>The error codes of a mesh. Exceptions, JSON lines and the HTTP API all use this fixed list.</summary>
 public static class MeshErrors
 {
     /// <summary>The target did not acknowledge in time.</summary>
     public const string NotAcknowledged = "not_acknowledged";
 
-    /// <summary>Encryption was asked for, and the target takes none.</summary>
+    /// <summary>Encryption was required, but the target does not support it.</summary>
     public const string NotEncrypted = "not_encrypted";
 
-    /// <summary>A record is encrypted for others, or with a key that this peer does not have.</summary>
+    /// <summary>A record is encrypted for other peers, or with a key that this peer does not have.</summary>
     public const string NotReadable = "not_readable";
 
-    /// <summary>Nobody by that id was ever heard of, or no link leads to it where one is needed.</summary>
+    /// <summary>No peer with that id is known, or the operation needs a link to the peer and there is none.</summary>
     public const string UnknownPeer = "unknown_peer";
 
-    /// <summary>The command needs a disconnected mesh.</summary>
+    /// <summary>The operation requires a disconnected mesh.</summary>
     public const string ConnectedAlready = "connected_already";
 
-    /// <summary>The command needs a mesh that was told to connect.</summary>
+    /// <summary>The operation requires a mesh that has been asked to connect.</summary>
     public const string NotConnected = "not_connected";
 
     /// <summary>No hub URL is configured or given.</summary>
     public const string NoSignalingUrl = "no_signaling_url";
 
-    /// <summary>The text is not a network name.</summary>
+    /// <summary>The network name is invalid.</summary>
     public const string BadNetworkName = "bad_network_name";
 
-    /// <summary>The text is not a peer id.</summary>
+    /// <summary>The peer id is invalid.</summary>
     public const string BadPeerId = "bad_peer_id";
 
-    /// <summary>The content cannot be sent: blank, or not JSON.</summary>
+    /// <summary>The content cannot be sent because it is blank or not valid JSON.</summary>
     public const string BadContent = "bad_content";
 
     /// <summary>The message exceeds the frame limit.</summary>
     public const string TooLarge = "too_large";
 
-    /// <summary>Too many messages wait for a link.</summary>
+    /// <summary>The outbox is full: too many messages are waiting for a link.</summary>
     public const string OutboxFull = "outbox_full";
 
-    /// <summary>No link opened while the message waited.</summary>
+    /// <summary>The message expired in the outbox before a link opened.</summary>
     public const string OutboxExpired = "outbox_expired";
 
-    /// <summary>The mesh went to another network before a link took the message.</summary>
+    /// <summary>The mesh switched to another network before a link accepted the message.</summary>
     public const string NetworkChanged = "network_changed";
 
     /// <summary>The link's send queue is full.</summary>
     public const string LinkFull = "link_full";
 
-    /// <summary>A stream ended before its end.</summary>
+    /// <summary>A stream was aborted before it completed.</summary>
     public const string StreamAborted = "stream_aborted";
 
-    /// <summary>Too much is under way at once, here or with the members that were asked.</summary>
+    /// <summary>Too many operations are in progress, on this peer or on the members that it queried.</summary>
     public const string Busy = "busy";
 
-    /// <summary>The hub does not answer, or not as a hub does.</summary>
+    /// <summary>The hub did not respond, or its response was invalid.</summary>
     public const string HubUnreachable = "hub_unreachable";
 
-    /// <summary>Home only was asked for, and the peer is in the global network.</summary>
+    /// <summary>The operation is restricted to the home network, but the peer has fallen back to the global network.</summary>
     public const string HomeAway = "home_away";
 
-    /// <summary>The text is not a key of the DHT.</summary>
+    /// <summary>The DHT key or document name is invalid.</summary>
     public const string BadKey = "bad_key";
 
     /// <summary>The key belongs to another peer.</summary>
     public const string NotOwner = "not_owner";
 
-    /// <summary>The key is frozen and has another value.</summary>
+    /// <summary>The key is frozen (write-once) and already has a different value.</summary>
     public const string Frozen = "frozen";
 
-    /// <summary>No room for another record.</summary>
+    /// <summary>The store has no room for another record.</summary>
     public const string StoreFull = "store_full";
 
-    /// <summary>Somebody else wrote the key at the same time.</summary>
+    /// <summary>The write conflicts with another write to the same key.</summary>
     public const string Conflict = "conflict";
 
-    /// <summary>The line or body is not a command.</summary>
+    /// <summary>The input line or request body is not a valid command.</summary>
     public const string BadCommand = "bad_command";
 
-    /// <summary>No command by that name.</summary>
+    /// <summary>The command name is unknown.</summary>
     public const string UnknownCommand = "unknown_command";
 
-    /// <summary>An HTTP request names a page of another site as its origin, or another host as this one.</summary>
+    /// <summary>An HTTP request is cross-origin, or its Host header names another host.</summary>
     public const string ForeignOrigin = "foreign_origin";
 
-    /// <summary>An HTTP request from beyond this machine without the token.</summary>
+    /// <summary>An HTTP request from another machine has no valid token.</summary>
     public const string Unauthorized = "unauthorized";
 
-    /// <summary>An HTTP request for something that is not there.</summary>
+    /// <summary>The requested resource does not exist.</summary>
     public const string NotFound = "not_found";
 
     /// <summary>Another process uses this peer's id.</summary>
     public const string IdInUse = "id_in_use";
 
-    /// <summary>Members know this peer's id by a key that it has not.</summary>
+    /// <summary>Other members associate this peer's id with a key that this peer does not have.</summary>
     public const string KeyMissing = "key_missing";
 
     /// <summary>A peer is known, but no link to it could be opened.</summary>
     public const string PeerUnreachable = "peer_unreachable";
 
-    /// <summary>A fault inside the program.</summary>
+    /// <summary>An unexpected internal error occurred.</summary>
     public const string Internal = "internal";
 
     /// <summary>Every code with its meaning, in the order in which help lists them.</summary>
@@ -143,14 +143,14 @@ public static class MeshErrors
     ];
 }
 
-/// <summary>A failure that the caller can act on.</summary>
+/// <summary>The exception thrown when a mesh operation fails. <see cref="Code"/> identifies the cause.</summary>
 public sealed class MeshException : Exception
 {
-    /// <summary>Makes one.</summary>
-    /// <param name="code">One of <see cref="MeshErrors"/>.</param>
-    /// <param name="message">Thing, value, bound, remedy.</param>
+    /// <summary>Creates an exception with an error code and a message.</summary>
+    /// <param name="code">One of the codes in <see cref="MeshErrors"/>.</param>
+    /// <param name="message">Describes what failed, the offending value, the limit and how to fix it.</param>
     public MeshException(string code, string message) : base(message) => Code = code;
 
-    /// <summary>One of <see cref="MeshErrors"/>.</summary>
+    /// <summary>The error code: one of the constants in <see cref="MeshErrors"/>.</summary>
     public string Code { get; }
 }

@@ -5,54 +5,57 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>A message for the application.</summary>
-/// <param name="From">Who wrote it, as the frame says; proven only if <paramref name="Verified"/>.</param>
-/// <param name="Content">A string for a broadcast, any JSON value for a direct message.</param>
-/// <param name="NetworkName">The network of the link on which it came.</param>
-/// <param name="MessageId">The frame's id.</param>
-/// <param name="Timestamp">Clock of the sender, milliseconds since the Unix epoch.</param>
-/// <param name="Hops">Relays on the way; 0 from a neighbour.</param>
-/// <param name="Direct">Whether it was addressed to this peer alone.</param>
-/// <param name="Encrypted">Whether it was encrypted for this peer, or for a group whose key this peer has, and decrypted here.</param>
-/// <param name="Verified">Whether a valid signature by the key behind <paramref name="From"/> covers it.</param>
+/// <summary>A received broadcast or direct message.</summary>
+/// <param name="From">The sender named in the message. It is authenticated only if <paramref name="Verified"/> is true.</param>
+/// <param name="Content">A string for a broadcast, or any JSON value for a direct message.</param>
+/// <param name="NetworkName">The network in which the message arrived.</param>
+/// <param name="MessageId">The id of the message.</param>
+/// <param name="Timestamp">The send time by the sender's clock, in milliseconds since the Unix epoch.</param>
+/// <param name="Hops">The number of peers that forwarded the message; 0 if it came straight from a neighbour.</param>
+/// <param name="Direct">True for a direct message to this peer, false for a broadcast.</param>
+/// <param name="Encrypted">Whether the message was encrypted for this peer or for one of its groups. The content is already decrypted.</param>
+/// <param name="Verified">Whether the message has a valid signature of <paramref name="From"/>.</param>
 public sealed record MeshMessage(
     PeerId From, [property: JsonConverter(typeof(ContentConverter))] JToken Content, NetworkName NetworkName,
     string MessageId, long Timestamp, int Hops, bool Direct, bool Encrypted, bool Verified)
 {
-    /// <summary>The content as a type of your own, read by Newtonsoft.Json.</summary>
-    /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
+    /// <summary>Deserializes the content to <typeparamref name="T"/> with Newtonsoft.Json.</summary>
+    /// <exception cref="Newtonsoft.Json.JsonException">The content cannot be converted to that type.</exception>
     public T? GetContent<T>() => ExactTokenReader.Read<T>(Content);
 
-    /// <summary>Where it comes from, if a bridge brought it from another network; <see cref="From"/> is then the bridge. Else null.</summary>
+    /// <summary>
+    /// The origin of the message if a bridge forwarded it from another network; otherwise null. For a bridged message, <see cref="From"/> is the
+    /// bridge.
+    /// </summary>
     public MeshBridged? Bridged { get; init; }
 }
 
-/// <summary>Where a message comes from that a bridge told on; all of it is the bridge's word.</summary>
-/// <param name="Origin">Who wrote it.</param>
-/// <param name="NetworkName">The network in which it was written.</param>
-/// <param name="MessageId">The id that it has there.</param>
-/// <param name="Verified">Whether the first bridge saw the writer's valid signature.</param>
-/// <param name="Bridges">The bridges that it passed, each by its id in the network to which it told the message; the last is the sender.</param>
+/// <summary>The origin of a bridged message, as claimed by the bridge. The receiver cannot verify these values.</summary>
+/// <param name="Origin">The original sender.</param>
+/// <param name="NetworkName">The network in which the message was originally sent.</param>
+/// <param name="MessageId">The id of the message in that network.</param>
+/// <param name="Verified">Whether the first bridge verified the signature of the original sender.</param>
+/// <param name="Bridges">The bridges that the message crossed, each by its id in the destination network. The last one is the sender.</param>
 public sealed record MeshBridged(PeerId Origin, NetworkName NetworkName, string MessageId, bool Verified, ImmutableArray<PeerId> Bridges);
 
-/// <summary>Bytes from a neighbour.</summary>
+/// <summary>A binary message received from a neighbour.</summary>
 public sealed record MeshBinary(
     PeerId From, NetworkName NetworkName, [property: Newtonsoft.Json.JsonConverter(typeof(BytesConverter))] ReadOnlyMemory<byte> Data);
 
-/// <summary>A link opened.</summary>
+/// <summary>Event data for a link that opened.</summary>
 /// <param name="PeerId">The remote peer.</param>
 /// <param name="NetworkName">The network to which the link belongs.</param>
-/// <param name="Link">Kind of link: <c>direct</c>, <c>memory</c>, <c>webrtc</c>.</param>
+/// <param name="Link">The kind of link: <c>direct</c>, <c>memory</c> or <c>webrtc</c>.</param>
 public sealed record PeerLinked(PeerId PeerId, NetworkName NetworkName, string Link);
 
-/// <summary>A link ended.</summary>
+/// <summary>Event data for a link that closed.</summary>
 /// <param name="PeerId">The remote peer.</param>
 /// <param name="NetworkName">The network to which the link belonged.</param>
-/// <param name="Link">Kind of link.</param>
-/// <param name="Reason">Why, in words.</param>
+/// <param name="Link">The kind of link.</param>
+/// <param name="Reason">A human-readable reason.</param>
 public sealed record PeerUnlinked(PeerId PeerId, NetworkName NetworkName, string Link, string Reason);
 
-/// <summary>What kind of change a <see cref="MeshStatusChanged"/> tells of; the names are those of 1.1.3's <c>statusChanged</c>.</summary>
+/// <summary>The kind of change in a <see cref="MeshStatusChanged"/>. The names match the <c>statusChanged</c> event of PeerPigeon 1.1.3.</summary>
 public enum MeshStatusChange
 {
     /// <summary>The hub connection is being opened.</summary>
@@ -73,16 +76,16 @@ public enum MeshStatusChange
     /// <summary>A setting changed.</summary>
     Setting,
 
-    /// <summary>Peers came or went, or were discovered.</summary>
+    /// <summary>Peers connected, disconnected or were discovered.</summary>
     Peers,
 
-    /// <summary>Something went wrong that the application should know.</summary>
+    /// <summary>An error occurred that the application should know about.</summary>
     Error,
 }
 
-/// <summary>A change of a mesh, with the status after it.</summary>
-/// <param name="Change">What kind of change.</param>
-/// <param name="Message">In words, for people.</param>
-/// <param name="Status">The status after it.</param>
+/// <summary>Event data for a change of the mesh status.</summary>
+/// <param name="Change">The kind of change.</param>
+/// <param name="Message">A human-readable description.</param>
+/// <param name="Status">The status after the change.</param>
 /// <param name="ErrorCode">One of <see cref="MeshErrors"/> when <paramref name="Change"/> is <see cref="MeshStatusChange.Error"/>.</param>
 public sealed record MeshStatusChanged(MeshStatusChange Change, string Message, MeshStatus Status, string? ErrorCode = null);

@@ -3,34 +3,37 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who is in a network, as one peer sees it.</summary>
+/// <summary>One peer's view of the members of a network.</summary>
 /// <param name="NetworkName">The network.</param>
-/// <param name="Members">Other members. All of them while there are few (64 by default); else those
-/// near on the ring, the neighbours, and a random sample.</param>
-/// <param name="Estimate">How many members there are, this peer included: counted while all are known, else estimated, within about 30 %.</param>
+/// <param name="Members">The other members. In a small network (up to 64 by default) the list is complete. In a larger one it holds the closest
+/// members on the id ring, the neighbours and a random sample.</param>
+/// <param name="Estimate">The size of the network, including this peer. It is exact if all members are known, and otherwise within about 30
+/// %.</param>
 public sealed record MeshMembers(NetworkName NetworkName, ImmutableArray<MeshMember> Members, int Estimate);
 
-/// <summary>Somebody who is in a network.</summary>
-/// <param name="PeerId">Who.</param>
+/// <summary>A member of a network.</summary>
+/// <param name="PeerId">The id of the member.</param>
 /// <param name="NetworkName">The network.</param>
-/// <param name="Capabilities">What it says that it understands.</param>
-/// <param name="Agent">What it calls its software; null if it did not say.</param>
-/// <param name="IsSuspected">Whether another member says that it may be gone; it has a while to say that it is not.</param>
-/// <param name="Verified">Whether the key behind its id signed what it says; false where the id was given.</param>
+/// <param name="Capabilities">The protocol capabilities that the member announced.</param>
+/// <param name="Agent">The software name that the member announced, or null.</param>
+/// <param name="IsSuspected">Whether another member suspects that it has failed. It has a limited time to refute the suspicion.</param>
+/// <param name="Verified">Whether its announcement is signed with the key that its id derives from. False for a member with an explicit id.</param>
 public sealed record MeshMember(
     PeerId PeerId, NetworkName NetworkName, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool Verified);
 
-/// <summary>A member came into view.</summary>
+/// <summary>Event data for a member that was added to this peer's membership view.</summary>
 public sealed record MemberJoined(MeshMember Member);
 
-/// <summary>A member left, or is held for gone.</summary>
-/// <param name="PeerId">Who.</param>
+/// <summary>Event data for a member that left the network or is considered failed.</summary>
+/// <param name="PeerId">The id of the member.</param>
 /// <param name="NetworkName">The network.</param>
 public sealed record MemberLeft(PeerId PeerId, NetworkName NetworkName);
 
-/// <summary>Broadcasts of one member that this peer did not get, because it or a link on the way was too slow or cut off.</summary>
-/// <remarks>Reported about ten seconds after the gap showed. Some of them may still arrive later. No signature covers the count.</remarks>
-/// <param name="Origin">Who sent them.</param>
-/// <param name="NetworkName">In which network.</param>
-/// <param name="Count">How many. If the origin is not of this version, some of them may have come another way.</param>
+/// <summary>
+/// Event data for broadcasts of one member that this peer missed, because this peer or a link on the path was too slow or disconnected.
+/// </summary>
+/// <remarks>Reported about ten seconds after the gap is detected. Some of the broadcasts may still arrive later. The count is not signed.</remarks>
+/// <param name="Origin">The sender of the broadcasts.</param>
+/// <param name="NetworkName">The network in which they were sent.</param>
+/// <param name="Count">The number of missed broadcasts. If the sender runs another version, some of them may have arrived by another path.</param>
 public sealed record MessagesMissed(PeerId Origin, NetworkName NetworkName, long Count);

@@ -3,16 +3,17 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Lets peers join the network of a mesh through that mesh itself, where no hub is. <c>MapPeerPigeonNewcomers</c> does it for a service.
+/// Lets new peers bootstrap through a member of the network instead of a standalone hub. In ASP.NET Core, use <c>MapPeerPigeonNewcomers</c>.
 /// </summary>
 public static class MeshNewcomers
 {
-    /// <summary>Makes a mesh a client of a hub for newcomers, beside the hub that it is connected to.</summary>
-    /// <param name="mesh">The mesh; it stays there until it leaves its home network, or the connection ends.</param>
-    /// <param name="hub">An open connection, which is the mesh's from now on. The hub declares <see cref="Protocol.Capabilities.Newcomers"/>.</param>
-    /// <param name="cancellationToken">Ends the waiting.</param>
-    /// <exception cref="MeshException"><see cref="MeshErrors.NotConnected"/>: the mesh is in no network. The connection is closed then.</exception>
-    /// <exception cref="ArgumentException">The mesh is no <see cref="PeerPigeonMesh"/>.</exception>
+    /// <summary>Attaches a mesh to a bootstrap hub for new peers, in addition to its regular hub.</summary>
+    /// <param name="mesh">The mesh. It stays attached until it leaves its home network or the connection closes.</param>
+    /// <param name="hub">An open connection, which the mesh takes ownership of. The hub declares
+    /// <see cref="Protocol.Capabilities.Newcomers"/>.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.NotConnected"/>: the mesh is not in a network. The connection is closed.</exception>
+    /// <exception cref="ArgumentException">The mesh is not a <see cref="PeerPigeonMesh"/>.</exception>
     public static async Task MeetAsync(IPeerPigeonMesh mesh, ISignalingConnection hub, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(hub);

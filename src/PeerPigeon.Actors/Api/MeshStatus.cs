@@ -4,16 +4,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The state of a mesh. The first members are those of 1.1.3's <c>getStatus()</c>, under the same names.</summary>
+/// <summary>A snapshot of the state of a mesh. Properties that also exist in <c>getStatus()</c> of PeerPigeon 1.1.3 have the same names.</summary>
 public sealed record MeshStatus
 {
     /// <summary>The id of this peer.</summary>
     public required PeerId PeerId { get; init; }
 
-    /// <summary>Whether the hub accepted this peer and the connection stands.</summary>
+    /// <summary>Whether the hub connection is open and the hub has accepted this peer.</summary>
     public bool Connected { get; init; }
 
-    /// <summary>The hub in use or wanted.</summary>
+    /// <summary>The hub that the mesh is connected to or will connect to.</summary>
     public Uri? SignalingUrl { get; init; }
 
     /// <summary>The active network.</summary>
@@ -22,55 +22,55 @@ public sealed record MeshStatus
     /// <summary>The home network.</summary>
     public NetworkName OriginalNetworkName { get; init; }
 
-    /// <summary>Whether the active network is the global one in place of home.</summary>
+    /// <summary>Whether the peer has fallen back from its home network to the global network.</summary>
     public bool IsInFallbackMode { get; init; }
 
-    /// <summary>Whether the peer may fall back.</summary>
+    /// <summary>Whether the peer may fall back to the global network.</summary>
     public bool AllowGlobalFallback { get; init; }
 
-    /// <summary>Open links.</summary>
+    /// <summary>The number of open links.</summary>
     public int ConnectedCount { get; init; }
 
-    /// <summary>Open links and links being opened.</summary>
+    /// <summary>The number of links that are open or being opened.</summary>
     public int TotalPeerCount { get; init; }
 
-    /// <summary>Links below which the mesh looks for more.</summary>
+    /// <summary>The number of links below which the mesh looks for more peers.</summary>
     public int MinPeers { get; init; }
 
-    /// <summary>Links that the mesh keeps at most, but for its reserve.</summary>
+    /// <summary>The maximum number of links, not counting reserve links.</summary>
     public int MaxPeers { get; init; }
 
-    /// <summary>Peers of the active network that the mesh has heard of.</summary>
+    /// <summary>The number of peers discovered in the active network.</summary>
     public int DiscoveredCount { get; init; }
 
-    /// <summary>Whether the mesh connects at start.</summary>
+    /// <summary>Whether the mesh connects when the host starts.</summary>
     public bool AutoConnect { get; init; }
 
     /// <summary>Whether the mesh links with peers that it discovers.</summary>
     public bool AutoDiscovery { get; init; }
 
-    /// <summary>Whether a full mesh gives up a far link for a near peer.</summary>
+    /// <summary>Whether a mesh at its link limit evicts a distant neighbour in favour of a closer peer.</summary>
     public bool EvictionStrategy { get; init; }
 
-    /// <summary>Whether near means near by XOR of ids.</summary>
+    /// <summary>Whether the mesh chooses its neighbours by the XOR distance between ids.</summary>
     public bool XorRouting { get; init; }
 
-    /// <summary>What the mesh knows of its hub.</summary>
+    /// <summary>The state of the hub connection.</summary>
     public HubStatus Hub { get; init; } = new(Connected: false, Url: null, HomeCount: null);
 
-    /// <summary>Where the peer stands between home and the global network.</summary>
+    /// <summary>The state of the fallback from the home network to the global network.</summary>
     public FallbackStatus Fallback { get; init; } = new(FallbackPhase.Home, HomePeers: null, Since: null, NextCheck: null);
 
     /// <summary>
-    /// Known peers to which the last attempt to link failed, at most 32 per network. An entry ends when a link opens or the peer leaves, or
+    /// Known peers for which the last link attempt failed, at most 32 per network. An entry is removed when a link opens, when the peer leaves, or
     /// five minutes after the last attempt.
     /// </summary>
     public ImmutableArray<UnreachablePeer> UnreachablePeers { get; init; } = [];
 
-    /// <summary>Whether members with keys get direct messages that only they can read. Without a key of its own a peer cannot encrypt any.</summary>
+    /// <summary>Whether direct messages to members that have keys are encrypted end to end. False if this peer has no key of its own.</summary>
     public bool EncryptsDirectMessages { get; init; }
 
-    /// <summary>Who can join the home network and read what is said there, in words.</summary>
+    /// <summary>A human-readable description of who can join the home network and read its messages.</summary>
     public string Privacy => OriginalNetworkName.IsPrivate
         ? "private: only who has the network's key can join and read"
         : EncryptsDirectMessages
@@ -78,53 +78,54 @@ public sealed record MeshStatus
             : "open: whoever knows the network's name can join and read, also direct messages, because this peer has a given id and no key";
 
     /// <summary>
-    /// The implementation of DTLS that encrypts WebRTC links: <c>openssl</c> or <c>managed</c>. Null before the start, without WebRTC links,
-    /// and with another stack than the built-in one.
+    /// The DTLS implementation that encrypts WebRTC links: <c>openssl</c> or <c>managed</c>. Null before the mesh starts, if WebRTC is disabled, or
+    /// with a custom WebRTC stack.
     /// </summary>
     public string? Dtls { get; init; }
 
-    /// <summary>Whether a connect was asked for and no disconnect since; back-off counts as connected.</summary>
+    /// <summary>Whether the mesh was asked to connect and has not been asked to disconnect since. It stays true during reconnect back-off.</summary>
     public bool IsActive { get; init; }
 }
 
-/// <summary>What the mesh knows of its hub.</summary>
-/// <param name="Connected">Whether the connection stands.</param>
-/// <param name="Url">The hub in use or wanted.</param>
-/// <param name="HomeCount">Peers of the home network as the hub counts them, this one included; null where the hub does not count.</param>
+/// <summary>The state of the hub connection of a mesh.</summary>
+/// <param name="Connected">Whether the connection is open.</param>
+/// <param name="Url">The hub that the mesh is connected to or will connect to.</param>
+/// <param name="HomeCount">The hub's count of peers in the home network, including this peer. Null if the hub does not report counts.</param>
 public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 {
-    /// <summary>Whether the address tried last is this peer's own: it is the first peer of a network without a hub.</summary>
+    /// <summary>Whether the last address tried is this peer's own, which makes it the first peer of a network without a hub.</summary>
     public bool IsOwnAddress { get; init; }
 }
 
 /// <summary>A peer that is known in a network, but to which no link could be opened.</summary>
 /// <param name="PeerId">Its id.</param>
 /// <param name="NetworkName">The network.</param>
-/// <param name="Cause">The likely cause, in words.</param>
-/// <param name="Remedy">What to do about it, in words.</param>
+/// <param name="Cause">A human-readable description of the likely cause.</param>
+/// <param name="Remedy">A human-readable suggestion for fixing it.</param>
 public sealed record UnreachablePeer(PeerId PeerId, NetworkName NetworkName, string Cause, string Remedy);
 
-/// <summary>Where a peer stands between its home network and the global one.</summary>
-/// <param name="State">The phase.</param>
-/// <param name="HomePeers">Other peers that home has, unreachable ones left out; null: not known now.</param>
-/// <param name="Since">When the phase began, milliseconds since the Unix epoch; null before the mesh connected.</param>
-/// <param name="NextCheck">When the phase may change without news, milliseconds since the Unix epoch; null: only news can change it.</param>
+/// <summary>The state of a peer's fallback from its home network to the global network.</summary>
+/// <param name="State">The current phase.</param>
+/// <param name="HomePeers">The number of other peers in the home network, excluding unreachable ones. Null if currently unknown.</param>
+/// <param name="Since">The start of the phase, in milliseconds since the Unix epoch. Null before the mesh has connected.</param>
+/// <param name="NextCheck">The next deadline at which the phase may change, in milliseconds since the Unix epoch. Null if only an event can change
+/// it.</param>
 public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? Since, long? NextCheck)
 {
-    /// <summary>Peers of the home network that are left out of <see cref="HomePeers"/> because no link to them opened.</summary>
+    /// <summary>The number of home network peers that are excluded from <see cref="HomePeers"/> because no link to them could be opened.</summary>
     public int UnreachableHomePeers { get; init; }
 }
 
-/// <summary>A remote peer as seen from a mesh.</summary>
+/// <summary>A remote peer and the state of the link to it.</summary>
 /// <param name="PeerId">Its id.</param>
 /// <param name="NetworkName">The network of the link.</param>
 /// <param name="Status"><c>connecting</c> or <c>connected</c>.</param>
 /// <param name="Direction"><c>outgoing</c> if this mesh made the offer, else <c>incoming</c>.</param>
-/// <param name="Link">Kind of link.</param>
+/// <param name="Link">The kind of link: <c>direct</c>, <c>memory</c> or <c>webrtc</c>.</param>
 /// <param name="ConnectedAt">When the link opened, milliseconds since the Unix epoch; null while connecting.</param>
-/// <param name="Agent">What the peer calls its software; null if it did not say.</param>
-/// <param name="BytesIn">Bytes of frames received.</param>
-/// <param name="BytesOut">Bytes of frames sent.</param>
+/// <param name="Agent">The software name that the peer announced, or null.</param>
+/// <param name="BytesIn">The total size of the frames received, in bytes.</param>
+/// <param name="BytesOut">The total size of the frames sent, in bytes.</param>
 public sealed record MeshPeer(
     PeerId PeerId, NetworkName NetworkName, string Status, string Direction, string Link, long? ConnectedAt, string? Agent, long BytesIn,
     long BytesOut)
@@ -135,8 +136,8 @@ public sealed record MeshPeer(
     public string Path { get; init; } = DirectPath;
 
     /// <summary>
-    /// Whether the peer proved its id with its key when the link opened. If not, binary messages and streams on this link may be another's:
-    /// legacy peers and peers with a given id have no key.
+    /// Whether the peer authenticated its id with its key when the link opened. If false, binary messages and streams on this link may come from an
+    /// impostor. Legacy peers and peers with an explicit id have no key.
     /// </summary>
     public bool IsProven { get; init; }
 

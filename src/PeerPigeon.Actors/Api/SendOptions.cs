@@ -3,77 +3,77 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>How a publication may wait.</summary>
+/// <summary>Options for sending a broadcast or a direct message.</summary>
 /// <param name="Carry">
-/// Whether it may follow the peer into another network while no link has taken it. Off by default: what was said in one
-/// network is not told in another.
+/// Whether a message that is still waiting for a link moves with the peer when it switches networks. The default is false, so that a message meant
+/// for one network is never sent in another.
 /// </param>
 public sealed record SendOptions(bool Carry = false)
 {
-    /// <summary>How long to collect signed confirmations of a broadcast; null (the default): none are asked for.</summary>
-    /// <value>0.1 s to 5 minutes. The call completes when the time is over, or as many confirmed
-    /// as are counted at most (<c>gossip.confirmations</c>).</value>
+    /// <summary>How long to collect signed delivery confirmations for a broadcast. If null (the default), none are requested.</summary>
+    /// <value>From 0.1 s to 5 minutes. The call completes when this time elapses or the <c>gossip.confirmations</c> limit is reached.</value>
     public TimeSpan? Track { get; init; }
 
     /// <summary>
-    /// Whether a direct message is sent only if its addressee alone can read it. Else a legacy peer, or one that has no key, gets it in clear.
+    /// Whether a direct message must be encrypted end to end. If false, legacy peers and peers without a key receive it unencrypted.
     /// </summary>
     /// <value>
-    /// Default false. Where it is not possible, the call fails with <see cref="MeshErrors.NotEncrypted"/>. For a broadcast it is possible only with a
-    /// <see cref="Group"/>.
+    /// The default is false. If encryption is not possible, the call fails with <see cref="MeshErrors.NotEncrypted"/>. A broadcast can be encrypted
+    /// only for a <see cref="Group"/>.
     /// </value>
     public bool RequireEncryption { get; init; }
 
     /// <summary>
-    /// Whether a peer of a private network that is away in the network "global" says it there, to strangers and in clear. Default false: the call
-    /// fails with <see cref="MeshErrors.HomeAway"/>. Open networks need no leave.
+    /// Whether a peer of a private network may send the message in the global network while it has fallen back there. Non-members receive it
+    /// unencrypted. The default is false: the call fails with <see cref="MeshErrors.HomeAway"/>. Open networks do not need this option.
     /// </summary>
     public bool InGlobal { get; init; }
 
     /// <summary>
-    /// Whether <see cref="RequireEncryption"/> is content with the encryption of PeerPigeon 1.1.3 where the addressee is such a peer and a neighbour.
-    /// It hides the content from relays that only look, and not from one that puts a key of its own in place. Default false.
+    /// Whether the encryption of PeerPigeon 1.1.3 satisfies <see cref="RequireEncryption"/> when the recipient is a legacy neighbour. It protects
+    /// against passive eavesdropping, but not against an intermediary that substitutes its own key. The default is false.
     /// </summary>
     public bool AllowLegacyEncryption { get; init; }
 
     /// <summary>
-    /// The group of PeerPigeon 1.1.3 that alone can read a broadcast, with a key from <see cref="IPeerPigeonMesh.AddGroupKey"/>; null: everybody.
+    /// The PeerPigeon 1.1.3 group to encrypt a broadcast for, with a key added by <see cref="IPeerPigeonMesh.AddGroupKey"/>. If null, every member
+    /// can read the broadcast.
     /// </summary>
     public string? Group { get; init; }
 
-    /// <summary>Whether the answer comes although a link does not keep up.</summary>
+    /// <summary>Whether the call completes without waiting for a slow link.</summary>
     internal bool IsUrgent { get; init; }
 
-    /// <summary>Stays in the network in which it was accepted.</summary>
+    /// <summary>The default options. The message is sent only in the network that was active when it was accepted.</summary>
     public static SendOptions Default { get; } = new();
 }
 
-/// <summary>A broadcast that a link took.</summary>
-/// <param name="MessageId">Its frame id: 32 lower-case hexadecimal characters.</param>
-/// <param name="NetworkName">The network to which it was bound.</param>
+/// <summary>The result of a broadcast that a link has accepted.</summary>
+/// <param name="MessageId">The id of the message: 32 lower-case hexadecimal characters.</param>
+/// <param name="NetworkName">The network in which the message was sent.</param>
 public sealed record SentMessage(string MessageId, NetworkName NetworkName)
 {
-    /// <summary>Who confirmed, if <see cref="SendOptions.Track"/> asked for it; else null.</summary>
+    /// <summary>The delivery confirmations if <see cref="SendOptions.Track"/> was set; otherwise null.</summary>
     public SentConfirmations? Confirmations { get; init; }
 }
 
 /// <summary>
-/// Members that confirmed a tracked broadcast. Others may have it too: 1.1.3 peers cannot confirm, confirmations can be lost, and they are bounded.
+/// The delivery confirmations of a tracked broadcast. More members may have received it: PeerPigeon 1.1.3 peers cannot confirm, confirmations can be
+/// lost, and their number is limited.
 /// </summary>
-/// <param name="After">How long after the broadcast each confirmation came, the first one
-/// first. One for each member; each is signed by that member.</param>
-/// <param name="IsCapped">Whether as many confirmed as are counted at most, so that there may be more.</param>
+/// <param name="After">The time from the broadcast to each confirmation, in ascending order. There is one signed confirmation per member.</param>
+/// <param name="IsCapped">Whether the limit on confirmations was reached, so that more members may have confirmed.</param>
 public sealed record SentConfirmations(ImmutableArray<TimeSpan> After, bool IsCapped)
 {
-    /// <summary>How many members confirmed.</summary>
+    /// <summary>The number of members that confirmed.</summary>
     public int Members => After.Length;
 
-    /// <summary>How many had confirmed so long after the broadcast.</summary>
+    /// <summary>Gets the number of members that confirmed within <paramref name="time"/> of the broadcast.</summary>
     public int By(TimeSpan time) => After.Count(after => after <= time);
 }
 
-/// <summary>A direct message that a link took.</summary>
-/// <param name="MessageId">Its frame id.</param>
-/// <param name="NetworkName">The network to which it was bound.</param>
-/// <param name="Acknowledged">Whether the target confirmed it; always false for a 1.1.3 peer, which cannot.</param>
+/// <summary>The result of a direct message that a link has accepted.</summary>
+/// <param name="MessageId">The id of the message.</param>
+/// <param name="NetworkName">The network in which the message was sent.</param>
+/// <param name="Acknowledged">Whether the recipient acknowledged it. Always false for a PeerPigeon 1.1.3 peer, which cannot acknowledge.</param>
 public sealed record SentDirectMessage(string MessageId, NetworkName NetworkName, bool Acknowledged);

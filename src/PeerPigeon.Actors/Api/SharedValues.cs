@@ -3,75 +3,82 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Something that every member changes, also at the same time and without each other: all changes are there afterwards, once.</summary>
-/// <typeparam name="T">What it is, as a whole.</typeparam>
+/// <summary>
+/// A conflict-free replicated data type (CRDT). All members can change it, even concurrently or while disconnected, and each change is merged exactly
+/// once.
+/// </summary>
+/// <typeparam name="T">The type of a snapshot of the whole value.</typeparam>
 public interface ISharedValue<T>
 {
-    /// <summary>Its name.</summary>
+    /// <summary>The name of the map, set or counter.</summary>
     string Name { get; }
 
-    /// <summary>What it is now; empty if nobody has written it.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the name is none;
-    /// <see cref="MeshErrors.NotReadable"/>: an item is encrypted with a network key that this peer lacks.</exception>
+    /// <summary>Gets the current value. It is empty if it was never written.</summary>
+    /// <exception cref="MeshException">
+    /// <see cref="MeshErrors.BadKey"/>: the name is invalid; <see cref="MeshErrors.NotReadable"/>: an entry is encrypted with a network key that this
+    /// peer does not have.
+    /// </exception>
     Task<T> GetAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Removes everything that is here. What others add at the same time stays.</summary>
-    /// <exception cref="MeshException">As <see cref="IMeshStorage.StoreAsync"/>, as far as it applies.</exception>
+    /// <summary>Removes all entries known to this peer. Concurrent additions by other members are kept.</summary>
+    /// <exception cref="MeshException">See <see cref="IMeshStorage.StoreAsync"/> for the error codes.</exception>
     Task ClearAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>What it is after each change from now on; of several quick ones after the last.</summary>
+    /// <summary>Streams the value after each future change. Rapid changes are coalesced into the last one.</summary>
     IAsyncEnumerable<T> SubscribeAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>What it is now, and then as <see cref="SubscribeAsync"/>.</summary>
+    /// <summary>Streams the current value, and then future values like <see cref="SubscribeAsync"/>.</summary>
     IAsyncEnumerable<T> WatchAsync(CancellationToken cancellationToken = default) =>
         Watches.Value(this, SubscribeAsync(cancellationToken), cancellationToken);
 }
 
-/// <summary>A map whose fields merge: the last write of each field wins, and what is removed stays removed.</summary>
+/// <summary>A replicated map that merges per field. The last write to a field wins, and a removal wins over concurrent writes.</summary>
 public interface ISharedMap : ISharedValue<ImmutableSortedDictionary<string, JToken>>
 {
     /// <summary>Writes a field.</summary>
-    /// <param name="field">At most 512 characters.</param>
-    /// <param name="value">Its value.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="MeshException">As <see cref="IMeshStorage.StoreAsync"/>, as far as it applies.</exception>
+    /// <param name="field">The name of the field, at most 512 characters.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="MeshException">See <see cref="IMeshStorage.StoreAsync"/> for the error codes.</exception>
     Task SetAsync(string field, JToken value, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes a field. A write elsewhere that had not heard of it does not bring it back.</summary>
-    /// <returns>Whether it was there.</returns>
-    /// <exception cref="MeshException">As <see cref="SetAsync"/>.</exception>
+    /// <summary>Removes a field. A concurrent write on another peer does not restore it.</summary>
+    /// <returns>True if the field existed.</returns>
+    /// <exception cref="MeshException">See <see cref="SetAsync"/> for the error codes.</exception>
     Task<bool> RemoveAsync(string field, CancellationToken cancellationToken = default);
 
-    /// <summary>Other values of a field that were written without knowing of the one that is read. Its next write replaces them all.</summary>
-    /// <exception cref="MeshException">As <see cref="ISharedValue{T}.GetAsync"/>.</exception>
+    /// <summary>
+    /// Gets the values of a field that were written concurrently with its current value. The next write to the field replaces them all.
+    /// </summary>
+    /// <exception cref="MeshException">See <see cref="ISharedValue{T}.GetAsync"/> for the error codes.</exception>
     Task<ImmutableArray<JToken>> GetConflictsAsync(string field, CancellationToken cancellationToken = default) =>
         Task.FromResult(ImmutableArray<JToken>.Empty);
 }
 
-/// <summary>A set of JSON values. A removal removes the additions that it has seen, so a concurrent addition stays.</summary>
+/// <summary>A replicated set of JSON values (an observed-remove set). An addition wins over a concurrent removal.</summary>
 public interface ISharedSet : ISharedValue<ImmutableArray<JToken>>
 {
     /// <summary>Adds an element.</summary>
-    /// <returns>Whether it was not there.</returns>
-    /// <exception cref="MeshException">As <see cref="IMeshStorage.StoreAsync"/>, as far as it applies.</exception>
+    /// <returns>True if the element was not already in the set.</returns>
+    /// <exception cref="MeshException">See <see cref="IMeshStorage.StoreAsync"/> for the error codes.</exception>
     Task<bool> AddAsync(JToken element, CancellationToken cancellationToken = default);
 
     /// <summary>Removes an element.</summary>
-    /// <returns>Whether it was there.</returns>
-    /// <exception cref="MeshException">As <see cref="AddAsync"/>.</exception>
+    /// <returns>True if the element was in the set.</returns>
+    /// <exception cref="MeshException">See <see cref="AddAsync"/> for the error codes.</exception>
     Task<bool> RemoveAsync(JToken element, CancellationToken cancellationToken = default);
 }
 
-/// <summary>A number that everybody adds to.</summary>
+/// <summary>A replicated counter that all members can increment and decrement concurrently.</summary>
 public interface ISharedCounter : ISharedValue<long>
 {
-    /// <summary>Adds to it.</summary>
-    /// <param name="amount">May be negative.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The number as it is now here.</returns>
+    /// <summary>Adds an amount to the counter.</summary>
+    /// <param name="amount">The amount to add. It may be negative.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The new value of the counter on this peer.</returns>
     /// <exception cref="MeshException">
-    /// As <see cref="IMeshStorage.StoreAsync"/>, as far as it applies; <see cref="MeshErrors.NotOwner"/>: this peer's id was given to it, so nobody
-    /// could tell its part of the sum from another's.
+    /// The codes of <see cref="IMeshStorage.StoreAsync"/>; <see cref="MeshErrors.NotOwner"/>: this peer has an explicit id, so its share of the sum
+    /// cannot be authenticated.
     /// </exception>
     Task<long> AddAsync(long amount = 1, CancellationToken cancellationToken = default);
 }

@@ -5,38 +5,43 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who reads and writes a document.</summary>
+/// <summary>The access mode of a document, which determines who can read and write it.</summary>
 public enum DocumentSpace
 {
-    /// <summary>Its owner writes it, and reads it with whom it grants that.</summary>
+    /// <summary>Only the owner can write it. The owner and the peers that it has granted access can read it.</summary>
     Private,
 
-    /// <summary>Everybody in the network reads it, its owner writes it.</summary>
+    /// <summary>Only the owner can write it. Every member can read it.</summary>
     Public,
 
-    /// <summary>Everybody in the network reads and writes it.</summary>
+    /// <summary>Every member can read and write it.</summary>
     Shared,
 
-    /// <summary>Everybody in the network reads it, and nobody changes it. Its owner can delete it.</summary>
+    /// <summary>Every member can read it, and it cannot be changed. The owner can delete it.</summary>
     Frozen,
 }
 
-/// <summary>How a document is written.</summary>
+/// <summary>Options for writing a document.</summary>
 public sealed record StoreOptions
 {
-    /// <summary>As it was, or private.</summary>
+    /// <summary>The default options: an existing document keeps its space, and a new document is private.</summary>
     public static StoreOptions Default { get; } = new();
 
-    /// <summary>Who reads and writes it; null: as the document that is there, and private if there is none.</summary>
+    /// <summary>The access mode. If null, an existing document keeps its space, and a new document is private.</summary>
     public DocumentSpace? Space { get; init; }
 
     /// <summary>
-    /// Write only if this version is there (<see cref="Document.Version"/>); empty: only if there is none. Null: whatever is there.
+    /// Makes the write conditional on the current <see cref="Document.Version"/>. An empty string requires that the document does not exist. If null,
+    /// the write is unconditional.
     /// </summary>
-    /// <remarks>It is checked against what this peer has. See <see cref="Document.IsProvisional"/> for a peer that has not caught up.</remarks>
+    /// <remarks>
+    /// The condition is checked against the local replica. See <see cref="Document.IsProvisional"/> for a peer that has not caught up.
+    /// </remarks>
     public string? IfVersion { get; init; }
 
-    /// <summary>After so long the document is deleted, unless it is written again; null: never. Each write sets it again.</summary>
+    /// <summary>
+    /// The time after which the document is deleted unless it is written again. If null, it never expires. Each write sets it again.
+    /// </summary>
     /// <value>More than zero, and at most 100 years.</value>
     public TimeSpan? TimeToLive
     {
@@ -47,111 +52,114 @@ public sealed record StoreOptions
     }
 }
 
-/// <summary>Which document is meant.</summary>
+/// <summary>Options that identify a document to read or delete.</summary>
 public sealed record DocumentOptions
 {
-    /// <summary>One of this peer, or a shared one.</summary>
+    /// <summary>The default options: a document of this peer, or otherwise a shared one.</summary>
     public static DocumentOptions Default { get; } = new();
 
-    /// <summary>Whose document it is; null: this peer's, or a shared one.</summary>
+    /// <summary>The owner of the document. Null for a document of this peer or a shared one.</summary>
     public PeerId? Owner { get; init; }
 
-    /// <summary>In which space it is; null: in whichever there is one. A shared document may have the name of one of this peer's own.</summary>
+    /// <summary>The space to look in, or null for any space. Use it when a shared document has the same name as a document of this peer.</summary>
     public DocumentSpace? Space { get; init; }
 
-    /// <summary>For a deletion: only if this version is there. Null: whatever is there.</summary>
+    /// <summary>Makes a deletion conditional on the current version. If null, the deletion is unconditional.</summary>
     public string? IfVersion { get; init; }
 }
 
-/// <summary>A document.</summary>
-/// <param name="Name">The name in full: with its owner, if it has one. Reads it from everywhere.</param>
+/// <summary>A stored JSON document and its metadata.</summary>
+/// <param name="Name">The full name, including the owner if there is one. It identifies the document on every peer.</param>
 /// <param name="Value">The value.</param>
-/// <param name="Space">Who reads and writes it.</param>
-/// <param name="Writer">Who wrote this version; proven only if <paramref name="Verified"/>.</param>
-/// <param name="Timestamp">When, by the writer's clock: milliseconds since 1970.</param>
-/// <param name="Version">Names this version; the same at every member.</param>
-/// <param name="NetworkName">The network in which it is.</param>
-/// <param name="Verified">Whether a valid signature by the key behind <paramref name="Writer"/> covers it.</param>
+/// <param name="Space">The access mode.</param>
+/// <param name="Writer">The peer that wrote this version. It is authenticated only if <paramref name="Verified"/> is true.</param>
+/// <param name="Timestamp">The time of the write by the writer's clock, in milliseconds since the Unix epoch.</param>
+/// <param name="Version">The identifier of this version. It is the same on every member.</param>
+/// <param name="NetworkName">The network that the document belongs to.</param>
+/// <param name="Verified">Whether the document has a valid signature of <paramref name="Writer"/>.</param>
 public sealed record Document(
     string Name, [property: JsonConverter(typeof(ContentConverter))] JToken Value, DocumentSpace Space, PeerId Writer, long Timestamp,
     string Version, NetworkName NetworkName, bool Verified)
 {
-    /// <summary>Of a document that a tab of PeerPigeon 1.1.3 stored: what the tab says about it, unproven. Else null.</summary>
+    /// <summary>The unverified metadata of a document that a PeerPigeon 1.1.3 peer stored; otherwise null.</summary>
     [JsonConverter(typeof(ContentConverter))]
     public JToken? Metadata { get; init; }
 
-    /// <summary>Who wrote the versions before this one, the last one first, at most 8; as their writers say.</summary>
+    /// <summary>The writers of up to 8 previous versions, newest first, as reported by the writers.</summary>
     public ImmutableArray<PastVersion> History { get; init; } = [];
 
-    /// <summary>Of a private document: who can read it.</summary>
+    /// <summary>The peers that can read the document, if it is private.</summary>
     public ImmutableArray<PeerId> Readers { get; init; } = [];
 
-    /// <summary>Other values that were written without knowing of this one, and lose to it. The next write replaces them all.</summary>
+    /// <summary>The versions that were written concurrently with this one and lost to it. The next write replaces them all.</summary>
     public ImmutableArray<Document> Conflicts { get; init; } = [];
 
-    /// <summary>When its time to live ends, in milliseconds since 1970; null: never.</summary>
+    /// <summary>The expiry time in milliseconds since the Unix epoch, or null if the document never expires.</summary>
     public long? Expires { get; init; }
 
     /// <summary>
-    /// Whether it was created on condition that there is none, before its writer had compared with a member. It loses to any that exists elsewhere.
+    /// Whether the document was created with a must-not-exist condition before its writer had synchronized with any member. A provisional document
+    /// loses to an existing document of the same name on another member.
     /// </summary>
     public bool IsProvisional { get; init; }
 
-    /// <summary>The value as a type of your own, read by Newtonsoft.Json.</summary>
-    /// <exception cref="Newtonsoft.Json.JsonException">It is something else.</exception>
+    /// <summary>Deserializes the value to <typeparamref name="T"/> with Newtonsoft.Json.</summary>
+    /// <exception cref="Newtonsoft.Json.JsonException">The value cannot be converted to that type.</exception>
     public T? GetValue<T>() => ExactTokenReader.Read<T>(Value);
 }
 
-/// <summary>What became of an update.</summary>
-/// <param name="Document">The document as it is now; null: there is none.</param>
-/// <param name="IsConflict">Whether somebody else wrote it meanwhile, and the change was not written.</param>
+/// <summary>The result of updating a document.</summary>
+/// <param name="Document">The current document, or null if it does not exist.</param>
+/// <param name="IsConflict">Whether another write came first, so that the change was not written.</param>
 public sealed record DocumentUpdate(Document? Document, bool IsConflict);
 
-/// <summary>Which documents are listed.</summary>
+/// <summary>The filter and paging options for listing documents.</summary>
 public sealed record DocumentQuery
 {
-    /// <summary>What the names begin with, owners left out.</summary>
+    /// <summary>The prefix that names must start with. The owner part of a full name is ignored.</summary>
     public string Prefix { get; init; } = "";
 
-    /// <summary>Whose documents; null: everybody's, and the shared ones.</summary>
+    /// <summary>The owner to filter by. If null, the documents of all owners and the shared documents are listed.</summary>
     public PeerId? Owner { get; init; }
 
-    /// <summary>Only those of this space; null: of all.</summary>
+    /// <summary>The space to filter by, or null for all spaces.</summary>
     public DocumentSpace? Space { get; init; }
 
-    /// <summary>Where the last page ended: its <see cref="DocumentPage.Next"/>. Null: the first page.</summary>
+    /// <summary>The <see cref="DocumentPage.Next"/> value of the previous page, or null for the first page.</summary>
     public string? After { get; init; }
 
-    /// <summary>How many at most, 1 to 1,000.</summary>
+    /// <summary>The maximum number of documents in the page. From 1 to 1,000; the default is 100.</summary>
     public int Limit { get; init; } = 100;
 }
 
-/// <summary>A listed document, without its value.</summary>
-/// <param name="Name">The name in full.</param>
-/// <param name="Space">Who reads and writes it.</param>
-/// <param name="Writer">Who wrote this version.</param>
-/// <param name="Timestamp">When: milliseconds since 1970.</param>
-/// <param name="Version">Names this version.</param>
-/// <param name="Bytes">Of the value as JSON, encrypted where it is.</param>
+/// <summary>The metadata of a listed document, without its value.</summary>
+/// <param name="Name">The full name, including the owner if there is one.</param>
+/// <param name="Space">The access mode.</param>
+/// <param name="Writer">The peer that wrote this version.</param>
+/// <param name="Timestamp">The time of the write, in milliseconds since the Unix epoch.</param>
+/// <param name="Version">The identifier of this version.</param>
+/// <param name="Bytes">The size of the value as JSON, after encryption if it is encrypted.</param>
 /// <param name="IsReadable">Whether this peer can read it.</param>
 public sealed record DocumentInfo(
     string Name, DocumentSpace Space, PeerId Writer, long Timestamp, string Version, long Bytes, bool IsReadable)
 {
-    /// <summary>How many of the bytes are here. Fewer than all: the others are on their way, and then the document can be read.</summary>
+    /// <summary>The number of bytes that this peer has received. The document can be read once all bytes have arrived.</summary>
     public long Arrived { get; init; } = Bytes;
 }
 
-/// <summary>A page of a list.</summary>
-/// <param name="Documents">By name, owners left out.</param>
-/// <param name="Next">What the next query says as <see cref="DocumentQuery.After"/>; null: this was the last page.</param>
+/// <summary>One page of a document listing.</summary>
+/// <param name="Documents">The documents, ordered by name without the owner part.</param>
+/// <param name="Next">The value of <see cref="DocumentQuery.After"/> for the next page, or null if this is the last page.</param>
 public sealed record DocumentPage(ImmutableArray<DocumentInfo> Documents, string? Next)
 {
-    /// <summary>Documents that no list has, because their names are encrypted with a network key that this peer lacks.</summary>
+    /// <summary>
+    /// The number of documents that cannot be listed because their names are encrypted with a network key that this peer does not have.
+    /// </summary>
     public int Unreadable { get; init; }
 }
 
-/// <summary>A document has changed.</summary>
-/// <param name="Name">The name in full.</param>
-/// <param name="Document">As it is now; null: it was deleted, or this peer cannot read it.</param>
+/// <summary>A notification that a document was written or deleted.</summary>
+/// <param name="Name">The full name, including the owner if there is one.</param>
+/// <param name="Document">The current document, or null if it was deleted or this peer cannot read it.</param>
 /// <param name="IsDeleted">Whether it was deleted.</param>
 public sealed record DocumentChange(string Name, Document? Document, bool IsDeleted);

@@ -3,19 +3,19 @@ using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using PeerPigeon.Actors;
 
-/// <summary>
-/// <c>AddAkka</c> of Akka.Hosting, with <see cref="IPeerPigeonMesh"/> among the services. The class is in no namespace: C#
-/// looks there first, so these come before Akka.Hosting's own. Those run their delegate when the services are built
-/// already, too late for <c>WithPeerPigeon</c> to register anything.
-/// </summary>
+/// <summary>Replacements for the <c>AddAkka</c> methods of Akka.Hosting that also register <see cref="IPeerPigeonMesh"/>.</summary>
+/// <remarks>
+/// The class is in the global namespace so that C# prefers these methods to those of Akka.Hosting. The originals run their delegate after the service
+/// provider is built, which is too late for <c>WithPeerPigeon</c> to register services.
+/// </remarks>
 [SuppressMessage("Design", "CA1050", Justification = "no namespace is what it is for")]
 [SuppressMessage("Design", "MA0047", Justification = "no namespace is what it is for")]
 public static class PeerPigeonAkkaExtensions
 {
-    /// <summary>Runs an actor system in this host: its actors start with the host, and its shutdown ends with the host.</summary>
+    /// <summary>Adds an actor system that starts and stops with the host.</summary>
     /// <param name="services">The services of the host.</param>
-    /// <param name="actorSystemName">Name of the system, part of its actors' paths.</param>
-    /// <param name="builder">Settings and actors; called once, when the host starts or a mesh is asked for.</param>
+    /// <param name="actorSystemName">The name of the actor system, which is part of its actor paths.</param>
+    /// <param name="builder">Configures settings and actors. It is called once, when the host starts or a mesh is first resolved.</param>
     public static IServiceCollection AddAkka(this IServiceCollection services, string actorSystemName, Action<AkkaConfigurationBuilder> builder) =>
         AkkaHostingExtensions.AddAkka(services.AddPeerPigeon(), actorSystemName, MeshRegistry.WhileBuilding((akka, _) => builder(akka)));
 
@@ -32,8 +32,8 @@ public static class PeerPigeonAkkaExtensions
         AkkaHostingExtensions.AddAkka<T>(services.AddPeerPigeon(), actorSystemName, MeshRegistry.WhileBuilding(builder));
 
     /// <summary>
-    /// Lets the logging of the host have what the actors log; lines of PeerPigeon have their
-    /// categories, ids and names there, the others those of Akka.Hosting.
+    /// Forwards actor log events to the logging of the host. PeerPigeon events keep their own categories, ids and names. Other events are logged as
+    /// in Akka.Hosting.
     /// </summary>
     public static LoggerConfigBuilder AddLoggerFactory(this LoggerConfigBuilder loggers)
     {

@@ -4,10 +4,12 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>With what a mesh starts: what its options say, else what its directory remembers, else the default.</summary>
+/// <summary>
+/// The network, fallback mode and hub that a mesh starts with. Each comes from the options, else the state directory, else the default.
+/// </summary>
 internal sealed record MeshChoices(NetworkName Network, bool AllowGlobalFallback, Uri? Hub)
 {
-    /// <exception cref="ValidationException">An option cannot be used.</exception>
+    /// <exception cref="ValidationException">An option is invalid.</exception>
     public static MeshChoices Of(MeshOptions options, PeerPreferences remembered)
     {
         if (!NetworkName.TryParse(options.NetworkName, out NetworkName network, out string? error))
@@ -28,7 +30,7 @@ internal sealed record MeshChoices(NetworkName Network, bool AllowGlobalFallback
     }
 
     /// <summary>The key of the private network.</summary>
-    /// <exception cref="ValidationException">The mesh cannot be in one.</exception>
+    /// <exception cref="ValidationException">The options are not valid for a private network.</exception>
     public static NetworkKey KeyOf(MeshOptions options)
     {
         if (!NetworkKey.TryParse(options.NetworkKey, out NetworkKey? key, out string? error))

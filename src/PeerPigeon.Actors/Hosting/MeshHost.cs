@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Holds one mesh of a host together: its key, its sockets, its actor, and its orderly end.</summary>
+/// <summary>Owns the resources of one mesh (key, state directory and stores), starts its actor and shuts it down gracefully.</summary>
 internal sealed class MeshHost
 {
     private readonly MeshOptions _options;
@@ -76,7 +76,7 @@ internal sealed class MeshHost
             EcdsaPeerKey? key = options.PeerId is null ? state?.Key ?? EcdsaPeerKey.Create() : null;
             PeerId self = key?.Id ?? given;
             MeshChoices choices = MeshChoices.Of(options, state?.Preferences ?? PeerPreferences.Empty);
-            // Known as ours before anybody hears of it.
+            // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
                 state.Save(state.Preferences.WithId(self));
             return new(options, self, state, key, choices);
@@ -99,22 +99,22 @@ internal sealed class MeshHost
         return cipher;
     }
 
-    /// <summary>The host gave the mesh back. One that has not started never will, and lets its directory go.</summary>
+    /// <summary>Called when the host is disposed. A mesh that never started fails its calls and releases its state directory.</summary>
     public void Release()
     {
         if (_hasStarted)
             return;
         Mesh.Fail(new MeshException(MeshErrors.NotConnected, "the mesh has not started, and its host is disposed"));
         _traced.Dispose();
-        // What was chosen before the start is on the disk before another may open it. The write is under way on
-        // another thread and needs nobody, so waiting for it here is safe.
+        // Preferences set before the start must be on disk before another mesh opens the directory. The write runs on another thread and depends on
+        // nothing else, so blocking here is safe.
         _keeper?.CloseAsync().GetAwaiter().GetResult();
         _state?.Dispose();
     }
 
     /// <summary>Starts the mesh.</summary>
-    /// <param name="system">Where its actors live.</param>
-    /// <param name="supervisor">The parent of meshes.</param>
+    /// <param name="system">The actor system to run in.</param>
+    /// <param name="supervisor">The parent actor of all meshes.</param>
     /// <param name="stopping">Cancelled when the host begins to stop.</param>
     public async Task StartAsync(ActorSystem system, IActorRef supervisor, CancellationToken stopping)
     {
@@ -156,7 +156,7 @@ internal sealed class MeshHost
                 _ => _cipher?.EraseExpired(TimeProvider.System.GetUtcNow()), null, TimeSpan.Zero, TimeSpan.FromHours(1));
             ISignalingConnector signaling = _view.HubTokens.RestoreIn(sockets.SignalingOf(_options));
             NatTraversal traversal = sockets.TraversalOf(Mesh.PeerId, links, signaling);
-            // Not with the mesh's other state: relayed links need it until the last of them has closed.
+            // Disposed later than the rest of the mesh's state, because relayed links need it until they have all closed.
             system.RegisterOnTermination(traversal.Dispose);
             Mesh.StunServers = () => sockets.StunServers.Union(traversal.StunServers, StringComparer.Ordinal);
             var ports = new MeshPorts
@@ -199,7 +199,7 @@ internal sealed class MeshHost
         }
     }
 
-    // Fallback is the default; whoever never heard of it should, before others are told what was meant for home.
+    // Fallback is on by default. Warn a user who never chose it that messages meant for the home network will reach other peers.
     private void WarnOfFallback(ILoggingAdapter log)
     {
         _view.StatusNoted += Watch;

@@ -6,10 +6,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The meshes of a host by the name under which they are registered; the default one has the empty name.</summary>
+/// <summary>Looks up the meshes of a host by their registered names. The default mesh has the empty name.</summary>
 public sealed class MeshRegistry
 {
-    // Akka.Hosting gives an extension nothing but the builder: what was added to it is found by it.
+    // Akka.Hosting passes only the builder to an extension method, so the registry is keyed by the builder.
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, MeshRegistry> Registries = [];
 
     [ThreadStatic]
@@ -19,25 +19,25 @@ public sealed class MeshRegistry
     private readonly ConcurrentQueue<MeshHost> _hosts = [];
     private readonly ConcurrentDictionary<string, IPeerPigeonMesh> _meshes = new(StringComparer.Ordinal);
 
-    /// <summary>The name of the mesh that <c>WithPeerPigeon</c> registers without one.</summary>
+    /// <summary>The name that <c>WithPeerPigeon</c> uses when none is given.</summary>
     public const string DefaultName = "";
 
-    /// <summary>The mesh of that name.</summary>
-    /// <exception cref="InvalidOperationException">There is none.</exception>
+    /// <summary>Gets the mesh with the given name.</summary>
+    /// <exception cref="InvalidOperationException">No mesh is registered under that name.</exception>
     public IPeerPigeonMesh Get(string name) => TryGet(name, out IPeerPigeonMesh? mesh)
         ? mesh
         : throw new InvalidOperationException(name.Length == 0
             ? "no mesh is registered; call WithPeerPigeon(mesh => …) inside AddAkka, and let the host start"
             : $"no mesh '{name}' is registered; call WithPeerPigeon(\"{name}\", mesh => …) inside AddAkka, and let the host start");
 
-    /// <summary>The mesh of that name, if there is one.</summary>
+    /// <summary>Tries to get the mesh with the given name.</summary>
     public bool TryGet(string name, [NotNullWhen(true)] out IPeerPigeonMesh? mesh) => _meshes.TryGetValue(name, out mesh);
 
     /// <summary>The meshes of one actor system.</summary>
     internal static MeshRegistry Of(AkkaConfigurationBuilder akka) => Registries.GetOrCreateValue(akka);
 
-    /// <summary>The meshes of a host, which are made with the builder of its actor system.</summary>
-    /// <exception cref="InvalidOperationException">That is under way on this thread.</exception>
+    /// <summary>Gets the registry of a host. Resolving the builder of its actor system creates the meshes.</summary>
+    /// <exception cref="InvalidOperationException">The builder delegate is still running on this thread.</exception>
     internal static MeshRegistry Of(IServiceProvider services)
     {
         if (_isBuilding)
@@ -45,7 +45,7 @@ public sealed class MeshRegistry
         return services.GetService<AkkaConfigurationBuilder>() is { } akka ? Of(akka) : new();
     }
 
-    /// <summary>The same delegate, which is known to be running while it runs.</summary>
+    /// <summary>Wraps a builder delegate so that resolving a mesh from inside it can be detected.</summary>
     internal static Action<AkkaConfigurationBuilder, IServiceProvider> WhileBuilding(Action<AkkaConfigurationBuilder, IServiceProvider> build) =>
         (akka, services) =>
     {
@@ -61,7 +61,7 @@ public sealed class MeshRegistry
         }
     };
 
-    /// <summary>The host is disposed.</summary>
+    /// <summary>Releases the meshes that never started. Called when the host is disposed.</summary>
     internal void Release()
     {
         foreach (MeshHost host in _hosts)

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>The meshes of a host, which come to an end with its services even if they never started.</summary>
+/// <summary>Releases the meshes of a host when its service provider is disposed, even if they never started.</summary>
 internal sealed class OwnedMeshes : IDisposable
 {
     private readonly List<MeshRegistry> _registries = [];

@@ -8,27 +8,29 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Puts meshes into a host's actor system.</summary>
+/// <summary>Akka.Hosting extension methods that add meshes to the actor system of a host.</summary>
 public static class PeerPigeonHostingExtensions
 {
-    // The host hears the signals and stops its services in order. Akka.NET would hear them too, and end the meshes while others still use them.
+    // The host handles termination signals and stops its services in order. Akka.NET's own hook would stop the meshes while they are still in use.
     private static readonly Config HostsLifetime = HoconConfig.Parse("akka.coordinated-shutdown.run-by-clr-shutdown-hook = off");
 
     private const string Unreachable = "IPeerPigeonMesh is no service of this host, so nobody could use the mesh; call services.AddPeerPigeon() beside AddAkka, "
         + "or move 'using Akka.Hosting;' out of the namespace { } block, to the top of the file";
 
-    /// <summary>Adds the host's mesh: <see cref="IPeerPigeonMesh"/> by dependency injection.</summary>
-    /// <exception cref="ValidationException">An option is out of range. Akka.Hosting calls this when the
-    /// host starts, or when a mesh is asked for before.</exception>
+    /// <summary>Adds the default mesh of the host. Inject it as <see cref="IPeerPigeonMesh"/>.</summary>
+    /// <exception cref="ValidationException">
+    /// An option is invalid. This is thrown when the host starts, or earlier if a mesh is resolved first.
+    /// </exception>
     public static AkkaConfigurationBuilder WithPeerPigeon(this AkkaConfigurationBuilder akka, Action<MeshOptions> configure) =>
         akka.WithPeerPigeon(MeshRegistry.DefaultName, configure);
 
-    /// <summary>Adds one of several meshes: <see cref="IPeerPigeonMesh"/> by <c>[FromKeyedServices(name)]</c>.</summary>
-    /// <param name="akka">The host's actor system.</param>
-    /// <param name="name">The key.</param>
-    /// <param name="configure">Fills the options in.</param>
-    /// <exception cref="ValidationException">An option is out of range. Akka.Hosting calls this when the
-    /// host starts, or when a mesh is asked for before.</exception>
+    /// <summary>Adds a named mesh. Inject it as <see cref="IPeerPigeonMesh"/> with <c>[FromKeyedServices(name)]</c>.</summary>
+    /// <param name="akka">The builder of the host's actor system.</param>
+    /// <param name="name">The service key of the mesh.</param>
+    /// <param name="configure">Sets the options of the mesh.</param>
+    /// <exception cref="ValidationException">
+    /// An option is invalid. This is thrown when the host starts, or earlier if a mesh is resolved first.
+    /// </exception>
     public static AkkaConfigurationBuilder WithPeerPigeon(this AkkaConfigurationBuilder akka, string name, Action<MeshOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(akka);
@@ -51,28 +53,33 @@ public static class PeerPigeonHostingExtensions
             });
     }
 
-    /// <summary>Adds the host's mesh, with options and settings from <c>appsettings.json</c>, environment variables or other configuration.</summary>
-    /// <param name="akka">The host's actor system.</param>
+    /// <summary>
+    /// Adds the default mesh, with options and settings from <c>appsettings.json</c>, environment variables or other configuration.
+    /// </summary>
+    /// <param name="akka">The builder of the host's actor system.</param>
     /// <param name="configuration">
-    /// A section, or the host's configuration for its section <c>PeerPigeon</c>. It has the properties of <see cref="MeshOptions"/>, and beside them
-    /// the settings under <c>peerpigeon</c>: <c>Fallback:ReturnDwell</c> is <c>peerpigeon.fallback.return-dwell</c>. An unknown key logs a warning.
+    /// A configuration section, or the root configuration, whose <c>PeerPigeon</c> section is then used. The section holds the properties of
+    /// <see cref="MeshOptions"/> and any HOCON settings: <c>Fallback:ReturnDwell</c> sets <c>peerpigeon.fallback.return-dwell</c>. An unknown key
+    /// logs a warning.
     /// </param>
-    /// <exception cref="ValidationException">The section is missing, or an option cannot be used.</exception>
+    /// <exception cref="ValidationException">The section is missing, or an option is invalid.</exception>
     public static AkkaConfigurationBuilder WithPeerPigeon(this AkkaConfigurationBuilder akka, IConfiguration configuration) =>
         akka.WithPeerPigeon(MeshRegistry.DefaultName, configuration);
 
-    /// <summary>Adds the host's mesh from configuration, and then lets <paramref name="configure"/> change its options.</summary>
+    /// <summary>Adds the default mesh from configuration, and then calls <paramref name="configure"/> to change its options.</summary>
     /// <inheritdoc cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)" />
     public static AkkaConfigurationBuilder WithPeerPigeon(
         this AkkaConfigurationBuilder akka, IConfiguration configuration, Action<MeshOptions> configure) =>
         akka.WithPeerPigeon(MeshRegistry.DefaultName, configuration, configure ?? throw new ArgumentNullException(nameof(configure)));
 
-    /// <summary>Adds one of several meshes from configuration. Its options are its own; its settings apply to all of them.</summary>
-    /// <param name="akka">The host's actor system.</param>
+    /// <summary>
+    /// Adds a named mesh from configuration. The options apply to this mesh only, but HOCON settings apply to all meshes of the host.
+    /// </summary>
+    /// <param name="akka">The builder of the host's actor system.</param>
     /// <param name="name">The key of the mesh for <c>[FromKeyedServices(name)]</c>.</param>
     /// <param name="configuration">As for <see cref="WithPeerPigeon(AkkaConfigurationBuilder, IConfiguration)"/>.</param>
     /// <param name="configure">Changes the options after they were read.</param>
-    /// <exception cref="ValidationException">The section is missing, or an option cannot be used.</exception>
+    /// <exception cref="ValidationException">The section is missing, or an option is invalid.</exception>
     public static AkkaConfigurationBuilder WithPeerPigeon(
         this AkkaConfigurationBuilder akka, string name, IConfiguration configuration, Action<MeshOptions>? configure = null)
     {
@@ -93,7 +100,7 @@ public static class PeerPigeonHostingExtensions
     {
         if (registry.TryGet<MeshesKey>(out IActorRef found))
             return found;
-        // Here, because all meshes of an actor system share its settings.
+        // Warn once here, because all meshes of an actor system share its settings.
         UnknownSettings.Warn(system);
         IActorRef supervisor = system.ActorOf(MeshSupervisor.Props(), "pigeon");
         registry.Register<MeshesKey>(supervisor);

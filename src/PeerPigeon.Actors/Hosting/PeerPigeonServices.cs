@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Makes meshes available by dependency injection.</summary>
+/// <summary>Extension methods that register meshes for dependency injection.</summary>
 public static class PeerPigeonServices
 {
     /// <summary>Adds a mesh that starts and stops with the host, on an actor system of its own. Inject it as <see cref="IPeerPigeonMesh"/>.</summary>
@@ -22,7 +22,8 @@ public static class PeerPigeonServices
 
     /// <inheritdoc cref="AddPeerPigeon(IServiceCollection, Action{MeshOptions})" />
     /// <param name="services">The services of the host.</param>
-    /// <param name="configuration">The options and settings: a section, or the host's configuration for its section <c>PeerPigeon</c>.</param>
+    /// <param name="configuration">The options and settings: a section, or the root configuration, whose <c>PeerPigeon</c> section is then
+    /// used.</param>
     public static IServiceCollection AddPeerPigeon(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -39,7 +40,7 @@ public static class PeerPigeonServices
         if (services.Any(service => service.ServiceType == typeof(MeshRegistry)))
             return services;
 
-        // The meshes are made when the builder of the actor system is: whoever asks for one before the host starts makes it be so.
+        // The meshes are created with the builder of the actor system. Resolving a mesh before the host starts creates the builder early.
         services.AddSingleton<OwnedMeshes>();
         services.AddSingleton(MeshRegistry.Of);
         services.AddSingleton(provider => provider.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName));

@@ -9,7 +9,8 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What all meshes of an actor system share: one socket for WebRTC, one listener for direct links, one client for hubs, one verifier.
+/// An Akka.NET extension with the resources that all meshes of an actor system share: the WebRTC socket, the listener for direct links, the hub
+/// client and the signature verifier.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The actor system's shutdown disposes what it holds.")]
 internal sealed class SharedSockets : IExtension
@@ -46,8 +47,8 @@ internal sealed class SharedSockets : IExtension
         : options.HubToken is { } token ? Signaling.WithToken(options.Hubs, _ => new(token))
         : Signaling;
 
-    /// <summary>Creates what applies a hub's STUN servers and relay to the links of one mesh. The caller disposes it.</summary>
-    /// <param name="self">The mesh.</param>
+    /// <summary>Creates the NAT traversal that applies a hub's STUN servers and relay to the links of one mesh. The caller disposes it.</summary>
+    /// <param name="self">The peer id of the mesh.</param>
     /// <param name="links">The result of <see cref="LinksAsync"/>.</param>
     /// <param name="signaling">The result of <see cref="SignalingOf"/>.</param>
     public NatTraversal TraversalOf(PeerId self, ImmutableArray<ILinkTransport> links, ISignalingConnector signaling) => new(
@@ -56,7 +57,7 @@ internal sealed class SharedSockets : IExtension
 
     public static SharedSockets Of(ActorSystem system) => system.WithExtension<SharedSockets, Id>();
 
-    /// <summary>Names a WebRTC implementation in place of our own; before the first mesh starts.</summary>
+    /// <summary>Replaces the built-in WebRTC stack. Must be called before the first mesh starts.</summary>
     public void UseWebRtc(Func<RtcStackOptions, IRtcStack> create)
     {
         lock (_starting)
@@ -67,9 +68,9 @@ internal sealed class SharedSockets : IExtension
         }
     }
 
-    /// <summary>The kinds of links, the preferred one first; bound when it completes.</summary>
-    /// <exception cref="ConfigurationException">A setting cannot be used.</exception>
-    /// <exception cref="IOException">An address cannot be bound, or WebRTC has not what it needs.</exception>
+    /// <summary>Starts the link transports on first use and returns them, the preferred one first. Completes when their sockets are bound.</summary>
+    /// <exception cref="ConfigurationException">A setting is invalid.</exception>
+    /// <exception cref="IOException">An address cannot be bound, or a dependency of WebRTC is missing.</exception>
     public Task<ImmutableArray<ILinkTransport>> LinksAsync()
     {
         lock (_starting)

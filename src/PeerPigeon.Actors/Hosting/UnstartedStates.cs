@@ -1,15 +1,16 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>
-/// State directories of meshes that were added to a host and have not started. A host that failed to start and was not disposed keeps them open until
-/// it is collected, and the next one of the process, a test's for example, would find them in use: it may have them.
-/// </summary>
+/// <summary>Tracks the state directories of meshes that were added to a host but have not started, so that a later mesh can take them over.</summary>
+/// <remarks>
+/// A host that failed to start and was not disposed keeps its directories locked until it is garbage-collected. Without this class, the next host in
+/// the process, for example in a test, would find them in use.
+/// </remarks>
 internal static class UnstartedStates
 {
     private static readonly Lock Gate = new();
     private static readonly Dictionary<string, WeakReference<PeerState>> Known = new(StringComparer.Ordinal);
 
-    /// <summary>Opens a directory, which another mesh of this process loses if it has not started.</summary>
+    /// <summary>Opens a directory. If an unstarted mesh of this process holds it, that mesh loses it.</summary>
     public static PeerState Open(string directory)
     {
         string path = Path.GetFullPath(directory);
@@ -23,8 +24,8 @@ internal static class UnstartedStates
         }
     }
 
-    /// <summary>The mesh starts, and keeps its directory from now on.</summary>
-    /// <exception cref="InvalidOperationException">Another one has it.</exception>
+    /// <summary>Marks the mesh as started, so that its directory can no longer be taken over.</summary>
+    /// <exception cref="InvalidOperationException">Another mesh has taken over the directory.</exception>
     public static void Start(string directory, PeerState state)
     {
         string path = Path.GetFullPath(directory);

@@ -3,15 +3,15 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Chooses what the WebRTC links of a host are made with.</summary>
+/// <summary>Akka.Hosting extension methods that select the WebRTC stack of a host.</summary>
 public static class WebRtcHostingExtensions
 {
     /// <summary>
-    /// Names a WebRTC implementation in place of our own. Its settings are <c>peerpigeon.webrtc</c>; it is made once, when the first mesh starts.
+    /// Replaces the built-in WebRTC stack. The stack is created once, when the first mesh starts, with the settings in <c>peerpigeon.webrtc</c>.
     /// </summary>
-    /// <param name="akka">The host's actor system.</param>
-    /// <param name="create">Makes the stack. What it throws for lack of a library or an
-    /// address fails the start, with the way out in the message.</param>
+    /// <param name="akka">The builder of the host's actor system.</param>
+    /// <param name="create">Creates the stack. If it throws because a library or an address is unavailable, startup fails with a message that
+    /// suggests a workaround.</param>
     /// <remarks>Call it before <c>WithPeerPigeon</c>.</remarks>
     public static AkkaConfigurationBuilder WithWebRtc(this AkkaConfigurationBuilder akka, Func<RtcStackOptions, IRtcStack> create)
     {
