@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Hosting;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Transport;
 
-// A fault on a thread of nobody's ends the process; its stack trace is for a debugger, not for a user.
+// An unhandled exception on any thread ends the process with one line instead of a stack trace.
 AppDomain.CurrentDomain.UnhandledException += static (_, fault) =>
 {
     Exception? thrown = fault.ExceptionObject as Exception;
@@ -11,12 +11,12 @@ AppDomain.CurrentDomain.UnhandledException += static (_, fault) =>
     Environment.Exit(ExitCodes.Failed);
 };
 
-// Standard output is for whoever reads our events and answers. Akka.Hosting would print there why it did not start, with a stack trace.
+// Standard output is reserved for events and replies. Akka.Hosting would print startup errors there, with a stack trace.
 Console.SetOut(TextWriter.Null);
 if (!StandardStreams.IsGiven(StandardStreams.Error))
     Console.SetError(TextWriter.Null);
 
-// Exporters of telemetry make their own clients: a collector on this machine is not behind a proxy either.
+// Telemetry exporters create their own HTTP clients, which must also bypass the proxy for a local collector.
 HttpClient.DefaultProxy = new OutboundProxy(HttpClient.DefaultProxy);
 
 SqliteLibrary.Offer();

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary>What <c>bridge</c> was asked for.</summary>
+/// <summary>The parsed arguments of <c>pigeon bridge</c>.</summary>
 internal sealed record BridgeArguments
 {
     public required NetworkName A { get; init; }
@@ -11,10 +11,10 @@ internal sealed record BridgeArguments
 
     public required FileInfo Config { get; init; }
 
-    /// <summary>Null: the one in the configuration.</summary>
+    /// <summary>The hub, or null to use the one in the configuration.</summary>
     public Uri? Hub { get; init; }
 
-    /// <summary>Gives the token that the hub wants to see; null: it wants none.</summary>
+    /// <summary>Provides the hub's access token; null if none is needed.</summary>
     public Func<CancellationToken, ValueTask<string?>>? HubToken { get; init; }
 
     public string? StatePath { get; init; }

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary>The arguments of <c>bridge</c>.</summary>
+/// <summary>Defines and parses the command line of <c>pigeon bridge</c>.</summary>
 internal static class BridgeCommand
 {
     private static readonly Argument<NetworkName> A = Values.NetworkArgument("NETWORK-A", "The one network");

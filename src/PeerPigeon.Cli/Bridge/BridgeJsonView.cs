@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary>A bridge's life as JSON Lines.</summary>
+/// <summary>Writes bridge events as JSON Lines.</summary>
 internal sealed class BridgeJsonView(LineWriter output, TimeProvider time) : IBridgeView
 {
     public void Ready(IReadOnlyList<IPeerPigeonMesh> meshes, Uri hub) => Write(
@@ -48,7 +48,7 @@ internal sealed class BridgeJsonView(LineWriter output, TimeProvider time) : IBr
 
     public void Failed(BridgeEvent.Failed failed) => Write("error", peer: null, ("code", failed.Code), ("message", failed.Message));
 
-    /// <summary>A verdict in words joined by hyphens.</summary>
+    /// <summary>The name of a verdict in kebab case.</summary>
     internal static string NameOf(BridgeVerdict verdict) =>
         string.Concat(verdict.ToString().Select((c, i) => char.IsUpper(c) ? $"{(i > 0 ? "-" : "")}{char.ToLowerInvariant(c)}" : $"{c}"));
 

@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Output;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary>What one of a bridge's peers tells of itself, for a view.</summary>
+/// <summary>Forwards the status and link events of one of a bridge's meshes to a view.</summary>
 internal sealed class BridgeMeshEvents : IDisposable
 {
     private readonly IPeerPigeonMesh _mesh;

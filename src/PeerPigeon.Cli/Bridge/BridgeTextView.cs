@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary>A bridge's life as lines for a person. What is said is not shown.</summary>
+/// <summary>Writes bridge events as human-readable lines, without message content.</summary>
 internal sealed class BridgeTextView(LineWriter output) : IBridgeView
 {
     private readonly Dictionary<PeerId, bool> _connected = [];

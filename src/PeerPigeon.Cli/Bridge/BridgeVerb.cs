@@ -10,7 +10,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary><c>bridge</c>: two strict peers, one in each network, and what carries messages between them, until it is told to stop.</summary>
+/// <summary>Runs <c>pigeon bridge</c>: one strict peer in each network and a bridge actor between them, until the process is stopped.</summary>
 internal static class BridgeVerb
 {
     // File systems allow 255 bytes.
@@ -50,7 +50,7 @@ internal static class BridgeVerb
         return signals.ExitCode ?? ExitCodes.Failed;
     }
 
-    /// <summary>Where the key of the bridge's peer in a network lives, whichever of the two it is.</summary>
+    /// <summary>The state directory of the bridge's peer in a network. It depends on the network name, not on the argument order.</summary>
     internal static string StateOf(string directory, NetworkName network)
     {
         string name = Uri.EscapeDataString(network.Value);

@@ -5,15 +5,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary>What a person or a script wants to know of a bridge.</summary>
+/// <summary>Displays the events of a bridge.</summary>
 internal interface IBridgeView
 {
-    /// <summary>Both peers run. Always the first call.</summary>
+    /// <summary>Both peers have started. This is always the first call.</summary>
     void Ready(IReadOnlyList<IPeerPigeonMesh> meshes, Uri hub);
 
     void Status(IPeerPigeonMesh mesh, MeshStatus status);
 
-    /// <summary>One of the peers has no hub, and why; told once per outage.</summary>
+    /// <summary>One of the peers lost its hub. Called once per outage.</summary>
     void HubLost(IPeerPigeonMesh mesh, string why);
 
     void Linked(IPeerPigeonMesh mesh, PeerLinked peer);
@@ -22,13 +22,13 @@ internal interface IBridgeView
 
     void Relayed(BridgeEvent.Relayed relayed);
 
-    /// <summary>So many messages heard in a network were not told on.</summary>
+    /// <summary>A number of messages received in a network were not forwarded.</summary>
     void Dropped(NetworkName from, BridgeVerdict reason, long count);
 
     void Failed(BridgeEvent.Failed failed);
 }
 
-/// <summary>Turns a bridge's events into a view; what is dropped is summed up, since whoever floods a bridge must not flood its output.</summary>
+/// <summary>Passes bridge events to a view. Drops are aggregated per second, so that a flood of messages does not flood the output.</summary>
 internal sealed class BridgeWatcher : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);

@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Bridge;
 
-/// <summary><c>grant</c>: the leave of a network's owner for one bridge and one direction, without giving the secret away.</summary>
+/// <summary><c>pigeon grant</c>: creates a grant that authorizes one bridge in one direction, without revealing the network's secret.</summary>
 internal static class GrantCommand
 {
     private const int DefaultDays = 30;

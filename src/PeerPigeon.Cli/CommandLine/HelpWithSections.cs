@@ -5,10 +5,10 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>The usual help, and below it examples, exit codes and what else a verb has to say.</summary>
+/// <summary>A help action that prints the standard help, followed by extra sections such as examples and exit codes.</summary>
 internal sealed class HelpWithSections : SynchronousCommandLineAction
 {
-    /// <summary>The exit codes, as every help lists them.</summary>
+    /// <summary>The exit code section that every help page includes.</summary>
     public static readonly (string Title, IReadOnlyList<string> Lines) Exits = (
         "Exit codes",
         [
@@ -37,7 +37,7 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
 
     public override bool ClearsParseErrors => true;
 
-    /// <summary>What a verb that stays reads of the environment.</summary>
+    /// <summary>The section on environment variables for a long-running verb.</summary>
     public static (string Title, IReadOnlyList<string> Lines) Environment(params IReadOnlyList<string> own) =>
         ("Environment", [.. own, .. Collector]);
 

@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>The files with tokens of a hub: its own, and that of whoever wants to use it.</summary>
+/// <summary>Options and readers for hub token files: the tokens that a hub accepts, and the token that a client presents.</summary>
 internal static class HubTokenFile
 {
     private const string OfHub = "--token-file", OfClient = "--hub-token-file";
@@ -20,8 +20,8 @@ internal static class HubTokenFile
     public static Option<FileInfo?> ClientOption() => Values.File(
         OfClient, "File with the token that the hub requires, in its last line; read for each connection, so it may change");
 
-    /// <summary>What a hub takes; null without a file.</summary>
-    /// <exception cref="CliException">The file cannot be read, or holds what is no token.</exception>
+    /// <summary>Reads the tokens that a hub accepts; null if there is no file.</summary>
+    /// <exception cref="CliException">The file cannot be read or contains an invalid token.</exception>
     public static IReadOnlyList<string>? TokensOf(FileInfo? file)
     {
         if (file is null)
@@ -36,18 +36,18 @@ internal static class HubTokenFile
         return error is null ? tokens : throw new CliException(ExitCodes.Unusable, $"pigeon hub: {OfHub} '{Values.Shown(file.Name)}' {error}");
     }
 
-    /// <summary>Reads a client's token, each time that it is asked.</summary>
+    /// <summary>Returns a provider that reads the client's token from the file on every call.</summary>
     /// <exception cref="CliException">The file cannot be read now.</exception>
     public static Func<CancellationToken, ValueTask<string?>>? ReaderOf(string verb, FileInfo? file)
     {
         if (file is null)
             return null;
-        SecretFile.Read(verb, OfClient, file);      // who mistypes a name hears of it at once
-        // The hub's own file has the new token below the old one while it is being changed.
+        SecretFile.Read(verb, OfClient, file);      // fail early if the file cannot be read
+        // During a token rotation, the hub's own file lists the new token last.
         return _ => new(SecretFile.Read(verb, OfClient, file).Split('\n', StringSplitOptions.TrimEntries)[^1]);
     }
 
-    /// <summary>A client of hubs that has the token for one of them, if there is one.</summary>
+    /// <summary>Returns a connector that presents the token, if there is one, to the given hub.</summary>
     public static ISignalingConnector With(this WebSocketSignalingConnector hubs, Uri hub, Func<CancellationToken, ValueTask<string?>>? token) =>
         token is null ? hubs : hubs.WithToken([hub], token);
 }

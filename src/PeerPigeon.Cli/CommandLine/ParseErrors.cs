@@ -4,10 +4,10 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>What is wrong with the arguments, in one line.</summary>
+/// <summary>Formats command-line parse errors as a single line.</summary>
 internal static class ParseErrors
 {
-    /// <summary>The first fault, and where help is.</summary>
+    /// <summary>Describes the first error and points to the help.</summary>
     public static string Describe(ParseResult parsed)
     {
         Command command = parsed.CommandResult.Command;
@@ -15,7 +15,7 @@ internal static class ParseErrors
         return $"{path}: {Printable.Of(What(parsed, command))} (see {path} --help)";
     }
 
-    /// <summary>Whether a verb is asked for that there is not; for help too, which forgives everything else.</summary>
+    /// <summary>Whether the verb is unknown. This also applies with <c>--help</c>, which suppresses all other errors.</summary>
     public static bool NamesNoVerb(ParseResult parsed) =>
         parsed.CommandResult.Command.Subcommands.Count > 0 && parsed.UnmatchedTokens.Any(token => !token.StartsWith('-'));
 
@@ -43,7 +43,7 @@ internal static class ParseErrors
             : first.Message.TrimEnd('.');
     }
 
-    // Of what is missing that is asked for first which comes first on the line.
+    // Report the first missing argument in command-line order.
     private static Argument? Missing(ParseResult parsed) => parsed.Errors
         .Select(error => error.SymbolResult)
         .OfType<ArgumentResult>()

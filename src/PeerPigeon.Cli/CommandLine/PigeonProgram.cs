@@ -18,7 +18,7 @@ using PeerPigeon.Cli.Sim;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>From arguments to an exit code.</summary>
+/// <summary>Parses the command line, runs the verb and maps errors to an exit code.</summary>
 internal static class PigeonProgram
 {
     private static readonly (string Name, Func<Surroundings, Command> Create)[] Verbs =
@@ -70,7 +70,7 @@ internal static class PigeonProgram
         }
     }
 
-    // Other programs have verbs for these.
+    // Accept "help" and "version" as verbs, as other programs do.
     private static string[] Spelled(string[] arguments) => arguments switch
     {
         ["help", .. var verb] => [.. verb, "--help"],
@@ -78,8 +78,8 @@ internal static class PigeonProgram
         _ => arguments,
     };
 
-    /// <param name="around">The process.</param>
-    /// <param name="only">The verb that is about to run. If it is one, the others are not built.</param>
+    /// <param name="around">The process environment.</param>
+    /// <param name="only">The verb that is about to run. If it is a known verb, the others are not built.</param>
     internal static RootCommand Create(Surroundings around, string? only = null)
     {
         RootCommand root = new("PeerPigeon: named networks of peers. Start with `pigeon demo`.");
@@ -120,7 +120,7 @@ internal static class PigeonProgram
         }
         catch (IOException)
         {
-            // Nobody reads any more; there is nobody to tell.
+            // The reader has closed the pipe, so the error cannot be reported.
         }
     }
 }

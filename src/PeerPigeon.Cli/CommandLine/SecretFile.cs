@@ -3,11 +3,11 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>What must not stand on a command line, which every user of the machine can read, comes out of files.</summary>
+/// <summary>Reads secrets from files, because every user of the machine can read a command line.</summary>
 internal static class SecretFile
 {
-    /// <summary>The text of the file behind an option, without white space around it. Nothing of it is ever shown.</summary>
-    /// <exception cref="CliException">It cannot be read.</exception>
+    /// <summary>Returns the trimmed content of the file that an option names. Errors never include the content.</summary>
+    /// <exception cref="CliException">The file cannot be read.</exception>
     public static string Read(string verb, string option, FileInfo file)
     {
         try

@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>Options and arguments whose errors name the thing, the value, the bound and the remedy.</summary>
+/// <summary>Factories for validated options and arguments. Their errors name the option, the value, the limit and the fix.</summary>
 internal static class Values
 {
     /// <summary>A whole number within bounds; null when not given.</summary>
@@ -31,7 +31,7 @@ internal static class Values
         return option;
     }
 
-    /// <summary>A file that is there.</summary>
+    /// <summary>An option that names an existing file.</summary>
     public static Option<FileInfo?> File(string name, string description) => new(name)
     {
         Description = description,
@@ -39,7 +39,7 @@ internal static class Values
         CustomParser = result => ParseFile(result, name),
     };
 
-    /// <summary>A file that is there.</summary>
+    /// <summary>An argument that names an existing file.</summary>
     public static Argument<FileInfo?> FileArgument(string name, string description) => new(name)
     {
         Description = description,
@@ -54,7 +54,7 @@ internal static class Values
         CustomParser = result => Parse<Uri>(result, text => HubUrl.TryParse(text, out Uri? hub, out string? error) ? (hub, null) : (null, error)),
     };
 
-    /// <summary>Further hubs; each is given with an option of its own.</summary>
+    /// <summary>The repeatable option for failover hubs.</summary>
     public static Option<Uri[]> OtherHubs() => new("--hub")
     {
         Description = "Another hub, for while the first is gone; repeat it for more. All peers need the same in the same order",
@@ -100,7 +100,7 @@ internal static class Values
         CustomParser = result => ParseNetwork(result, name),
     };
 
-    /// <summary>A directory, which need not be there.</summary>
+    /// <summary>An option that names a directory, which does not have to exist.</summary>
     public static Option<string?> Directory(string name, string description) => new(name)
     {
         Description = description,
@@ -167,14 +167,14 @@ internal static class Values
         },
     };
 
-    /// <summary>A file of such servers.</summary>
+    /// <summary>A file that lists STUN and TURN servers.</summary>
     public static Option<FileInfo?> IceServerFile() =>
         File(
             "--ice-server-file",
             "File with STUN and TURN servers, one a line as after --ice-server; empty lines and those that begin with # say nothing");
 
     /// <summary>The servers of both options, as written.</summary>
-    /// <exception cref="CliException">The file cannot be read, or a line of it is no server.</exception>
+    /// <exception cref="CliException">The file cannot be read, or a line is not a valid server URL.</exception>
     public static string[] IceServersOf(string verb, string[]? given, FileInfo? file)
     {
         if (file is null)

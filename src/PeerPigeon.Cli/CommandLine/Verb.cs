@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace PeerPigeon.Cli.CommandLine;
 
-/// <summary>A verb with what its help says beside its options.</summary>
+/// <summary>A command with extra help sections.</summary>
 internal sealed class Verb : Command
 {
     public Verb(string name, string description) : base(name, description)

@@ -3,14 +3,14 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Cli.Commands;
 
-/// <summary>The commands about documents in JSON Lines.</summary>
-/// <param name="mesh">Knows the documents.</param>
-/// <param name="events">Tell of their changes, after <c>storeWatch</c>.</param>
+/// <summary>Runs the document store commands of <c>pigeon join --json</c>.</summary>
+/// <param name="mesh">Provides the document store.</param>
+/// <param name="events">Receives the change events that follow <c>storeWatch</c>.</param>
 internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events) : IDisposable
 {
     private readonly CancellationTokenSource _ending = new();
 
-    /// <summary>Every one, in the order in which help lists them.</summary>
+    /// <summary>The command names, in the order in which help lists them.</summary>
     public static IReadOnlyList<string> Names { get; } =
         ["storePut", "storeGet", "storeList", "storeDelete", "storeWatch", "storeGrant", "storeRevoke"];
 
@@ -30,7 +30,7 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events)
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "it is no command about documents"),
     };
 
-    /// <summary>Tells of no more changes.</summary>
+    /// <summary>Stops all watches.</summary>
     public void Dispose()
     {
         _ending.Cancel();
@@ -55,7 +55,7 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events)
         }
         catch (OperationCanceledException)
         {
-            // The peer ends.
+            // The peer is shutting down.
         }
     }
 }

@@ -6,22 +6,22 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Commands;
 
-/// <summary>Commands as JSON Lines, each answered by one <c>reply</c>. They run side by side; the replies carry the ids.</summary>
+/// <summary>Reads commands as JSON Lines and runs them concurrently. Each gets one <c>reply</c> event with its id.</summary>
 internal sealed class JsonCommandLoop : IDisposable
 {
-    /// <summary>Bytes of one line, 17 MiB: the largest document and what stands around it. Raising it lets one command hold more memory.</summary>
+    /// <summary>The maximum line length, 17 MiB: the largest document plus its envelope. It bounds the memory of one command.</summary>
     public const int MaxLineBytes = DocumentEntry.MaxDocumentBytes + (1 << 20);
 
-    /// <summary>Commands under way at once, 256; one more is answered with <c>busy</c>. Raising it lets more direct messages wait.</summary>
+    /// <summary>The maximum number of concurrent commands. Further ones fail with <c>busy</c>.</summary>
     public const int MaxRunning = 256;
 
     /// <summary>
-    /// How long one more waits for room before it is refused. A <c>send</c> is answered at the pace of the slowest neighbour, so whoever does not
-    /// wait for replies may have that many under way for a moment.
+    /// How long a command waits for a free slot before it is refused. A <c>send</c> completes at the pace of the slowest neighbour, so a client that
+    /// does not wait for replies can briefly use all slots.
     /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long <c>quit</c> waits for commands under way, so that what was piped in before it is still answered.</summary>
+    /// <summary>How long <c>quit</c> waits for running commands, so that earlier piped input still gets its replies.</summary>
     public static readonly TimeSpan LastCommands = TimeSpan.FromSeconds(1);
 
     private readonly LineReader _input;
@@ -42,7 +42,7 @@ internal sealed class JsonCommandLoop : IDisposable
         _time = time;
     }
 
-    /// <summary>Reads until <c>quit</c> (true) or the end of the input (false); the peer is meant to stay after the latter.</summary>
+    /// <summary>Reads until <c>quit</c> (returns true) or the end of the input (returns false, and the peer keeps running).</summary>
     public async Task<bool> RunAsync(CancellationToken stop)
     {
         while (true)
@@ -64,14 +64,14 @@ internal sealed class JsonCommandLoop : IDisposable
         _givingUp.Dispose();
     }
 
-    // Nothing more is read meanwhile. If no command ends in time, they take long by nature, and the next ones are refused at once.
+    // Reading pauses while waiting. If no command completes in time, they are long-running, so later commands are refused without waiting.
     private async Task MakeRoomAsync(CancellationToken stop)
     {
         _running.RemoveWhere(task => task.IsCompleted);
         if (_running.Count >= MaxRunning && !_isStuck)
         {
             await Task.WhenAny(Task.WhenAny(_running), Task.Delay(Patience, _time, stop));
-            await Task.Yield();     // a send may end on a thread that reads links, and the next command may block
+            await Task.Yield();     // a send may complete on a socket thread, and the next command may block
             _running.RemoveWhere(task => task.IsCompleted);
         }
 
@@ -88,7 +88,7 @@ internal sealed class JsonCommandLoop : IDisposable
         try
         {
             fields = CommandFields.Read(line, "line");
-            id = fields.RawText("id")?.Replace('\r', ' ') ?? id;     // only ever white space: half of the readers take it for the end of a line
+            id = fields.RawText("id")?.Replace('\r', ' ') ?? id;     // a CR can only be white space here, but many readers treat it as a line end
             name = fields.Text("cmd");
         }
         catch (MeshException refused)
@@ -129,7 +129,7 @@ internal sealed class JsonCommandLoop : IDisposable
         }
     }
 
-    // Async, so that a field that cannot be used fails the command, not the loop.
+    // Async, so that an invalid field fails the command, not the loop.
     private async Task<JToken> RunAsync(string name, CommandFields fields, CancellationToken stop) => name switch
     {
         "send" => MeshJson.Of(await _mesh.SendAsync(fields.Text("content"), fields.OptionalFlag("requireEncryption"), stop, fields.OptionalText("group"))),

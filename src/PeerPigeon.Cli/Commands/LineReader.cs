@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 
 namespace PeerPigeon.Cli.Commands;
 
-/// <summary>What one read of a line found.</summary>
+/// <summary>The outcome of reading a line.</summary>
 internal enum LineKind
 {
     Line,
@@ -11,13 +11,13 @@ internal enum LineKind
     End,
 }
 
-/// <summary>One line as it came, without its end; empty unless <see cref="LineKind.Line"/>.</summary>
+/// <summary>A line of input without its terminator. The bytes are empty unless the kind is <see cref="LineKind.Line"/>.</summary>
 internal readonly record struct InputLine(LineKind Kind, byte[] Utf8);
 
-/// <summary>Lines of bounded length from a stream. Of a longer one nothing is kept; reading goes on with the next.</summary>
+/// <summary>Reads lines of bounded length from a stream. A longer line is discarded, and reading continues with the next.</summary>
 internal sealed class LineReader
 {
-    /// <summary>Bytes of one line, 1 MiB. Raising it lets one command hold more memory.</summary>
+    /// <summary>The default maximum line length, 1 MiB. It bounds the memory of one command.</summary>
     public const int MaxLineBytes = 1_048_576;
 
     private readonly PipeReader _input;
@@ -29,7 +29,7 @@ internal sealed class LineReader
         MaxBytes = maxLineBytes;
     }
 
-    /// <summary>Bytes of one line at most.</summary>
+    /// <summary>The maximum line length in bytes.</summary>
     public int MaxBytes { get; }
 
     public async Task<InputLine> ReadAsync(CancellationToken stop)
@@ -52,7 +52,7 @@ internal sealed class LineReader
             if (read.IsCompleted)
                 return bytes.IsEmpty ? new(LineKind.End, []) : Take(bytes, bytes.End);
 
-            // Two bytes more: a line of the greatest length may still end in \r\n.
+            // Allow for the terminator: a line of the maximum length may still end in \r\n.
             if (_skipping || bytes.Length > MaxBytes + 1)
             {
                 _skipping = true;

@@ -4,15 +4,15 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Cli.Demo;
 
 /// <summary>One of the demo's peers.</summary>
-/// <param name="Name">What people call it.</param>
-/// <param name="Home">Its network.</param>
-/// <param name="Mesh">The peer itself.</param>
+/// <param name="Name">The display name.</param>
+/// <param name="Home">The home network.</param>
+/// <param name="Mesh">The mesh.</param>
 internal sealed record DemoPeer(string Name, NetworkName Home, IPeerPigeonMesh Mesh);
 
-/// <summary>Who plays, where, and what they say.</summary>
+/// <summary>The fixed data of the demo: its peers, their networks and the messages that they send.</summary>
 internal static class DemoCast
 {
-    /// <summary>Names and networks; the networks in the order in which they are shown.</summary>
+    /// <summary>The peers and their home networks, in display order.</summary>
     public static IReadOnlyList<(string Name, NetworkName Home)> Roles { get; } =
     [
         .. In("gaming", "ada", "bob", "cleo"),
@@ -21,7 +21,7 @@ internal static class DemoCast
         .. In("global", "jo", "kim"),
     ];
 
-    /// <summary>The lines of the chat, in order. Everybody says at least one.</summary>
+    /// <summary>The broadcasts, in order. Every peer sends at least one.</summary>
     public static IReadOnlyList<(string Name, string Line)> Chat { get; } =
     [
         ("ada", "anyone up for a raid tonight?"),
@@ -46,17 +46,17 @@ internal static class DemoCast
         ("kim", "jo", "nice to meet you"),
     ];
 
-    /// <summary>Who stays behind when its network empties, and those who leave and come back.</summary>
+    /// <summary>The peer that remains when its network empties, and the peers that leave and return.</summary>
     public static (string Last, IReadOnlyList<string> Others) Emptied { get; } = ("gina", ["hugo", "ivy"]);
 
-    /// <summary>What the last one says when it is in global, and what is answered there.</summary>
+    /// <summary>The messages exchanged in the global network during the fallback.</summary>
     public static IReadOnlyList<(string Name, string Line)> Abroad { get; } =
     [
         ("gina", "they all went out, may I sit with you?"),
         ("jo", "of course, there is cake"),
     ];
 
-    /// <summary>What is said when the network is full again.</summary>
+    /// <summary>The messages exchanged after the return to the home network.</summary>
     public static IReadOnlyList<(string Name, string Line)> AtHomeAgain { get; } =
     [
         ("gina", "there you are!"),

@@ -4,10 +4,10 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary>What <c>demo</c> was asked for.</summary>
+/// <summary>The parsed arguments of <c>pigeon demo</c>.</summary>
 internal sealed record DemoArguments(int? Seconds, int? HttpPort, string? NpmDirectory, FileInfo? Config, bool Json, bool Verbose);
 
-/// <summary>The arguments of <c>demo</c>.</summary>
+/// <summary>Defines and parses the command line of <c>pigeon demo</c>.</summary>
 internal static class DemoCommand
 {
     private const int MaxSeconds = 86_400;

@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Output;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary>The demo as JSON Lines: the events of each peer, and <c>step</c> and <c>result</c> of the story.</summary>
+/// <summary>Writes the demo as JSON Lines: the events of each peer, plus <c>step</c> and <c>result</c> events.</summary>
 internal sealed class DemoJsonView(LineWriter output, TimeProvider time) : IDemoView
 {
     private readonly List<MeshEventLines> _events = [];

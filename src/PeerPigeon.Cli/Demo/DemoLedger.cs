@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary>Who said what, and who heard it: the proof that nothing was lost, doubled or told to others.</summary>
+/// <summary>Records the demo's sent and received messages, to check that none was lost, duplicated or delivered to the wrong peer.</summary>
 internal sealed class DemoLedger
 {
     private readonly IReadOnlyList<DemoPeer> _cast;
@@ -22,29 +22,29 @@ internal sealed class DemoLedger
             peer.Mesh.MessageReceived += (_, message) => Hear(peer, message);
     }
 
-    /// <summary>Whether the story is being told: what people play later is theirs.</summary>
+    /// <summary>Whether the scenario is still running. Messages received afterwards are not checked.</summary>
     public bool IsOpen { get; set; } = true;
 
-    /// <summary>The story takes a peer into another network: lines of that network are for it, too.</summary>
+    /// <summary>Allows a peer to also receive the messages of another network.</summary>
     public void Admit(DemoPeer peer, NetworkName network)
     {
         lock (_gate)
             _guests.Add((peer, network));
     }
 
-    /// <summary>A line went out.</summary>
-    /// <param name="from">Who said it.</param>
-    /// <param name="audience">Whom it is for.</param>
-    /// <param name="text">The line.</param>
-    /// <param name="messageId">Its message.</param>
-    /// <param name="direct">Whether it is for one peer alone.</param>
+    /// <summary>Records a sent message.</summary>
+    /// <param name="from">The sender.</param>
+    /// <param name="audience">The expected recipients.</param>
+    /// <param name="text">The content.</param>
+    /// <param name="messageId">The message id.</param>
+    /// <param name="direct">Whether it is a direct message.</param>
     public void Say(DemoPeer from, IReadOnlyCollection<DemoPeer> audience, string text, string messageId, bool direct)
     {
         lock (_gate)
             _said.Add(new(from, [.. audience], text, messageId, direct));
     }
 
-    /// <summary>What does not hold now, a sentence each; empty: every line is with all those whom it is for, once, and with nobody else.</summary>
+    /// <summary>Describes each current violation. Empty if every message reached exactly its expected recipients, once each.</summary>
     public IReadOnlyList<string> Faults()
     {
         lock (_gate)
@@ -66,7 +66,7 @@ internal sealed class DemoLedger
 
     private void Hear(DemoPeer by, MeshMessage message)
     {
-        // Whoever joins from outside while the story runs may talk as they like.
+        // Ignore the messages of external peers that join during the scenario.
         if (!IsOpen || !_ids.Contains(message.From))
             return;
         lock (_gate)

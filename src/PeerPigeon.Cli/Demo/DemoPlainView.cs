@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary>The demo as plain lines: each message once, with those who heard it.</summary>
+/// <summary>Writes the demo as plain lines: each message once, with the peers that received it.</summary>
 internal sealed class DemoPlainView(LineWriter output) : IDemoView
 {
     private readonly Dictionary<string, (string Text, List<string> By)> _lines = [];
@@ -60,14 +60,14 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>How somebody takes part, in words that can be typed where the demo was started.</summary>
+    /// <summary>Hints for joining the demo, as commands that work in the directory where it was started.</summary>
     internal static IReadOnlyList<string> Hints(string hub, bool served) =>
     [
         $"join them:   {OwnWords.Program} join {HubTextView.WebSocket(hub)} --network gaming",
         served ? $"their page:  {hub}/" : $"with a page: {OwnWords.Program} demo --http 8080",
     ];
 
-    /// <summary>A peer's name, or the beginning of its id when it came from outside.</summary>
+    /// <summary>The name of a demo peer, or the short id of an external peer.</summary>
     internal static string NameOf(IReadOnlyList<DemoPeer> cast, PeerId id) =>
         cast.FirstOrDefault(peer => peer.Mesh.PeerId == id)?.Name ?? id.ToShortString();
 
@@ -77,7 +77,7 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
         {
             if (!_lines.TryGetValue(message.MessageId, out (string Text, List<string> By) line))
             {
-                // A view of the story, not a log: what waits for the end of a step is bounded.
+                // Bound the messages that are buffered until the step ends. This view is not a complete log.
                 if (_lines.Count >= MaxLines)
                     return;
                 string whom = message.Direct ? $" to {by.Name}" : "";

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Demo;
 
-// The act in which a network empties: its last peer goes to the global one by itself, and comes back by itself.
+// The fallback steps: a network empties, and its last peer falls back to the global network and later returns.
 internal sealed partial class DemoStory
 {
     private async Task<DemoStep> FallBackAsync(CancellationToken stop)

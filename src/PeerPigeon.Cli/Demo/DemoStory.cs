@@ -3,10 +3,10 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary>How fast the story is told, and how long its steps may take.</summary>
-/// <param name="Pause">Between two lines, so that a person can follow.</param>
-/// <param name="Quiet">After a step, in which nothing more may arrive.</param>
-/// <param name="Patience">For each step.</param>
+/// <summary>The timing of the demo scenario.</summary>
+/// <param name="Pause">The delay between two messages, so that a viewer can follow.</param>
+/// <param name="Quiet">How long to watch for unexpected messages after a step.</param>
+/// <param name="Patience">The timeout of each step.</param>
 internal sealed record DemoPace(TimeSpan Pause, TimeSpan Quiet, TimeSpan Patience)
 {
     public static DemoPace ForPeople { get; } = new(TimeSpan.FromMilliseconds(350), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -14,16 +14,16 @@ internal sealed record DemoPace(TimeSpan Pause, TimeSpan Quiet, TimeSpan Patienc
     public static DemoPace ForPipes { get; } = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 }
 
-/// <summary>One step of the story, and whether what it claims holds.</summary>
-/// <param name="Name">For scripts.</param>
-/// <param name="Claim">For people.</param>
-/// <param name="Faults">What does not hold; empty: it holds.</param>
+/// <summary>The result of one step of the demo scenario.</summary>
+/// <param name="Name">The machine-readable name.</param>
+/// <param name="Claim">A human-readable description of what the step checks.</param>
+/// <param name="Faults">The violations; empty if the step passed.</param>
 internal sealed record DemoStep(string Name, string Claim, IReadOnlyList<string> Faults)
 {
     public bool Held => Faults.Count == 0;
 }
 
-/// <summary>The script: everybody joins, chats and whispers; a network empties and refills; each step checks its claim.</summary>
+/// <summary>Runs and checks the steps of the demo: join, broadcast, direct messages, fallback and return.</summary>
 internal sealed partial class DemoStory
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(25);
@@ -41,7 +41,7 @@ internal sealed partial class DemoStory
         _time = time;
     }
 
-    /// <summary>Tells the story until its end or the first step that does not hold.</summary>
+    /// <summary>Runs the steps in order, and stops after the first one that fails.</summary>
     public async IAsyncEnumerable<DemoStep> TellAsync([System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
     {
         Func<CancellationToken, Task<DemoStep>>[] steps = [JoinAsync, ChatAsync, WhisperAsync, FallBackAsync, ComeHomeAsync];
@@ -122,7 +122,7 @@ internal sealed partial class DemoStory
 
     private DemoPeer Find(string name) => _cast.First(peer => peer.Name == name);
 
-    // All that must arrive, and then a while in which nothing that must not may arrive either.
+    // Wait for all expected messages, and then check for a while that no unexpected ones arrive.
     private async Task<IReadOnlyList<string>> SettleAsync(CancellationToken stop)
     {
         IReadOnlyList<string> faults = await UntilAsync(_ledger.Faults, stop);
@@ -144,7 +144,7 @@ internal sealed partial class DemoStory
         }
     }
 
-    // Who has not found the hub, or is not linked, over however many others, with the first of its network.
+    // Lists the peers that have no hub connection, or no path to the first peer of their network.
     private IReadOnlyList<string> Apart()
     {
         List<string> faults = [];

@@ -6,7 +6,7 @@ using Spectre.Console.Rendering;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary>The demo on a terminal: a table of networks and peers that lives, the story below it. Fits into 80 columns.</summary>
+/// <summary>Shows the demo on a terminal as a live table of networks and peers, with the steps below it. Fits into 80 columns.</summary>
 internal sealed class DemoTableView : IDemoView
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(150);
@@ -112,7 +112,7 @@ internal sealed class DemoTableView : IDemoView
         return new(parts);
     }
 
-    // What is as usual is grey: the switch and the return are what one is to see.
+    // The normal state is grey, so that the fallback and the return stand out.
     private static string Whereabouts(MeshStatus status) =>
         !status.IsActive ? "[red]gone[/]"
         : status.IsInFallbackMode ? $"[black on yellow]{Markup.Escape(status.NetworkName.Value)}[/]"

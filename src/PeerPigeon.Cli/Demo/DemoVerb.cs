@@ -10,15 +10,14 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Cli.Demo;
 
-/// <summary><c>demo</c>: the hub, the eleven peers and their story in one process.</summary>
+/// <summary>Runs <c>pigeon demo</c>: a hub, eleven peers and the demo scenario in one process.</summary>
 internal static class DemoVerb
 {
-    // A story, not a network: nobody wants to watch a table for the ten seconds that a
-    // peer waits for company by default. One process needs no WebRTC.
+    // Shorten the fallback delays, because the default ten seconds is too long to watch. Peers in one process need no WebRTC.
     private static readonly Config Impatience = HoconConfig.Parse(
         "peerpigeon { fallback { delay = 2 s, return-dwell = 1500 ms }, links = [direct] }");
 
-    // Browsers speak nothing else.
+    // Browsers support only WebRTC.
     private static readonly Config WithBrowsers = HoconConfig.Parse("peerpigeon.links = [direct, webrtc]").WithFallback(Impatience);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
 

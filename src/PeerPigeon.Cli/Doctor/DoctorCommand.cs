@@ -11,7 +11,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary><c>doctor</c>: whether a peer or a hub would run well on this machine, and what to do if not.</summary>
+/// <summary><c>pigeon doctor</c>: checks whether a peer or a hub can run well on this machine, and suggests fixes.</summary>
 internal static class DoctorCommand
 {
     private static readonly Argument<Uri?> Hub = new("HUB-URL")

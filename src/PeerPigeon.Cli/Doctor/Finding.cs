@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>How bad a finding is.</summary>
+/// <summary>The severity of a finding.</summary>
 internal enum Severity
 {
     Ok,
@@ -8,11 +8,11 @@ internal enum Severity
     Error,
 }
 
-/// <summary>One thing that was looked at.</summary>
-/// <param name="Check">What: openssl, udp, ipv6, http, clock, node, hub, ice, nat, relay, reach, state, disk, files.</param>
-/// <param name="Severity">How bad.</param>
-/// <param name="Message">The thing, the value, the bound.</param>
-/// <param name="Remedy">What to do; null where nothing is to be done.</param>
+/// <summary>The result of one <c>pigeon doctor</c> check.</summary>
+/// <param name="Check">The name of the check: openssl, udp, ipv6, http, clock, node, hub, ice, nat, relay, reach, state, disk, files.</param>
+/// <param name="Severity">The severity.</param>
+/// <param name="Message">What was checked, the value found and the limit.</param>
+/// <param name="Remedy">The suggested fix, or null if none is needed.</param>
 internal sealed record Finding(string Check, Severity Severity, string Message, string? Remedy = null)
 {
     public static Finding Ok(string check, string message) => new(check, Severity.Ok, message);

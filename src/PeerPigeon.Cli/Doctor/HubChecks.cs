@@ -10,19 +10,19 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>Whether a hub answers, how fast, and whether its clock and ours agree.</summary>
+/// <summary>Checks a hub's health endpoint, its session latency, and the skew between its clock and the local one.</summary>
 internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationToken, ValueTask<string?>>? token = null)
 {
-    // A record that is stamped further ahead than five minutes is refused by everybody.
+    // Peers reject records with a timestamp more than five minutes in the future.
     private static readonly TimeSpan WorstSkew = TimeSpan.FromMinutes(5), LittleSkew = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan SlowHub = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(10);
 
     private const string SetClock = "set the clock that is wrong, here or at the hub: timedatectl set-ntp true";
 
-    // Bytes of the object that /health answers, 1 MiB; it has a few hundred.
+    // The size limit for the /health response, which normally has a few hundred bytes.
     private const int MaxHealthBytes = 1 << 20;
 
-    /// <summary>What the hub offers for links; null before <see cref="RunAsync"/>, and if no session opened.</summary>
+    /// <summary>The hub's NAT traversal services; null before <see cref="RunAsync"/>, or if no session opened.</summary>
     public HubOffer? Offer { get; private set; }
 
     public async Task<IReadOnlyList<Finding>> RunAsync(CancellationToken stop) => [.. await HttpAsync(stop), await SocketAsync(stop)];
@@ -65,7 +65,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
 
     private static long Number(JToken? told) => NodeAnswer.Number(told) ?? 0;
 
-    // The object of /health has milliseconds, the header whole seconds.
+    // The /health body has millisecond precision; the Date header has only seconds.
     private static DateTimeOffset? Told(HttpResponseMessage answer, string body)
     {
         try
@@ -77,7 +77,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         }
         catch (Newtonsoft.Json.JsonException)
         {
-            // No hub; the header will do.
+            // Not a hub's response; use the Date header.
         }
 
         return answer.Headers.Date;
@@ -174,7 +174,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     }
 }
 
-/// <summary>What a hub offers to help peers through NATs.</summary>
-/// <param name="HasRelay">Whether it relays.</param>
-/// <param name="IceServers">Its STUN ports and the other servers that it names.</param>
+/// <summary>The NAT traversal services that a hub offers.</summary>
+/// <param name="HasRelay">Whether the hub has a relay.</param>
+/// <param name="IceServers">Its STUN ports and the other ICE servers that it advertises.</param>
 internal sealed record HubOffer(bool HasRelay, IceServersData IceServers);

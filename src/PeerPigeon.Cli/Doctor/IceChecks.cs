@@ -4,12 +4,12 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>Asks a STUN or TURN server with the very stack that links use: STUN for an address, TURN for a relay, credentials and all.</summary>
+/// <summary>Tests an ICE server with the WebRTC stack that links use: STUN must return an address, and TURN must allocate a relay.</summary>
 internal static class IceChecks
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Asks one server.</summary>
+    /// <summary>Tests one server.</summary>
     public static async Task<Finding> RunAsync(RtcIceServer server, bool isFromHub, TimeProvider time, CancellationToken stop)
     {
         string wanted = server.IsTurn ? "relay" : "srflx";

@@ -7,7 +7,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>What a peer or a hub needs of the machine that it runs on.</summary>
+/// <summary>Checks the local machine: DTLS, sockets, IPv6, the state directory and the open file limit.</summary>
 internal static class MachineChecks
 {
     private const long LeastFree = 100L << 20;
@@ -66,7 +66,7 @@ internal static class MachineChecks
         }
     }
 
-    /// <summary>Whether the HTTP API can listen, and what to mind before a proxy leads there: nothing shows the API that one does.</summary>
+    /// <summary>Checks that the HTTP API can listen, and adds advice about proxies, which the API cannot detect.</summary>
     public static Finding Http(IPEndPoint address)
     {
         Finding port = Tcp("http", address);

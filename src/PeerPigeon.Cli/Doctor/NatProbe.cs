@@ -22,8 +22,8 @@ internal enum NatType
     Symmetric,
 }
 
-/// <summary>What STUN servers saw of one socket.</summary>
-/// <param name="Type">What follows from it.</param>
+/// <summary>The result of probing the NAT with STUN from one socket.</summary>
+/// <param name="Type">The inferred NAT type.</param>
 /// <param name="Mapped">The public address that the first server saw; null if none answered.</param>
 internal sealed record NatResult(NatType Type, IPEndPoint? Mapped);
 
@@ -50,7 +50,7 @@ internal static class NatProbe
         return Classify(probes.Mapped, socket.Local.Port, MachineChecks.OwnAddresses());
     }
 
-    /// <summary>Judges IPv4 if a server answered over it, because IPv6 is rarely translated.</summary>
+    /// <summary>Classifies the NAT. IPv4 results are preferred, because IPv6 is rarely translated.</summary>
     /// <param name="mapped">The address that each answering server saw.</param>
     /// <param name="localPort">The socket's own port.</param>
     /// <param name="own">The addresses of this machine.</param>

@@ -5,12 +5,12 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>Whether a running peer answers, and who can read what it says.</summary>
+/// <summary>Checks that a running peer responds, and reports the privacy of its network.</summary>
 internal static class NodeChecks
 {
     private const string Check = "node";
 
-    /// <summary>Whether a peer is named.</summary>
+    /// <summary>Whether a peer's URL was given, by option or environment variable.</summary>
     public static bool IsWanted(ParseResult parsed, Surroundings around) =>
         parsed.GetValue(NodeUrl.Option) is not null || !string.IsNullOrEmpty(around.Variable(NodeUrl.Variable));
 

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Doctor;
 
-/// <summary>What the tests of NAT and relay mean for links with peers on other networks.</summary>
+/// <summary>Turns the results of the NAT and relay tests into findings about reachability from other networks.</summary>
 internal static class ReachFindings
 {
     private const string GetRelay = "use a hub that relays (pigeon hub without --no-relay), or name a TURN server with --ice-server";

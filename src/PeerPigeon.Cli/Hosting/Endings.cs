@@ -3,20 +3,20 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>The ways in which a verb that would go on for ever ends.</summary>
+/// <summary>Helpers for ending a long-running verb: on a signal, on closed output or on completion.</summary>
 internal static class Endings
 {
-    /// <summary>The end for want of a reader. It has no words: whoever stopped to read, as <c>| head</c> does, knows.</summary>
+    /// <summary>The error for a closed standard output. It has no message, because a reader such as <c>| head</c> closes it on purpose.</summary>
     public static CliException OutputClosed => new(ExitCodes.Failed, "");
 
-    /// <summary>What a verb waits for that does not end by itself.</summary>
+    /// <summary>A task that never completes, for verbs that run until they are stopped.</summary>
     public static Task Never { get; } = new TaskCompletionSource().Task;
 
-    /// <summary>Waits for an orderly end, but no longer than it may take: the process ends in any case.</summary>
+    /// <summary>Waits for a graceful shutdown, up to a timeout. The process exits either way.</summary>
     public static Task WithinAsync(TimeSpan patience, Task end) => Task.WhenAny(end, Task.Delay(patience));
 
-    /// <summary>Completes when a signal came or <paramref name="done"/> has.</summary>
-    /// <exception cref="CliException">Nobody reads standard output any more.</exception>
+    /// <summary>Completes when a stop signal arrives or <paramref name="done"/> completes.</summary>
+    /// <exception cref="CliException">Standard output was closed.</exception>
     public static async Task FirstAsync(LineWriter output, Task done, CancellationToken stopping)
     {
         TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);

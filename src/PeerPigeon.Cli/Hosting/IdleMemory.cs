@@ -1,6 +1,9 @@
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>Gives memory back to the machine when a rush is over. .NET's collector looks only while something is allocated.</summary>
+/// <summary>
+/// Forces a compacting garbage collection when the process becomes idle after a burst, to return memory to the system. The .NET collector otherwise
+/// runs only on allocation.
+/// </summary>
 internal sealed class IdleMemory : IDisposable
 {
     private const long Quiet = 1_000_000;       // bytes allocated in an interval
@@ -11,7 +14,7 @@ internal sealed class IdleMemory : IDisposable
     private long _allocated;
     private long _collectedAt;
 
-    /// <param name="time">When to look.</param>
+    /// <param name="time">Provides the timer.</param>
     public IdleMemory(TimeProvider time) => _timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
 
     public void Dispose() => _timer.Dispose();

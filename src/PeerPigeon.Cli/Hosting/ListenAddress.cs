@@ -2,10 +2,10 @@ using System.Net;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>Where one listens, and where one is called.</summary>
+/// <summary>Converts a listen URL into a URL that a local client can connect to.</summary>
 internal static class ListenAddress
 {
-    /// <summary>The URL with which this machine calls a server that listens on <paramref name="url"/>: all addresses become loopback.</summary>
+    /// <summary>Replaces a wildcard address in <paramref name="url"/> with the loopback address.</summary>
     public static string Callable(string url)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) || !IPAddress.TryParse(parsed.DnsSafeHost, out IPAddress? address))

@@ -3,15 +3,15 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>Why a web server cannot listen, and what to do about it.</summary>
+/// <summary>Turns a server's failure to listen into an error message with a suggested fix.</summary>
 internal static class ListenFault
 {
-    /// <summary>Whether a start failed for the sake of its address.</summary>
+    /// <summary>Whether a startup exception may be caused by the listen address.</summary>
     public static bool Is(Exception fault) => fault is IOException or SocketException or InvalidOperationException;
 
-    /// <summary>The error line.</summary>
-    /// <param name="verb">Which verb.</param>
-    /// <param name="option">Its option that says where.</param>
+    /// <summary>Creates the error.</summary>
+    /// <param name="verb">The running verb.</param>
+    /// <param name="option">The option that sets the address.</param>
     /// <param name="where">The addresses, each with its port.</param>
     /// <param name="fault">What the server threw.</param>
     public static CliException Explain(string verb, string option, string where, Exception fault)

@@ -6,20 +6,20 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>The file behind <c>--config</c>.</summary>
+/// <summary>Loads the <c>--config</c> file and combines it with the program's own Akka.NET settings.</summary>
 internal static class Overlay
 {
-    // Goes with the threads that read links: whom they tell something runs there too.
+    // Used with inline socket completions: an actor runs on the socket thread that sent it a message.
     private static readonly string LocalFirst =
         $"akka.actor.default-dispatcher.type = \"{typeof(LocalFirstDispatcherConfigurator).AssemblyQualifiedName}\"";
 
     private static readonly KnownSettings Known = new(MeshSettings.Reference.WithFallback(HubConfig.Reference));
 
-    /// <summary>What lies over the built-in defaults: the file's settings, and those of the program.</summary>
+    /// <summary>Returns the settings that override the built-in defaults: those of the file, and then those of the program.</summary>
     /// <exception cref="CliException">The file cannot be read or is not HOCON.</exception>
     public static Config Read(string verb, FileInfo? file, bool verbose, TextWriter error)
     {
-        // A signal is StopSignals' alone: Akka.NET would end the meshes while the verb still uses them.
+        // Only StopSignals handles signals. Akka.NET's hook would stop the meshes while the verb still uses them.
         Config own = HoconConfig.Parse($$"""
             akka {
               coordinated-shutdown.run-by-clr-shutdown-hook = off
@@ -39,7 +39,7 @@ internal static class Overlay
             HoconValue given = HoconValue.ParseFile(file.FullName);
             foreach (UnknownSetting unknown in Unknown(given))
                 error.WriteLine(Printable.Of($"warning --config '{file.Name}': {unknown}"));
-            // What the file says of the level is meant for standard error.
+            // A log level in the file applies to standard error.
             Config settings = given.ToConfig().WithFallback(own);
             return new HoconSettings(given).GetString("akka.loglevel") is { } level
                 ? HoconConfig.Parse($"{StderrActorLog.LeastSetting} = {level}").WithFallback(settings)
@@ -51,10 +51,10 @@ internal static class Overlay
         }
     }
 
-    /// <summary>Settings of a file that nothing reads: misspelt, or of another version.</summary>
+    /// <summary>Finds the unknown settings in a file, which are misspelt or belong to another version.</summary>
     internal static IEnumerable<UnknownSetting> Unknown(HoconValue given) => Known.FindUnknown(given);
 
-    /// <summary>The error for settings that were read and cannot be used.</summary>
+    /// <summary>Creates the error for invalid settings.</summary>
     public static CliException Refused(string verb, FileInfo? file, Exception refused) => new(
         ExitCodes.Unusable, Printable.Of($"pigeon {verb}: {(file is null ? "" : $"--config '{file.Name}': ")}{refused.Message}"), refused);
 }

@@ -4,17 +4,17 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>This program as a process of its own.</summary>
+/// <summary>Starts <c>pigeon</c> as a child process, and ties the lifetime of a child to its parent.</summary>
 internal static class OwnProgram
 {
-    /// <summary>The variable that names the process whose end ends the new one.</summary>
+    /// <summary>The environment variable with the id of the parent process. The child exits when that process does.</summary>
     public const string Parent = "PIGEON_PARENT";
 
-    /// <summary>How to start it; standard input and output are pipes.</summary>
+    /// <summary>The start info for this program, with standard input and output redirected.</summary>
     public static ProcessStartInfo With(params IEnumerable<string> arguments) => With(program: null, arguments);
 
-    /// <summary>How to start another build of it.</summary>
-    /// <param name="program">Its <c>pigeon.dll</c>, or its program; null: this one.</param>
+    /// <summary>The start info for another build of this program.</summary>
+    /// <param name="program">The path of its <c>pigeon.dll</c> or executable, or null for this build.</param>
     /// <param name="arguments">The verb and its arguments.</param>
     public static ProcessStartInfo With(string? program, IEnumerable<string> arguments)
     {
@@ -31,7 +31,7 @@ internal static class OwnProgram
         };
     }
 
-    /// <summary>Ends this process when the one that <see cref="Parent"/> names has ended, however that came.</summary>
+    /// <summary>Ends this process when the process named in <see cref="Parent"/> exits for any reason.</summary>
     public static void EndWithParent(Func<string, string?> variable, Action end)
     {
         if (!int.TryParse(variable(Parent), NumberStyles.None, CultureInfo.InvariantCulture, out int id))
@@ -48,7 +48,7 @@ internal static class OwnProgram
         }
         catch (Exception gone) when (gone is ArgumentException or InvalidOperationException)
         {
-            // It ended before we looked.
+            // The parent has already exited.
         }
 
         end();

@@ -2,17 +2,19 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>How a person types this program where it was started: <c>pigeon</c> where the shell finds it, else the way to its file.</summary>
+/// <summary>
+/// Builds the shell command that starts this program, for use in hints: <c>pigeon</c> if it is on the PATH, otherwise its file path.
+/// </summary>
 internal static class OwnWords
 {
-    /// <summary>Those of this process.</summary>
+    /// <summary>The command for the current process.</summary>
     public static string Program { get; } = Of(
         Environment.ProcessPath, Path.Combine(AppContext.BaseDirectory, "pigeon.dll"), WorkingDirectory.Find(),
         Environment.GetEnvironmentVariable("PATH"));
 
     /// <param name="process">The file that runs: the program, or <c>dotnet</c>.</param>
     /// <param name="assembly">What <c>dotnet</c> runs.</param>
-    /// <param name="directory">Where it was started; null if that directory is gone.</param>
+    /// <param name="directory">The working directory, or null if it no longer exists.</param>
     /// <param name="searched">The variable PATH.</param>
     internal static string Of(string? process, string assembly, string? directory, string? searched)
     {
@@ -25,7 +27,7 @@ internal static class OwnWords
             : shown;
     }
 
-    // Of several the shell takes the first.
+    // The shell uses the first match on the PATH.
     private static bool IsFound(string process, string name, string? searched) =>
         (searched ?? "")
             .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
@@ -35,7 +37,7 @@ internal static class OwnWords
 
     private static string Target(string file) => File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file;
 
-    /// <summary>One argument as shells take it; some look for files where they see brackets.</summary>
+    /// <summary>Quotes an argument for the shell if needed. Some shells treat brackets as a glob.</summary>
     public static string Quoted(string argument) =>
         argument.All(c => char.IsLetterOrDigit(c) || c is '/' or '.' or '-' or '_' or ':' or '+' || c == Path.DirectorySeparatorChar) ? argument
         : OperatingSystem.IsWindows() ? $"\"{argument}\""

@@ -9,14 +9,14 @@ using PeerPigeon.Dashboard;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>The dashboard in a process of this program.</summary>
+/// <summary>Registers the dashboard's services in a web host of this program.</summary>
 internal static class Page
 {
-    // Pages that lost their connection and may come back to where they were.
+    // Disconnected Blazor circuits that are retained so that their pages can reconnect.
     private const int LostPages = 8;
     private static readonly TimeSpan LostFor = TimeSpan.FromMinutes(1);
 
-    /// <summary>Adds the dashboard. Nothing of it is written to disk; its keys end with the process.</summary>
+    /// <summary>Adds the dashboard. It writes nothing to disk; its data protection keys are kept in memory.</summary>
     public static void AddPage(this IServiceCollection services, Action<DashboardOptions> configure)
     {
         services.AddPeerPigeonDashboard(configure);

@@ -10,10 +10,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>Local peers and the actor system that they live in. They wait for <see cref="IPeerPigeonMesh.ConnectAsync"/>.</summary>
+/// <summary>Hosts local peers in one actor system. They stay disconnected until <see cref="IPeerPigeonMesh.ConnectAsync"/> is called.</summary>
 internal sealed class PeerHost : IAsyncDisposable
 {
-    // Goodbyes leave within milliseconds where anybody reads them; the rest of the five seconds belongs to the host.
+    // Leave notices normally go out within milliseconds. The rest of the five-second shutdown budget is for the host.
     private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1.5);
 
@@ -28,7 +28,7 @@ internal sealed class PeerHost : IAsyncDisposable
     /// <summary>The peers, in the order of their options.</summary>
     public IReadOnlyList<IPeerPigeonMesh> Meshes { get; }
 
-    /// <summary>The actor system that they live in.</summary>
+    /// <summary>The actor system of the peers.</summary>
     public ActorSystem System => _host.Services.GetRequiredService<ActorSystem>();
 
     /// <summary>Starts the peers; their listeners are bound when it completes.</summary>
@@ -37,7 +37,7 @@ internal sealed class PeerHost : IAsyncDisposable
         string verb, FileInfo? file, Config overlay, StderrLog log, params IReadOnlyList<Action<MeshOptions>> peers) =>
         StartAsync(verb, file, overlay, log, static _ => { }, peers);
 
-    /// <summary>Starts the peers, and then what joins them.</summary>
+    /// <summary>Starts the peers, and then the actors that depend on them, such as a bridge.</summary>
     /// <exception cref="CliException">Settings, the state directory or an address cannot be used.</exception>
     public static async Task<PeerHost> StartAsync(
         string verb, FileInfo? file, Config overlay, StderrLog log,
@@ -72,7 +72,7 @@ internal sealed class PeerHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Every peer says goodbye and leaves; again, it does nothing.</summary>
+    /// <summary>Disconnects all peers gracefully. Repeated calls have no effect.</summary>
     public Task GoodbyeAsync() => Endings.WithinAsync(GoodbyePatience, Task.WhenAll(Meshes.Select(mesh => mesh.DisconnectAsync())));
 
     public async ValueTask DisposeAsync()

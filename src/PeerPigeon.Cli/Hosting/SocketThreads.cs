@@ -1,19 +1,17 @@
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>The threads of .NET that wait for sockets.</summary>
+/// <summary>Enables inline socket completions, so that links are read directly on the socket threads of .NET.</summary>
 internal static class SocketThreads
 {
     private const string Setting = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
-    /// <summary>Whether they read links themselves in a process of this verb. Only with peers was it measured what that brings.</summary>
+    /// <summary>Whether a verb uses inline completions. The benefit was measured only for verbs that run peers.</summary>
     public static bool ReadLinksFor(string verb) => verb is "join" or "bridge";
 
-    /// <summary>
-    /// Lets them read links themselves, where .NET would wake two threads of the pool for each message. Before the first socket is opened.
-    /// </summary>
+    /// <summary>Enables inline completions, which saves waking two pool threads per message. Call it before the first socket is opened.</summary>
     /// <remarks>
-    /// Nothing that awaits a socket may block then, or others on the same thread are not read. The page and the HTTP API keep away by themselves:
-    /// Kestrel answers on the pool.
+    /// Code that awaits a socket must then never block, or it stalls the other sockets of its thread. The dashboard and the HTTP API are not
+    /// affected, because Kestrel handles requests on the thread pool.
     /// </remarks>
     public static void TakeOver()
     {

@@ -7,16 +7,17 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Cli.Hosting;
 
 /// <summary>
-/// SQLite's library, where the program is one file: it is loaded out of the program, since a service may have no place to unpack it to.
+/// Loads the native SQLite library from an embedded resource in single-file builds, because a service may have no writable directory to extract it
+/// to.
 /// </summary>
 internal static class SqliteLibrary
 {
-    /// <summary>The resource; the project file puts it in.</summary>
+    /// <summary>The name of the resource, which the project file embeds.</summary>
     private const string Resource = "libe_sqlite3";
 
     private static readonly Lazy<nint> Loaded = new(Load);
 
-    /// <summary>Answers whoever finds no such library beside the program or in the system.</summary>
+    /// <summary>Registers a resolver that is used if the library is not found next to the program or on the system.</summary>
     public static void Offer() =>
         AssemblyLoadContext.Default.ResolvingUnmanagedDll += static (_, name) => name is "e_sqlite3" or Resource ? Loaded.Value : 0;
 
@@ -51,11 +52,11 @@ internal static class SqliteLibrary
         }
         finally
         {
-            File.Delete(path);      // what is loaded stays
+            File.Delete(path);      // the library stays loaded
         }
     }
 
-    // memfd_create(2): a file that lives as long as somebody has it open.
+    // memfd_create(2): an anonymous file that exists while it is open.
     [DllImport("libc", EntryPoint = "memfd_create")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int CreateMemoryFile(byte[] name, uint flags);

@@ -8,11 +8,12 @@ using ActorLevel = Akka.Event.LogLevel;
 namespace PeerPigeon.Cli.Hosting;
 
 /// <summary>
-/// What actors log, in the form of <see cref="StderrLog"/>, since standard output belongs to events; and to a collector, where one is asked for.
+/// An Akka.NET logger that writes to standard error in the format of <see cref="StderrLog"/>, because standard output is reserved for events. It also
+/// exports to a telemetry collector if one is configured.
 /// </summary>
 internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
-    /// <summary>The setting that says what goes to standard error; a collector may be told more.</summary>
+    /// <summary>The setting for the minimum level on standard error. A collector may receive lower levels.</summary>
     public const string LeastSetting = "pigeon.stderr-loglevel";
 
     private readonly ActorLevel _least;
@@ -34,7 +35,7 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
         Telemetry.Log(logged);
     }
 
-    // While another process of a hub is gone, each attempt to reach it is a line. The hub says in one that it is gone. What TLS refuses is told.
+    // Akka.Remote logs every attempt to reach a lost cluster node, which the hub already reports once. TLS errors are still shown.
     private static bool IsOfOtherProcesses(LogEvent logged) =>
         logged.LogSource.StartsWith("remoting", StringComparison.OrdinalIgnoreCase)
         || (logged.LogClass?.Namespace is { } library && (library.StartsWith("Akka.Cluster", StringComparison.Ordinal)
@@ -44,6 +45,6 @@ internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILogg
     private static bool IsShownAlready(LogEvent logged) => !Console.IsErrorRedirected && !Console.IsOutputRedirected
         && logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.PeerUnreachable.Id;
 
-    // The remedy that it names is an option in code; whoever types has a flag, and sees where the peer is.
+    // This warning suggests an option in code. A CLI user has a flag instead, and already sees the current network.
     private static bool IsForServices(LogEvent logged) => logged.GetParameters().OfType<EventId>().FirstOrDefault() == MeshLog.FellBackUnasked.Id;
 }

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>Log lines on standard error, one each: level, part of the program, sentence. Of a fault its name and message, no stack trace.</summary>
+/// <summary>
+/// A logger provider that writes one line per entry to standard error: level, component and message. Exceptions appear without a stack trace.
+/// </summary>
 internal sealed class StderrLog : ILoggerProvider
 {
     private readonly TextWriter _error;
@@ -14,13 +16,13 @@ internal sealed class StderrLog : ILoggerProvider
         _least = verbose ? LogLevel.Debug : LogLevel.Warning;
     }
 
-    /// <summary>Makes it the only log of a host.</summary>
+    /// <summary>Replaces the logger providers of a host with this one.</summary>
     public void Configure(ILoggingBuilder logging)
     {
         logging.ClearProviders().SetMinimumLevel(_least).AddProvider(this);
         Telemetry.Configure(logging);
 
-        // What keeps a host from starting is the program's one line to say.
+        // Suppress the host's startup errors, which the program reports in one line.
         if (_least > LogLevel.Debug)
         {
             logging
@@ -35,7 +37,7 @@ internal sealed class StderrLog : ILoggerProvider
     {
     }
 
-    /// <summary>One line of the log.</summary>
+    /// <summary>Formats one log line.</summary>
     public static string Line(LogLevel level, string part, string sentence, Exception? fault) =>
         Printable.Of($"{Name(level)} {part}: {sentence}{(fault is null ? "" : $" ({fault.GetType().Name}: {fault.Message})")}");
 

@@ -13,15 +13,13 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace PeerPigeon.Cli.Hosting;
 
-/// <summary>
-/// Metrics, traces and logs to a collector (OTLP), where variables of the environment ask for it: <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> and its like.
-/// </summary>
+/// <summary>Exports metrics, traces and logs over OTLP when environment variables such as <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> request it.</summary>
 internal sealed class Telemetry : IDisposable
 {
-    // The rest of the five seconds that a clean stop may take belongs to goodbyes.
+    // The rest of the five-second shutdown budget is for leaving the network.
     private const int LastExportMilliseconds = 500;
 
-    // One for the process: the loggers of actor systems are made by name, with nothing in hand.
+    // Static, because Akka.NET creates its loggers by type name and cannot pass them dependencies.
     private static volatile ServiceProvider? _logs;
 
     private readonly MeterProvider? _metrics;
@@ -33,16 +31,16 @@ internal sealed class Telemetry : IDisposable
         _traces = traces;
     }
 
-    /// <summary>Whether a collector is told what is logged.</summary>
+    /// <summary>Whether logs are exported to a collector.</summary>
     public static bool TakesLogs => _logs is not null;
 
-    /// <summary>Begins to export what is asked for; nothing is, by default.</summary>
+    /// <summary>Starts the exporters that the environment requests. By default there are none.</summary>
     /// <param name="variable">Reads a variable of the environment.</param>
     public static Telemetry Start(Func<string, string?> variable)
     {
         if (string.Equals(variable("OTEL_SDK_DISABLED"), "true", StringComparison.OrdinalIgnoreCase))
             return new(null, null);
-        // The exporter reads its own variables; here is only decided whether there is one.
+        // The exporter reads its own variables; this code only decides whether to create it.
         MeterProvider? metrics = IsAskedFor("METRICS", variable)
             ? Sdk.CreateMeterProviderBuilder()
                 .SetResourceBuilder(Resource())
@@ -59,12 +57,12 @@ internal sealed class Telemetry : IDisposable
             : null;
         if (IsAskedFor("LOGS", variable))
             _logs = StartLogs();
-        // Meters are made when they are first asked for.
+        // Meters are created on first use, so force that now.
         _ = MeshMeters.Count + HubMeters.Count;
         return new(metrics, traces);
     }
 
-    /// <summary>Lets a collector, where there is one, have what a host logs at level information and above; of the web server, warnings.</summary>
+    /// <summary>Exports a host's logs from level Information (the web server's from Warning), if a collector is configured.</summary>
     public static void Configure(ILoggingBuilder logging)
     {
         if (_logs?.GetRequiredService<ILoggerProvider>() is not { } provider)
@@ -73,7 +71,7 @@ internal sealed class Telemetry : IDisposable
         logging.AddFilter<OpenTelemetryLoggerProvider>("Microsoft", LogLevel.Warning);
     }
 
-    /// <summary>Lets a collector, where there is one, have what an actor logs.</summary>
+    /// <summary>Exports an actor's log event, if a collector is configured.</summary>
     public static void Log(LogEvent logged)
     {
         if (_logs is { } logs)
@@ -111,7 +109,7 @@ internal sealed class Telemetry : IDisposable
             || !string.IsNullOrEmpty(variable($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT")),
     };
 
-    // What OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES say goes above.
+    // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override these values.
     private static ResourceBuilder Resource() => ResourceBuilder.CreateEmpty()
         .AddService("pigeon", serviceVersion: Assembly.GetExecutingAssembly().GetName().Version!.ToString(3))
         .AddTelemetrySdk()

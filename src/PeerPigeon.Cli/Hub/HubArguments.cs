@@ -2,14 +2,14 @@ using PeerPigeon.Hub.Cluster;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary>What <c>hub</c> was asked for.</summary>
-/// <param name="Listen">Where.</param>
-/// <param name="PageToken">What browsers from beyond this machine must have to see the page; null: they do not see it.</param>
-/// <param name="Tokens">What peers must have one of to use the hub; null: it is open.</param>
-/// <param name="Config">Settings over the built-in ones.</param>
-/// <param name="Cluster">Which part of a hub of several processes this is; null: the hub is this process alone.</param>
-/// <param name="Json">Events as JSON Lines.</param>
-/// <param name="Verbose">Log more.</param>
+/// <summary>The parsed arguments of <c>pigeon hub</c>.</summary>
+/// <param name="Listen">The URLs to listen on.</param>
+/// <param name="PageToken">The token that remote browsers need for the dashboard. If null, only local browsers can see it.</param>
+/// <param name="Tokens">The access tokens that the hub accepts from peers, or null for an open hub.</param>
+/// <param name="Config">The file that overrides the built-in settings.</param>
+/// <param name="Cluster">The cluster options, or null for a single-process hub.</param>
+/// <param name="Json">Whether to write events as JSON Lines.</param>
+/// <param name="Verbose">Whether to log at debug level.</param>
 internal sealed record HubArguments(
     IReadOnlyList<string> Listen, string? PageToken, IReadOnlyList<string>? Tokens, FileInfo? Config, HubClusterOptions? Cluster, bool Json,
     bool Verbose)

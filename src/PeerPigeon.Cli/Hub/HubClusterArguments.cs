@@ -6,7 +6,7 @@ using PeerPigeon.Hub.Cluster;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary>The arguments of a hub of several processes.</summary>
+/// <summary>Defines and parses the <c>--cluster</c> options of <c>pigeon hub</c>.</summary>
 internal static class HubClusterArguments
 {
     private static readonly Option<string?> Address = new("--cluster")
@@ -45,11 +45,11 @@ internal static class HubClusterArguments
     private static readonly Option<FileInfo?> Authority = Values.File(
         "--cluster-ca", "PEM with the authority that signed the certificates of all processes, or with several; reloaded when it changes");
 
-    /// <summary>The options, for the verb.</summary>
+    /// <summary>The options to add to the verb.</summary>
     public static IReadOnlyList<Option> Options { get; } = [Address, Members, Dns, Kubernetes, Quorum, Certificate, Authority];
 
-    /// <summary>What was given; null: a hub of one process.</summary>
-    /// <exception cref="CliException">An option lacks another, or excludes it.</exception>
+    /// <summary>Reads the cluster options; null for a single-process hub.</summary>
+    /// <exception cref="CliException">An option requires a missing option, or conflicts with another.</exception>
     public static HubClusterOptions? Read(ParseResult parsed)
     {
         FileInfo? certificate = parsed.GetValue(Certificate), authority = parsed.GetValue(Authority);

@@ -9,7 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary>The arguments of <c>hub</c>.</summary>
+/// <summary>Defines and parses the command line of <c>pigeon hub</c>.</summary>
 internal static class HubCommand
 {
     private const string DefaultUrl = "http://127.0.0.1:3000";

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary>A hub's life as JSON Lines.</summary>
+/// <summary>Writes hub events as JSON Lines.</summary>
 internal sealed class HubJsonView(IReadOnlyList<string> urls, HubGate hub, LineWriter output, TimeProvider time) : IHubView
 {
     public void Ready() => output.Write(EventLine.Of(

@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary>A hub's life as lines for a person.</summary>
+/// <summary>Writes hub events as human-readable lines.</summary>
 internal sealed class HubTextView(IReadOnlyList<string> urls, HubGate hub, bool wantsToken, LineWriter output, TimeProvider time) : IHubView
 {
     public void Ready()

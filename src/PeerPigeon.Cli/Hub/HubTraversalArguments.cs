@@ -11,7 +11,7 @@ namespace PeerPigeon.Cli.Hub;
 /// <summary>The options of <c>hub</c> for STUN, TURN and the relay. Each stands for a setting, and the hub checks the values.</summary>
 internal static class HubTraversalArguments
 {
-    /// <summary>Under the settings file, which may turn it off.</summary>
+    /// <summary>Enables NAT traversal by default. The settings file can override it.</summary>
     public static readonly Config Defaults = HoconConfig.Parse("peerpigeon.hub.nat-traversal = on");
 
     private static readonly Option<bool> NoStun = new("--no-stun") { Description = "Do not answer STUN" };

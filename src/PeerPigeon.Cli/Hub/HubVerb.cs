@@ -11,13 +11,13 @@ using PeerPigeon.Hub.Cluster;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary><c>hub</c>: a hub until it is told to stop.</summary>
+/// <summary>Runs <c>pigeon hub</c> until the process is stopped.</summary>
 internal static class HubVerb
 {
-    /// <summary>How long a hub may take to close its sessions and stop; its own bounds are below.</summary>
+    /// <summary>How long a hub may take to close its sessions and stop. Its internal timeouts are shorter.</summary>
     public static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(4);
 
-    // Whoever leaves a cluster hands over what it keeps for the others.
+    // A node that leaves a cluster first hands over its shards.
     private static readonly TimeSpan LeavePatience = TimeSpan.FromSeconds(25);
 
     public static async Task<int> RunAsync(HubArguments arguments, Surroundings around)
@@ -84,7 +84,7 @@ internal static class HubVerb
         }
     }
 
-    /// <summary>Starts a hub, or says in one line why not, and which option changes it.</summary>
+    /// <summary>Starts a hub. A failure becomes a one-line error that names the option to change.</summary>
     public static async Task<HubServer> StartAsync(
         string verb,
         string option,

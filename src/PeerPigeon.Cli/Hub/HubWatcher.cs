@@ -4,13 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Hub;
 
-/// <summary>What a person or a script wants to know of a hub.</summary>
+/// <summary>Displays the events of a hub.</summary>
 internal interface IHubView
 {
     /// <summary>The hub listens. Always the first call.</summary>
     void Ready();
 
-    /// <summary>A session with the network that it announced; null: none within a moment, or an unlisted one.</summary>
+    /// <summary>A session opened. The network is null if it is unlisted or was not announced in time.</summary>
     void Opened(DateTimeOffset at, PeerId peer, NetworkName? network);
 
     /// <summary>An open session announced another network.</summary>
@@ -20,17 +20,17 @@ internal interface IHubView
 
     void Rejected(DateTimeOffset at, string reason, PeerId? peer);
 
-    /// <summary>An address, an id, or an id at an address is refused for a while.</summary>
+    /// <summary>An address, an id, or an id at an address was temporarily banned.</summary>
     void Banned(DateTimeOffset at, HubBan ban);
 
-    /// <summary>Another process of this hub has come or gone.</summary>
+    /// <summary>The state of another process in this hub's cluster changed.</summary>
     void Process(DateTimeOffset at, string address, string state);
 }
 
-/// <summary>Turns the hub's events into a view: a session is told of with its first network, for which it has a moment.</summary>
+/// <summary>Passes hub events to a view. It briefly delays reporting a new session, to include the first network that it announces.</summary>
 internal sealed class HubWatcher : ReceiveActor, IWithTimers
 {
-    // Clients announce as soon as they are connected; one that does not is told of all the same.
+    // Clients normally announce right after connecting. One that does not is reported after this timeout.
     private static readonly TimeSpan AnnounceMoment = TimeSpan.FromSeconds(2);
 
     private readonly IHubView _view;

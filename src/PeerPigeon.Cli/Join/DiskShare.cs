@@ -3,32 +3,33 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>What neighbours may put into one directory: so many bytes and files in all, and only while enough of the disk stays free.</summary>
-/// <remarks>Files that were moved elsewhere or deleted count no more. A share begins anew
-/// with each run; what stays free does not depend on it.</remarks>
-/// <param name="directory">Where the files go.</param>
-/// <param name="quotaBytes">Bytes in all.</param>
-/// <param name="free">Tells the free bytes of the disk; null: the system does.</param>
+/// <summary>Enforces the quota for received files in one directory: total size, file count and minimum free disk space.</summary>
+/// <remarks>
+/// Files that were moved or deleted no longer count. The usage starts at zero in each run, but the free space check always applies.
+/// </remarks>
+/// <param name="directory">The target directory.</param>
+/// <param name="quotaBytes">The maximum total size.</param>
+/// <param name="free">Returns the free disk space in bytes. If null, the operating system is queried.</param>
 internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? free = null)
 {
-    /// <summary>GiB in all, 16, unless <c>--save-quota</c> says otherwise.</summary>
+    /// <summary>The default of <c>--save-quota</c>.</summary>
     public const int DefaultQuotaGiB = 16;
 
-    /// <summary>Files in all, 10,000. More: names that are taken cost longer to get by.</summary>
+    /// <summary>The maximum number of files. It bounds the search for an unused file name.</summary>
     public const int MaxFiles = 10_000;
 
-    /// <summary>Bytes of the disk that stay free, 1 GiB, for the machine and for the peer's own records.</summary>
+    /// <summary>The disk space to keep free, 1 GiB, for the machine and for the peer's own records.</summary>
     public const long MinFreeBytes = 1L << 30;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, long> _kept = new(StringComparer.Ordinal);
-    private long _bytes;        // of kept files and of those under way
+    private long _bytes;        // of completed files and of files in progress
     private int _underWay;
 
-    /// <summary>Room for one more file.</summary>
-    /// <param name="announced">Bytes that its sender says will come; null: it did not say. Nothing is set aside for them.</param>
-    /// <param name="continued">The incomplete file that it continues, which no longer counts by itself.</param>
-    /// <exception cref="IOException">There is none; the message says why, and what to do.</exception>
+    /// <summary>Starts accounting for another file.</summary>
+    /// <param name="announced">The size that the sender announced, or null. It is checked, but not reserved.</param>
+    /// <param name="continued">The partial file being resumed, which is no longer counted separately.</param>
+    /// <exception cref="IOException">There is no room. The message gives the reason and a fix.</exception>
     public Part Begin(long? announced, string? continued = null)
     {
         lock (_gate)
@@ -97,7 +98,7 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
         }
     }
 
-    /// <summary>The room of one file; given back when it is disposed, unless the file was kept.</summary>
+    /// <summary>The quota used by one file. Disposing it releases the quota, unless the file was kept.</summary>
     internal sealed class Part(DiskShare share) : IDisposable
     {
         /// <summary>Where the file was kept; null: it was not.</summary>
@@ -105,8 +106,8 @@ internal sealed class DiskShare(string directory, long quotaBytes, Func<long>? f
 
         internal long Bytes { get; set; }
 
-        /// <summary>Takes room for what is about to be written.</summary>
-        /// <exception cref="IOException">There is none.</exception>
+        /// <summary>Reserves quota for bytes that are about to be written.</summary>
+        /// <exception cref="IOException">There is no room.</exception>
         public void Add(int bytes) => share.Add(this, bytes, isWritten: false);
 
         /// <summary>Counts what is on the disk already.</summary>

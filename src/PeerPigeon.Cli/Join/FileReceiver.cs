@@ -8,13 +8,13 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Writes what members send as streams into one directory. No name of theirs leads out of it, and nothing is overwritten.</summary>
+/// <summary>Saves incoming streams as files in one directory. It prevents path traversal and never overwrites a file.</summary>
 internal sealed partial class FileReceiver : IDisposable
 {
-    /// <summary>Bytes of one file, 4 GiB; a longer one is given up. More: one neighbour can fill more of the disk.</summary>
+    /// <summary>The maximum file size, 4 GiB. Larger transfers are aborted, which limits the disk space that one stream can use.</summary>
     public const long MaxFileBytes = 4L << 30;
 
-    // Bytes of a name, 200; file systems take 255, and a file that is under way has a longer one.
+    // File systems allow 255 bytes, and the name of a partial file is longer than the final name.
     private const int MaxNameBytes = 200;
 
     private static readonly TimeSpan StandstillTime = TimeSpan.FromSeconds(2);
@@ -29,13 +29,13 @@ internal sealed partial class FileReceiver : IDisposable
     private readonly Paint _paint;
     private long _sweptAt;
 
-    /// <param name="mesh">Whose neighbours send.</param>
-    /// <param name="directory">Where the files go; made if it is not there.</param>
-    /// <param name="quotaBytes">Bytes that neighbours may put there in all.</param>
-    /// <param name="transfers">Told how far each file is.</param>
-    /// <param name="show">Shows a line.</param>
-    /// <param name="paint">Its colours.</param>
-    /// <param name="free">Tells the free bytes of the disk; null: the system does.</param>
+    /// <param name="mesh">The mesh that receives the streams.</param>
+    /// <param name="directory">The target directory. It is created if needed.</param>
+    /// <param name="quotaBytes">The maximum total size of received files.</param>
+    /// <param name="transfers">Tracks the progress of each file.</param>
+    /// <param name="show">Displays a line.</param>
+    /// <param name="paint">The terminal colours.</param>
+    /// <param name="free">Returns the free disk space in bytes. If null, the operating system is queried.</param>
     public FileReceiver(
         IPeerPigeonMesh mesh, string directory, long quotaBytes, Transfers transfers, Action<string> show, Paint paint, Func<long>? free = null)
     {
@@ -48,7 +48,9 @@ internal sealed partial class FileReceiver : IDisposable
 
     public void Dispose() => _mesh.StreamReceived -= OnStream;
 
-    /// <summary>A name for a file of ours out of a stranger's: its last part, without what a file system or a terminal takes amiss.</summary>
+    /// <summary>
+    /// Sanitizes a sender's file name: keeps its last segment, and removes characters that are unsafe for file systems or terminals.
+    /// </summary>
     internal static string SafeName(string? theirs, string id)
     {
         string last = (theirs ?? "")[((theirs ?? "").LastIndexOfAny(['/', '\\']) + 1)..];
@@ -74,10 +76,10 @@ internal sealed partial class FileReceiver : IDisposable
         return string.Concat(safe.EnumerateRunes().TakeWhile(rune => (left -= rune.Utf8SequenceLength) >= 0)) + ending;
     }
 
-    /// <summary>Keeps one file. What goes wrong with it is shown, and ends nothing else.</summary>
-    /// <param name="file">What comes.</param>
-    /// <param name="resumable">The part that it continues, and that stays if the stream breaks; null: it has none.</param>
-    /// <returns>Whether it is on the disk.</returns>
+    /// <summary>Saves one file. Errors are displayed and do not affect other transfers.</summary>
+    /// <param name="file">The incoming file.</param>
+    /// <param name="resumable">The partial file to resume, which is kept if the stream breaks. Null if the transfer is not resumable.</param>
+    /// <returns>Whether the file was saved.</returns>
     internal async Task<bool> TakeAsync(IncomingFile file, string? resumable = null)
     {
         string part = resumable ?? _parts.NewPath(file.Name);
@@ -116,7 +118,7 @@ internal sealed partial class FileReceiver : IDisposable
             ResumeAsync = part => stream.ResumeAsync(part),
         };
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        // Only a proven sender learns anything about a part.
+        // Only an authenticated sender may resume, because resuming reveals information about the partial file.
         string? part = stream is { IsProven: true, TotalSize: { } size } ? _parts.PathOf(stream.From, file.Name, size) : null;
         if (part is not null && !await TryClaimAsync(part, new(stream, file, done.Task)))
             part = null;
@@ -131,7 +133,7 @@ internal sealed partial class FileReceiver : IDisposable
             stream.Abort($"it cannot keep the file: it could not write it to its disk, or the file exceeds {MaxFileBytes >> 30} GiB");
     }
 
-    // A stream that still waits for a sender which has restarted makes way. One that moves is another file of that name and size.
+    // Abort an earlier stream that has stalled because its sender restarted. One that still progresses is another file of the same name and size.
     private async Task<bool> TryClaimAsync(string part, Claim claim)
     {
         if (_claims.TryGetValue(part, out Claim? earlier))
@@ -203,7 +205,7 @@ internal sealed partial class FileReceiver : IDisposable
         }
     }
 
-    // Under the first name that is free; several files may come under one name at once.
+    // Use the first free name; several files with the same name may arrive at once.
     private string Keep(string part, string name)
     {
         string stem = Path.GetFileNameWithoutExtension(name);
@@ -226,11 +228,11 @@ internal sealed partial class FileReceiver : IDisposable
     private sealed record Claim(MeshStream Stream, IncomingFile File, Task Done);
 }
 
-/// <summary>A file that a member sends.</summary>
-/// <param name="Sender">Who.</param>
-/// <param name="Name">A safe name for it.</param>
-/// <param name="Size">What the sender says; null if it does not.</param>
-/// <param name="Chunks">Its content, from where <see cref="ResumeAsync"/> says.</param>
+/// <summary>A file that is being received from a member.</summary>
+/// <param name="Sender">The sending peer.</param>
+/// <param name="Name">The sanitized file name.</param>
+/// <param name="Size">The size that the sender announced, or null.</param>
+/// <param name="Chunks">The content, starting at the offset that <see cref="ResumeAsync"/> returns.</param>
 internal sealed record IncomingFile(PeerId Sender, string Name, long? Size, IAsyncEnumerable<ReadOnlyMemory<byte>> Chunks)
 {
     /// <summary>As <see cref="MeshStream.ResumeAsync"/>.</summary>

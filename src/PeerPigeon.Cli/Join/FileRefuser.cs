@@ -2,10 +2,10 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Where nobody said where files go: who sends one is told at once, and so is the person here.</summary>
+/// <summary>Refuses incoming files when <c>--save</c> is not given, and notifies both the sender and the local user.</summary>
 internal sealed class FileRefuser : IDisposable
 {
-    /// <summary>What the sender hears.</summary>
+    /// <summary>The abort reason that the sender receives.</summary>
     public const string Reason = "it saves no files; pigeon join --save DIR does";
 
     private readonly IPeerPigeonMesh _mesh;

@@ -5,11 +5,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Sends the file of a <c>/file</c> command, and says "sent" only once the receiver has kept it.</summary>
-/// <param name="mesh">Sends it.</param>
-/// <param name="transfers">Told how far it is.</param>
-/// <param name="show">Shows a line.</param>
-/// <param name="paint">Its colours.</param>
+/// <summary>Sends the file of a <c>/file</c> command, and reports "sent" only after the receiver has saved it.</summary>
+/// <param name="mesh">The sending mesh.</param>
+/// <param name="transfers">Tracks the progress.</param>
+/// <param name="show">Displays a line.</param>
+/// <param name="paint">The terminal colours.</param>
 internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, Paint paint)
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(250);
@@ -41,7 +41,7 @@ internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfe
             }
             catch (MeshException refused) when (refused.Code == MeshErrors.Busy)
             {
-                await Task.Delay(BusyPause, transfers.Time, stop);      // it waits for the files before it
+                await Task.Delay(BusyPause, transfers.Time, stop);      // wait for earlier files to finish
             }
             catch (MeshException refused)
             {

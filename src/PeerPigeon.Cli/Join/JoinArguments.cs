@@ -4,23 +4,23 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>What <c>join</c> was asked for.</summary>
+/// <summary>The parsed arguments of <c>pigeon join</c>.</summary>
 internal sealed record JoinArguments
 {
     public required Uri Hub { get; init; }
 
-    /// <summary>Hubs for while that one is gone.</summary>
+    /// <summary>The failover hubs.</summary>
     public IReadOnlyList<Uri> OtherHubs { get; init; } = [];
 
-    /// <summary>Gives the token that the hub wants to see; null: it wants none.</summary>
+    /// <summary>Provides the hub's access token; null if none is needed.</summary>
     public Func<CancellationToken, ValueTask<string?>>? HubToken { get; init; }
 
     public required NetworkName Network { get; init; }
 
-    /// <summary>False when forbidden; true leaves it to what the state directory remembers, else it is allowed.</summary>
+    /// <summary>False forbids the fallback. True uses the choice saved in the state directory, and otherwise allows it.</summary>
     public bool AllowFallback { get; init; } = true;
 
-    /// <summary>True when asked for; null leaves it to the rule that strict peers are unlisted.</summary>
+    /// <summary>True if <c>--unlisted</c> was given. Null uses the default, by which strict peers are unlisted.</summary>
     public bool? Unlisted { get; init; }
 
     public int MaxPeers { get; init; } = 3;
@@ -33,13 +33,13 @@ internal sealed record JoinArguments
 
     public IPEndPoint? Http { get; init; }
 
-    /// <summary>What callers of the API from beyond this machine must have.</summary>
+    /// <summary>The token that remote callers of the HTTP API need.</summary>
     public string? HttpToken { get; init; }
 
-    /// <summary>Whether everybody who reaches the API's port may join the network there.</summary>
+    /// <summary>Whether any client that reaches the API's port may use it to join the network.</summary>
     public bool TakesEverybody { get; init; }
 
-    /// <summary>With which others may, beside those who may use the API; null: none.</summary>
+    /// <summary>The token with which peers may join through the API's port without API access, or null.</summary>
     public string? NewcomerToken { get; init; }
 
     /// <summary>Where <c>npm install peerpigeon</c> was run; null: the current directory.</summary>
@@ -47,13 +47,13 @@ internal sealed record JoinArguments
 
     public string? StatePath { get; init; }
 
-    /// <summary>Where files from neighbours go; null: they are refused, or with JSON read for their sums.</summary>
+    /// <summary>The directory for received files. If null, files are refused, or with <c>--json</c> only hashed.</summary>
     public string? SavePath { get; init; }
 
-    /// <summary>Bytes that neighbours may put there in all.</summary>
+    /// <summary>The maximum total size of received files.</summary>
     public long SaveQuotaBytes { get; init; } = (long)DiskShare.DefaultQuotaGiB << 30;
 
-    /// <summary>Bytes a second of all outgoing streams; null: as the settings say.</summary>
+    /// <summary>The rate limit for all outgoing streams in bytes per second, or null to use the settings.</summary>
     public long? UploadLimit { get; init; }
 
     public string? NetworkSecret { get; init; }

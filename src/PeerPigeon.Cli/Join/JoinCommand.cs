@@ -11,7 +11,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>The arguments of <c>join</c>.</summary>
+/// <summary>Defines and parses the command line of <c>pigeon join</c>.</summary>
 internal static class JoinCommand
 {
     private const int DefaultMaxPeers = 3;

@@ -4,13 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>What Tab offers: commands, and after them peers, networks, words and files.</summary>
+/// <summary>Tab completion for the prompt of <c>pigeon join</c>: commands, peer ids, networks, keywords and files.</summary>
 internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks networks)
 {
-    // Files of one directory looked at, 1,000; a larger one is not worth the wait.
+    // Limits the directory entries that are read, to keep completion fast.
     private const int MaxFiles = 1000;
 
-    /// <summary>What the word before the cursor may become.</summary>
+    /// <summary>Returns the completions for the word before the cursor.</summary>
     public Completion Of(string before)
     {
         if (!before.StartsWith('/'))
@@ -33,7 +33,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
         };
     }
 
-    // Names of networks, files and hubs are strangers' words: what would steer the terminal is not offered.
+    // Names of networks, files and hubs are untrusted, so those with terminal control characters are not offered.
     private static Completion Matching(int start, IEnumerable<string> candidates, string typed) =>
         new(
             start,
@@ -49,7 +49,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
                 .Where(id => id != mesh.PeerId)
                 .Distinct()]);
 
-    // The short form where it means one peer alone.
+    // Use the short id where it is unambiguous.
     private static IEnumerable<string> Short(PeerId[] ids) => ids.GroupBy(id => id.ToShortString(), StringComparer.Ordinal)
         .SelectMany(same => same.Count() == 1 ? [same.Key] : same.Select(id => id.ToString()));
 
@@ -71,7 +71,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
         }
     }
 
-    /// <summary>A path as a shell would read it.</summary>
+    /// <summary>Expands a leading <c>~</c> to the home directory.</summary>
     internal static string Home(string path) => path is ['~', var next, ..] && (next == '/' || next == Path.DirectorySeparatorChar)
         ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
         : path;

@@ -5,7 +5,8 @@ using PeerPigeon.Cli.Terminal;
 namespace PeerPigeon.Cli.Join;
 
 /// <summary>
-/// Completion and the rows under the typing: files under way, and where the peer stands, drawn anew every second and at every change.
+/// Adds tab completion and a footer to the prompt. The footer shows file transfers and the peer's status, and is redrawn every second and on every
+/// change.
 /// </summary>
 internal sealed class JoinFooter : IDisposable
 {

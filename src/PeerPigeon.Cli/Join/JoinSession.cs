@@ -15,10 +15,10 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>One peer between its start and its goodbye: shows its events, does what it is told.</summary>
+/// <summary>The session of <c>pigeon join</c>: connects one peer, displays its events and runs commands from standard input.</summary>
 internal sealed class JoinSession
 {
-    // Where nobody reads the goodbye, nobody misses it.
+    // Do not wait longer for neighbours that do not read the leave notice.
     private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(2);
 
     // A send may complete on a thread that reads links, and the next read may block.
@@ -31,10 +31,10 @@ internal sealed class JoinSession
     private readonly ActorSystem? _system;
 
     /// <param name="mesh">The peer.</param>
-    /// <param name="arguments">What was asked for.</param>
-    /// <param name="around">Where it is shown.</param>
+    /// <param name="arguments">The parsed arguments.</param>
+    /// <param name="around">The process environment.</param>
     /// <param name="logging">Adds logging.</param>
-    /// <param name="system">Where the peer lives; null: it takes no newcomers.</param>
+    /// <param name="system">The peer's actor system. If null, new peers cannot bootstrap through this one.</param>
     public JoinSession(
         IPeerPigeonMesh mesh, JoinArguments arguments, Surroundings around, Action<ILoggingBuilder> logging, ActorSystem? system = null)
     {
@@ -131,7 +131,7 @@ internal sealed class JoinSession
             ? History.Open(Path.Combine(state, "history"))
             : History.InMemory();
 
-    // What comes right after `ready` waits in the outbox for a link, like everything else; it is not told that there is no connection.
+    // Read input only after ConnectAsync, so that a command right after `ready` waits in the outbox instead of failing with not_connected.
     private static async Task<bool> AfterAsync(Task connecting, Func<Task<bool>> readAsync)
     {
         await connecting;
@@ -182,7 +182,7 @@ internal sealed class JoinSession
         if (files.Count > 0)
             output.Write($"waiting for {files.Count} {(files.Count == 1 ? "file" : "files")} to arrive; Ctrl+C ends at once");
         await Task.WhenAll(files).WaitAsync(stopping);
-        // For as long as lines keep going out.
+        // Keep waiting while sends still complete.
         do
             await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.LastCommands, _around.Time, stopping));
         while (running.RemoveWhere(task => task.IsCompleted) > 0 && running.Count > 0);
@@ -190,7 +190,7 @@ internal sealed class JoinSession
             output.Write($"! {running.Count} {(running.Count == 1 ? "line" : "lines")} may not have been sent");
     }
 
-    // The end of the input is not the end of the peer; a fault in reading it is.
+    // The peer keeps running at the end of the input, but stops if reading fails.
     private static async Task FollowAsync(Task<bool> input, TaskCompletionSource quit)
     {
         try
@@ -200,7 +200,7 @@ internal sealed class JoinSession
         }
         catch (OperationCanceledException)
         {
-            // The peer ends for another reason.
+            // The peer is shutting down for another reason.
         }
         catch (Exception fault)
         {

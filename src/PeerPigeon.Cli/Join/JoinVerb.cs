@@ -5,7 +5,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary><c>join</c>: one peer until it is told to stop.</summary>
+/// <summary>Runs <c>pigeon join</c>: hosts one peer until it is stopped.</summary>
 internal static class JoinVerb
 {
     public static async Task<int> RunAsync(JoinArguments arguments, Surroundings around)

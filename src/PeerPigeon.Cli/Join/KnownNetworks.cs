@@ -3,16 +3,16 @@ using PeerPigeon.Dashboard;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Names of networks that somebody may want to type: this peer's own, 1.1.3's quick ones, and what the hub lists.</summary>
+/// <summary>Network names for tab completion: this peer's networks, the presets of PeerPigeon 1.1.3, and the hub's list.</summary>
 internal sealed class KnownNetworks(IPeerPigeonMesh mesh, TimeProvider time)
 {
-    // How old the hub's list may be before it is asked for again. Shorter: a new network shows sooner, for more requests.
+    // How long the hub's list is cached.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
 
     private string[] _listed = [];
     private long? _askedAt;
 
-    /// <summary>As known now. An old list is asked for again; what it says shows the next time.</summary>
+    /// <summary>Returns the cached names. A stale list is refreshed in the background for the next call.</summary>
     public IEnumerable<string> Names()
     {
         if (_askedAt is not { } asked || time.GetElapsedTime(asked) > Fresh)
@@ -32,7 +32,7 @@ internal sealed class KnownNetworks(IPeerPigeonMesh mesh, TimeProvider time)
         }
         catch (MeshException)
         {
-            // No hub, or one that keeps no list: the others do.
+            // There is no hub, or it has no list. The other names are still offered.
         }
     }
 }

@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>What the command line says about links; what it leaves out is for the settings to say.</summary>
+/// <summary>The link options from the command line. Options that are not given come from the settings.</summary>
 /// <param name="Kind">The kind to offer.</param>
 /// <param name="Udp">Address and port of the socket that carries webrtc links.</param>
 /// <param name="IceServers">STUN and TURN servers, as written.</param>
@@ -17,10 +17,10 @@ internal sealed record LinkChoice(string? Kind, IPEndPoint? Udp, ImmutableArray<
     /// <summary>Where direct links listen.</summary>
     public IPEndPoint? DirectListen { get; init; }
 
-    /// <summary>The URL at which others call that listener.</summary>
+    /// <summary>The advertised URL of that listener.</summary>
     public string? DirectAdvertise { get; init; }
 
-    /// <summary>As settings, over those given. A peer that offers webrtc still takes direct offers.</summary>
+    /// <summary>Applies the options on top of the given settings. A peer that offers WebRTC still accepts direct offers.</summary>
     public Config Over(Config settings)
     {
         List<string> lines = [];

@@ -5,24 +5,24 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>The hidden files that hold what has arrived so far: <c>.KEY.NAME.part</c>.</summary>
-/// <remarks>The key stands for sender, name and size, so the same file finds its part again, also after a restart.</remarks>
-/// <param name="directory">Where they are.</param>
-/// <param name="time">Tells their age.</param>
+/// <summary>Manages the hidden <c>.KEY.NAME.part</c> files that hold incomplete transfers.</summary>
+/// <remarks>The key is a hash of sender, name and size, so a resent file resumes its partial file, even after a restart.</remarks>
+/// <param name="directory">The directory of the files.</param>
+/// <param name="time">The clock that determines their age.</param>
 internal sealed partial class PartialFiles(string directory, TimeProvider time)
 {
-    /// <summary>How long a part waits for the rest.</summary>
+    /// <summary>How long a partial file is kept.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
-    /// <summary>The part that another attempt to send this file may continue.</summary>
+    /// <summary>The path of the resumable partial file for this transfer.</summary>
     public string PathOf(PeerId sender, string name, long size) =>
         PathOf(Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{sender.ToString().ToLowerInvariant()} {size} {name}")), 0, 16), name);
 
-    /// <summary>A part that nothing continues.</summary>
+    /// <summary>A unique path for a partial file that cannot be resumed.</summary>
     public string NewPath(string name) => PathOf($"{Guid.NewGuid():n}", name);
 
     /// <summary>Removes the parts that have outlived <see cref="Lifetime"/>.</summary>
-    /// <returns>All that there were: the file's name, the bytes, and whether it was removed.</returns>
+    /// <returns>Every partial file found: its name, its size, and whether it was removed.</returns>
     public List<(string Name, long Bytes, bool IsRemoved)> Sweep()
     {
         List<(string, long, bool)> found = [];

@@ -5,7 +5,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Where a peer stands, in one row: network, fallback in words, links, hub.</summary>
+/// <summary>Formats a peer's status as one row: network, fallback state, links and hub.</summary>
 internal static class StatusRow
 {
     public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, Paint paint)

@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>What a person types: a line for everybody, or a command that begins with a slash.</summary>
+/// <summary>Runs interactive input: a plain line is broadcast, and a line that begins with a slash is a command.</summary>
 internal sealed class TextCommands
 {
     private static readonly (string Usage, string Meaning)[] Usages =
@@ -46,19 +46,19 @@ internal sealed class TextCommands
         _paint = paint;
     }
 
-    /// <summary>The commands, a line each.</summary>
+    /// <summary>The help text, one line per command.</summary>
     public static IReadOnlyList<string> Help { get; } = [.. Usages.Select(usage => $"{usage.Usage,-18}{usage.Meaning}")];
 
     /// <summary>The first words of the commands.</summary>
     internal static IEnumerable<string> Names => Usages.Select(usage => usage.Usage.Split(' ')[0]);
 
-    /// <summary>Whether the line asks for the end of the peer.</summary>
+    /// <summary>Whether the line is the quit command.</summary>
     public static bool IsQuit(string line) => line.Trim() == "/quit";
 
     /// <summary>Whether the line sends a file.</summary>
     public static bool IsFile(string line) => line.StartsWith("/file ", StringComparison.Ordinal);
 
-    /// <summary>Does what one line asks for, and says so if it cannot be done. Lines may wait side by side.</summary>
+    /// <summary>Runs one line and displays any error. Several lines may run concurrently.</summary>
     public async Task RunAsync(string line, CancellationToken stop)
     {
         try
@@ -70,7 +70,7 @@ internal sealed class TextCommands
         }
         catch (OperationCanceledException)
         {
-            // The peer ends; nobody waits for this line any more.
+            // The peer is shutting down.
         }
         catch (Exception fault)
         {
@@ -205,7 +205,7 @@ internal sealed class TextCommands
             _show($"{Printable.Of((string)network["name"]!),-12}  {network["peers"]} at home there, {network["active"]} in it now, {network["fallback"]} away in global");
     }
 
-    // A whole id may be anybody's; a part of one can only mean somebody whom we know.
+    // A full id may name any peer, but a prefix must match exactly one known peer.
     private PeerId Find(string text)
     {
         if (PeerId.TryParse(text, out PeerId whole))
@@ -268,7 +268,7 @@ internal sealed class TextCommands
             _show($"{_paint.Name(peer.PeerId)} cannot be reached: {Printable.Of(peer.Cause)}. To fix it, {peer.Remedy}.");
     }
 
-    /// <summary>The first word, and what is behind it.</summary>
+    /// <summary>Splits a line into its first word and the remainder.</summary>
     internal static (string Word, string Remainder) Split(string line)
     {
         int space = line.IndexOf(' ', StringComparison.Ordinal);

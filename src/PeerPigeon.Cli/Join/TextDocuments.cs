@@ -5,17 +5,17 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary><c>/store</c>: documents, as a person at the terminal reads and writes them.</summary>
+/// <summary>Runs the interactive <c>/store</c> commands, which read and write documents.</summary>
 /// <param name="storage">The documents.</param>
 /// <param name="show">Shows one line.</param>
 internal sealed class TextDocuments(IMeshStorage storage, Action<string> show)
 {
-    // Documents in one list, 100; more do not fit on a terminal.
+    // Longer lists do not fit on a terminal.
     private const int MaxListed = 100;
 
     private const string SpaceOption = "--space ";
 
-    /// <summary>What there is to type, and what it does.</summary>
+    /// <summary>The syntax and description of each command.</summary>
     public static IReadOnlyList<(string Usage, string Meaning)> Usages { get; } =
     [
         ("/store put N V", "write a document, private at first; --space shared before N: for everybody"),
@@ -24,8 +24,8 @@ internal sealed class TextDocuments(IMeshStorage storage, Action<string> show)
         ("/store delete N", "delete it"),
     ];
 
-    /// <summary>Does what stands behind <c>/store</c>.</summary>
-    /// <returns>False: it is none of <see cref="Usages"/>.</returns>
+    /// <summary>Runs the text that follows <c>/store</c>.</summary>
+    /// <returns>False if it matches none of <see cref="Usages"/>.</returns>
     public async Task<bool> TryRunAsync(string line, CancellationToken stop)
     {
         (string what, string rest) = TextCommands.Split(line);

@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>What happens to one peer, as lines for a person.</summary>
+/// <summary>Writes the events of one peer as human-readable lines.</summary>
 internal sealed class TextView : IDisposable
 {
     private readonly IPeerPigeonMesh _mesh;
@@ -38,7 +38,7 @@ internal sealed class TextView : IDisposable
         _mesh.PeerDisconnected -= OnDisconnected;
     }
 
-    /// <summary>A content as a person reads it: text as text, anything else as JSON.</summary>
+    /// <summary>Formats message content for display: a string as plain text, anything else as JSON.</summary>
     internal static string Content(JToken content) =>
         Printable.Of(content.Type == JTokenType.String ? (string)content! : JsonText.Of(content));
 

@@ -3,10 +3,10 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Join;
 
-/// <summary>Files under way to and from neighbours, for the rows that show how far they are.</summary>
+/// <summary>Tracks active file transfers and formats their progress rows.</summary>
 internal sealed class Transfers(TimeProvider time)
 {
-    /// <summary>Rows shown at once, 3; the oldest first.</summary>
+    /// <summary>The maximum number of rows. The oldest transfers are shown first.</summary>
     public const int MaxRows = 3;
 
     /// <summary>The clock by which they are measured.</summary>
@@ -15,7 +15,7 @@ internal sealed class Transfers(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly List<Transfer> _running = [];
 
-    /// <summary>One more; it shows until it is disposed.</summary>
+    /// <summary>Adds a transfer, which is shown until it is disposed.</summary>
     public Transfer Start(string title, long? total)
     {
         Transfer transfer = new(this, title, total, time.GetTimestamp());
@@ -42,7 +42,7 @@ internal sealed class Transfers(TimeProvider time)
             _running.Remove(transfer);
     }
 
-    /// <summary>One file.</summary>
+    /// <summary>The progress of one file transfer.</summary>
     internal sealed class Transfer(Transfers all, string title, long? total, long startedAt) : IProgress<StreamProgress>, IDisposable
     {
         private long _done;

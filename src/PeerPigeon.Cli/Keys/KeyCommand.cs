@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Keys;
 
-/// <summary><c>key</c>: makes and changes what the members of a private network share.</summary>
+/// <summary><c>pigeon key</c>: generates and rotates the key of a private network.</summary>
 internal static class KeyCommand
 {
     private const int DefaultHours = 24;
@@ -54,8 +54,8 @@ internal static class KeyCommand
         return verb;
     }
 
-    /// <summary>Reads the key behind an option.</summary>
-    /// <exception cref="CliException">The file cannot be read, or holds none.</exception>
+    /// <summary>Reads the key from the file that an option names.</summary>
+    /// <exception cref="CliException">The file cannot be read or contains no valid key.</exception>
     public static NetworkKey Read(string verb, string option, FileInfo file) =>
         NetworkKey.TryParse(SecretFile.Read(verb, option, file), out NetworkKey? key, out string? error)
             ? key
@@ -105,7 +105,7 @@ internal static class KeyCommand
 
     private static string Time(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm} UTC";
 
-    // The file keeps its owner and its rights, for a service that runs as somebody else. A crash in between leaves the new key beside it.
+    // Rewrite in place to keep the owner and permissions, for a service that runs as another user. After a crash, the .new file has the key.
     private static void Replace(FileInfo file, string text)
     {
         string draft = file.FullName + ".new";

@@ -7,7 +7,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Networks;
 
-/// <summary><c>networks</c>: what a hub lists.</summary>
+/// <summary><c>pigeon networks</c>: prints the networks that a hub lists.</summary>
 internal static class NetworksCommand
 {
     private static readonly Argument<Uri> Hub = Values.Hub();

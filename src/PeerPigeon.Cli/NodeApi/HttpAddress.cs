@@ -7,7 +7,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.NodeApi;
 
-/// <summary>Where a node's API listens, and the token without which it does not listen beyond this machine.</summary>
+/// <summary>The options for the address and tokens of a peer's HTTP API. A non-loopback address requires a token.</summary>
 internal static class HttpAddress
 {
     private const string NewcomerToken = "--newcomer-token-file";
@@ -29,7 +29,7 @@ internal static class HttpAddress
     };
 
     /// <summary><c>--http-token-file FILE</c>.</summary>
-    /// <param name="who">Who must have the token.</param>
+    /// <param name="who">The clients that need the token, for the help text.</param>
     public static Option<FileInfo?> TokenOption(string who) => Values.File(
         "--http-token-file",
         $"File with the token, {PeerPigeonApiOptions.MinTokenLength} characters or more, that {who} from beyond this machine must have");
@@ -40,7 +40,7 @@ internal static class HttpAddress
         $"File with a token, {PeerPigeonApiOptions.MinTokenLength} characters or more, with which peers may join the network at the port of --http; it opens nothing else there");
 
     /// <summary>The token for newcomers.</summary>
-    /// <exception cref="CliException">It is too short, or fits in no header.</exception>
+    /// <exception cref="CliException">The token is too short, or not valid in an HTTP header.</exception>
     public static string? NewcomerTokenOf(string verb, FileInfo? file)
     {
         string? token = Read(verb, NewcomerToken, file);
@@ -51,7 +51,7 @@ internal static class HttpAddress
     }
 
     /// <summary>The token in the file.</summary>
-    /// <exception cref="CliException">It is too short, or there is none although others could call.</exception>
+    /// <exception cref="CliException">The token is too short, or is missing for a non-loopback address.</exception>
     public static string? TokenOf(string verb, IPEndPoint? address, FileInfo? file)
     {
         string? token = Read(verb, "--http-token-file", file);
@@ -77,7 +77,7 @@ internal static class HttpAddress
         : HasPort(text) && IPEndPoint.TryParse(text, out IPEndPoint? address) ? address
         : null;
 
-    // An IPv6 address has colons of its own: its port comes behind a bracket.
+    // An IPv6 address contains colons, so its port follows a closing bracket.
     private static bool HasPort(string text) => text.StartsWith('[') ? text.Contains("]:", StringComparison.Ordinal) : text.Count(c => c == ':') == 1;
 
     private static CliException Unusable(string verb, string message) => new(ExitCodes.Unusable, $"pigeon {verb}: {message}");

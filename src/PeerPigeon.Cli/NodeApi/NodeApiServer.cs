@@ -11,14 +11,14 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.NodeApi;
 
-/// <summary>The node API on a port of its own.</summary>
+/// <summary>The web server for a peer's HTTP API and dashboard.</summary>
 internal sealed class NodeApiServer : IAsyncDisposable
 {
-    // Connections at once: event streams and as many requests beside them.
+    // Allows for the event streams and as many ordinary requests.
     private const int MaxConnections = 256;
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
 
-    // A proxy on this machine says who called and by which name; others are not believed.
+    // Forwarded headers are trusted only from a proxy on this machine.
     private static readonly ForwardedHeadersOptions Proxies = new()
     {
         ForwardedHeaders = ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto | ForwardedHeaders.XForwardedHost,
@@ -28,16 +28,16 @@ internal sealed class NodeApiServer : IAsyncDisposable
 
     private NodeApiServer(WebApplication web) => _web = web;
 
-    /// <summary>Where this machine finds it, the port resolved: 0.0.0.0 is where one listens, nobody can call it.</summary>
+    /// <summary>The URL for local clients, with the actual port, and with loopback in place of a wildcard address.</summary>
     public string BaseUrl => ListenAddress.Callable(_web.Urls.First());
 
-    /// <summary>Listens.</summary>
-    /// <param name="address">Where.</param>
-    /// <param name="api">The API.</param>
-    /// <param name="page">How the peer's page is served.</param>
-    /// <param name="logging">Adds logging.</param>
-    /// <param name="stop">Gives up.</param>
-    /// <param name="newcomers">Takes peers that name this address as their hub; null: none are taken.</param>
+    /// <summary>Starts the server.</summary>
+    /// <param name="address">The address to listen on.</param>
+    /// <param name="api">The API endpoints.</param>
+    /// <param name="page">Configures the dashboard.</param>
+    /// <param name="logging">Configures logging.</param>
+    /// <param name="stop">Cancels the start.</param>
+    /// <param name="newcomers">The bootstrap hub for peers that use this address as their hub, or null for none.</param>
     /// <exception cref="CliException">The port is taken, or the address is not of this machine.</exception>
     public static async Task<NodeApiServer> StartAsync(
         IPEndPoint address, NodeApiEndpoints api, Action<DashboardOptions> page, Action<ILoggingBuilder> logging, CancellationToken stop,

@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Cli.Output;
 
-/// <summary>Tells why a peer has no hub, once per outage: it goes on trying in silence.</summary>
+/// <summary>Reports why a peer cannot reach its hub, once per outage instead of once per retry.</summary>
 internal sealed class HubOutages : IDisposable
 {
     private readonly IPeerPigeonMesh _mesh;

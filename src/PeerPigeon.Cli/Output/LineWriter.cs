@@ -11,13 +11,13 @@ namespace PeerPigeon.Cli.Output;
 /// </remarks>
 internal sealed class LineWriter : IAsyncDisposable
 {
-    /// <summary>Characters that may be queued, 8 million. More: a burst is swallowed without slowing links down.</summary>
+    /// <summary>The maximum number of queued characters. A higher value absorbs larger bursts without slowing links down.</summary>
     public const int MaxPendingChars = 8_000_000;
 
-    // What a pipe with any room at all takes at once (PIPE_BUF of Linux).
+    // A writable pipe accepts this many bytes without blocking (PIPE_BUF on Linux).
     private const int BytesWithoutBlocking = 4096;
 
-    // Lines that follow each other sooner are left to the thread, which writes many of them at once.
+    // Lines that arrive faster than this go to the writer thread, which batches them.
     private static readonly TimeSpan Alone = TimeSpan.FromMilliseconds(0.2);
 
     // How long the end of the program waits for a reader that has stopped reading.
@@ -35,9 +35,9 @@ internal sealed class LineWriter : IAsyncDisposable
     private bool _isWriting;
     private bool _closed;
 
-    /// <param name="output">Where the lines go.</param>
-    /// <param name="maxPendingChars">Characters that may be queued.</param>
-    /// <param name="hasRoom">Whether it takes 4 KiB without blocking; null: nobody knows.</param>
+    /// <param name="output">The target stream.</param>
+    /// <param name="maxPendingChars">The maximum number of queued characters.</param>
+    /// <param name="hasRoom">Returns whether the stream accepts 4 KiB without blocking; null if that is unknown.</param>
     public LineWriter(TextWriter output, int maxPendingChars = MaxPendingChars, Func<bool>? hasRoom = null)
     {
         _output = output;
@@ -46,7 +46,7 @@ internal sealed class LineWriter : IAsyncDisposable
         new Thread(Run) { IsBackground = true, Name = "pigeon-output" }.Start();
     }
 
-    /// <summary>Completes when the stream has ended: orderly, or because nobody reads it any more.</summary>
+    /// <summary>Completes when the writer is closed, and faults if the reader closes the stream.</summary>
     public Task Ended => _ended.Task;
 
     /// <summary>How often a caller had to wait for the reader.</summary>
@@ -80,7 +80,7 @@ internal sealed class LineWriter : IAsyncDisposable
         WriteNow(line);
     }
 
-    /// <summary>Lets nobody wait any more, and writes what is queued if the reader takes it within a second.</summary>
+    /// <summary>Releases blocked callers, and waits up to one second for the queue to be flushed.</summary>
     public async ValueTask DisposeAsync()
     {
         Close();

@@ -10,7 +10,7 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>The file of <c>pigeon store export</c>: JSON Lines between a header and an end line, whose checksum shows that it is whole.</summary>
+/// <summary>Reads and writes the format of <c>pigeon store export</c>: JSON Lines between a header and an end line with a checksum.</summary>
 internal static class BackupFile
 {
     private const string Format = "peerpigeon-store";
@@ -18,8 +18,8 @@ internal static class BackupFile
 
     private static readonly string[] Kinds = ["document", "map", "set", "counter"];
 
-    /// <summary>Writes the items. A file that is there stays until the new one is whole.</summary>
-    /// <returns>How many.</returns>
+    /// <summary>Writes the items. An existing file is replaced only when the new one is complete.</summary>
+    /// <returns>The number of items.</returns>
     /// <exception cref="CliException">It cannot be written.</exception>
     public static async Task<int> WriteAsync(string path, IAsyncEnumerable<JObject> items)
     {
@@ -60,7 +60,7 @@ internal static class BackupFile
     }
 
     /// <summary>Reads the items, each with its kind, name and value.</summary>
-    /// <exception cref="CliException">It is no such file, or not whole.</exception>
+    /// <exception cref="CliException">The file is not an export, or is incomplete or modified.</exception>
     public static async IAsyncEnumerable<JObject> ReadAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -87,7 +87,7 @@ internal static class BackupFile
             throw Bad(file, "it has been changed (if on purpose, remove sha256 from its last line)");
     }
 
-    // Those that are not blank, whatever ends them.
+    // Yields the non-blank lines, with any line terminator.
     private static async IAsyncEnumerable<(int Number, string Text)> LinesAsync(FileInfo file, [EnumeratorCancellation] CancellationToken stop)
     {
         await using Stream utf8 = Open(file);

@@ -7,7 +7,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary><c>dht</c>: values that the members of a network keep for each other, through a running peer.</summary>
+/// <summary><c>pigeon dht</c>: puts, gets and deletes DHT values through a running peer.</summary>
 internal static class DhtCommand
 {
     private static readonly Argument<string> Key = new("KEY") { Description = "The key; any text" };

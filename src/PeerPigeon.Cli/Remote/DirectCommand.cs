@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary><c>dm</c>: a text to one member, from a running peer.</summary>
+/// <summary><c>pigeon dm</c>: sends a direct message through a running peer.</summary>
 internal static class DirectCommand
 {
     private static readonly Argument<string> To = new("ID")

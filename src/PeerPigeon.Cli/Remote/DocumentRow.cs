@@ -4,13 +4,13 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>A document, or a change of one, on one line. The name comes last: it may be long.</summary>
+/// <summary>Formats a document, or a document change, as one line. The name is the last column because it may be long.</summary>
 internal static class DocumentRow
 {
-    // Whatever a clock says, it can be shown.
+    // Timestamps are clamped to this, so that any value can be displayed.
     private static readonly long LastMoment = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>What stands above the columns.</summary>
+    /// <summary>The header row.</summary>
     public static string Header { get; } = Row("space", "written", "size", "read", "name");
 
     public static string Of(JObject document) => Row(

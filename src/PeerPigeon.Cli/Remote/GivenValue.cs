@@ -10,24 +10,24 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>A value as somebody gives it to a verb: on the command line, in a file, or on standard input. And back.</summary>
+/// <summary>Reads a verb's value from the command line, a file or standard input, and prints values.</summary>
 internal static partial class GivenValue
 {
-    /// <summary>The value itself; <c>-</c>: it is on standard input.</summary>
+    /// <summary>The value itself, or <c>-</c> for standard input.</summary>
     public static readonly Argument<string?> Text = new("VALUE")
     {
         Description = "The value: JSON, or else a text, so that no quotes need to be typed within quotes; - reads it from standard input",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    /// <summary>The file that has it.</summary>
+    /// <summary>The file that contains the value.</summary>
     public static readonly Option<FileInfo?> File = Values.File("--file", "File with the value, in place of VALUE: JSON, or else a text");
 
-    /// <summary>Whether it is a text, whatever it looks like.</summary>
+    /// <summary>Whether to treat the value as a string even if it looks like JSON.</summary>
     public static readonly Option<bool> AsText = new("--text") { Description = "Take the value as a text, also where it looks like JSON" };
 
-    /// <summary>Reads it from where it is.</summary>
-    /// <exception cref="CliException">It is nowhere, at two places, or cannot be read.</exception>
+    /// <summary>Reads the value from the source that was given.</summary>
+    /// <exception cref="CliException">No source or two sources were given, or the source cannot be read.</exception>
     public static async Task<JToken> ReadAsync(string verb, ParseResult parsed, Surroundings around, CancellationToken stop)
     {
         bool isText = parsed.GetValue(AsText);
@@ -52,11 +52,11 @@ internal static partial class GivenValue
         }
     }
 
-    /// <summary>Writes a value alone: a text as it is, anything else as JSON.</summary>
+    /// <summary>Prints only the value: a string as plain text, anything else as JSON.</summary>
     public static void Write(JToken value, Surroundings around)
     {
         string text = NodeAnswer.Raw(value) ?? JsonText.Of(value);
-        // It may hold what a terminal obeys; in a pipe it is what it is.
+        // Escape control characters on a terminal, but leave piped output unchanged.
         around.Out.WriteLine(around.OutIsTerminal ? Printable.Of(text) : text);
     }
 
@@ -66,11 +66,11 @@ internal static partial class GivenValue
         return Typed(await ReadAllAsync(stream, stop), $"--file '{Values.Shown(file.Name)}'", isText);
     }
 
-    // Whatever wrote it: the same lines give the same value, and the end of the last one is no part of it.
+    // Normalize the encoding and line ends and drop the final line end, so that the same lines always give the same value.
     private static JToken Typed(byte[] bytes, string source, bool isText)
     {
         string text = TextFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-        // More often a program that failed before a pipe than what somebody wants to keep.
+        // Empty input usually means that the program before the pipe failed.
         if (text.Length == 0)
             throw new MeshException(MeshErrors.BadContent, $"{source} is empty; for an empty text, give '\"\"' as VALUE");
         text = text.EndsWith('\n') ? text[..^1] : text;
@@ -80,7 +80,7 @@ internal static partial class GivenValue
             : value;
     }
 
-    // Where something that was read as a text, and begins like an object or an array, stops being JSON; null if it is anything else.
+    // For text that begins like a JSON object or array but did not parse, returns the position of the error. Otherwise returns null.
     private static string? BrokenJson(string text, JToken read)
     {
         if (read.Type != JTokenType.String || !BeginsLikeJson().IsMatch(text))
@@ -96,7 +96,7 @@ internal static partial class GivenValue
         }
     }
 
-    // Also behind comments, and in a Markdown fence.
+    // Also matches after comments and inside a Markdown fence.
     [GeneratedRegex(@"\A(\s|//[^\n]*\n|/\*([^*]|\*+[^*/])*\*+/|```json\s)*[{\[]", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex BeginsLikeJson();
 

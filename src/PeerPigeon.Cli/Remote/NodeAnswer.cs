@@ -2,22 +2,24 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>What somebody answered who may be no peer: the fields that a verb cannot do without are looked at first, others read as empty.</summary>
+/// <summary>
+/// Defensive accessors for a JSON response, which may not come from a peer. Required fields are validated first; other missing fields read as empty.
+/// </summary>
 internal static class NodeAnswer
 {
-    /// <summary>The first of <paramref name="fields"/> that is not there, or is not of its type; null: all are.</summary>
+    /// <summary>The first of <paramref name="fields"/> that is missing or has the wrong type, or null if all are valid.</summary>
     public static string? Lacks(JToken answer, IReadOnlyList<(string Path, JTokenType Type)> fields) => fields
         .Where(field => (answer as JObject)?.SelectToken(field.Path)?.Type != field.Type)
         .Select(field => field.Path)
         .FirstOrDefault();
 
-    /// <summary>A text, safe for a terminal; empty where there is none.</summary>
+    /// <summary>A string, escaped for the terminal; empty if the value is not a string.</summary>
     public static string Text(JToken? value) => Printable.Of(Raw(value) ?? "");
 
-    /// <summary>A text as it is; null where there is none.</summary>
+    /// <summary>An unescaped string; null if the value is not a string.</summary>
     public static string? Raw(JToken? value) => value?.Type == JTokenType.String ? (string?)value : null;
 
-    /// <summary>A whole number; null where there is none.</summary>
+    /// <summary>An integer; null if the value is not an integer.</summary>
     public static long? Number(JToken? value) => value is JValue { Value: long number } ? number : null;
 
     public static double? Real(JToken? value) => value?.Type is JTokenType.Integer or JTokenType.Float ? (double)value : null;

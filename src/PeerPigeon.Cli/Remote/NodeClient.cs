@@ -10,16 +10,16 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>One running peer over its HTTP API. Every fault is one line that says what, where and what to do.</summary>
+/// <summary>A client for the HTTP API of a running peer. Every failure becomes a one-line error with a suggested fix.</summary>
 internal sealed class NodeClient : IDisposable
 {
-    /// <summary>Longest wait for an answer, 75 s: a message may wait 60 s for a link. Longer: a wedged node is noticed later.</summary>
+    /// <summary>The request timeout. It is longer than the 60 s that a message may wait for a link.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
 
-    /// <summary>Bytes of one answer or event, 33 MiB: the largest document, half of it escaped. A longer one is given up.</summary>
+    /// <summary>The maximum size of a response or event, 33 MiB: the largest document with half of it escaped.</summary>
     public const int MaxAnswerBytes = (2 * DocumentEntry.MaxDocumentBytes) + (1 << 20);
 
-    // A peer gives a sign of life on a silent stream every 15 s.
+    // A peer sends a keep-alive on an idle event stream every 15 s.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(60);
 
     private readonly OutboundProxy _proxy = new();
@@ -41,10 +41,10 @@ internal sealed class NodeClient : IDisposable
         _stop = stop;
     }
 
-    /// <summary>Ends what the verb does.</summary>
+    /// <summary>Cancelled when the verb is stopped.</summary>
     public CancellationToken Stopping => _stop;
 
-    /// <summary>An object that has <paramref name="fields"/>.</summary>
+    /// <summary>Gets a JSON object and checks that it has <paramref name="fields"/>.</summary>
     public Task<JObject> GetAsync(string path, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
         ObjectAsync(HttpMethod.Get, path, null, fields);
 
@@ -57,12 +57,12 @@ internal sealed class NodeClient : IDisposable
     public Task<JObject> PutAsync(string path, JToken body, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
         ObjectAsync(HttpMethod.Put, path, body, fields);
 
-    /// <summary>An object that has <paramref name="fields"/>, for a write over one version of a document alone.</summary>
+    /// <summary>Sends a write that may be conditional on a document version, and checks that the response has <paramref name="fields"/>.</summary>
     /// <param name="method">PUT, POST or DELETE.</param>
     /// <param name="path">The document.</param>
     /// <param name="body">Its new value.</param>
-    /// <param name="ifVersion">The version that must be there; empty: none may be, null: whatever is there.</param>
-    /// <param name="fields">What the answer must have.</param>
+    /// <param name="ifVersion">The required current version. Empty if the document must not exist; null for an unconditional write.</param>
+    /// <param name="fields">The required fields of the response.</param>
     public Task<JObject> WriteAsync(
         HttpMethod method, string path, JToken? body, string? ifVersion, params IReadOnlyList<(string Path, JTokenType Type)> fields) =>
         ObjectAsync(method, path, body, fields, request =>
@@ -73,8 +73,8 @@ internal sealed class NodeClient : IDisposable
                 request.Headers.IfMatch.Add(new($"\"{ifVersion}\""));
         });
 
-    /// <summary>Opens a stream of events; it listens when this completes.</summary>
-    /// <returns>The events. They end only with an error: the peer has gone.</returns>
+    /// <summary>Opens a server-sent event stream. The subscription is active when this completes.</summary>
+    /// <returns>The events. The sequence ends only with an error, when the peer closes the stream.</returns>
     public async Task<IAsyncEnumerable<JObject>> OpenAsync(string path)
     {
         HttpResponseMessage response = await TryAsync(path, () => _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, _stop));
@@ -87,12 +87,12 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    /// <summary>A list of objects.</summary>
+    /// <summary>Gets a JSON array.</summary>
     public async Task<JArray> ListAsync(string path) =>
         await AskAsync(HttpMethod.Get, path, null) is JArray list ? list : throw Foreign(path, "no list");
 
-    /// <summary>The whole id of which <paramref name="text"/> is all or the beginning.</summary>
-    /// <exception cref="CliException">It begins nobody's id whom the node knows, or several.</exception>
+    /// <summary>Resolves <paramref name="text"/>, a full peer id or a prefix, to a full id.</summary>
+    /// <exception cref="CliException">The prefix matches no known peer, or several.</exception>
     public async Task<PeerId> FindAsync(string text)
     {
         if (PeerId.TryParse(text, out PeerId whole))
@@ -165,12 +165,12 @@ internal sealed class NodeClient : IDisposable
             request.Content = new StringContent(JsonText.Of(body), Encoding.UTF8, "application/json");
         add?.Invoke(request);
         using HttpResponseMessage response = await _http.SendAsync(request, _stop);
-        byte[] utf8 = await response.Content.ReadAsByteArrayAsync(_stop);    // whatever charset something else may name
+        byte[] utf8 = await response.Content.ReadAsByteArrayAsync(_stop);    // ignore the declared charset, which a foreign server may get wrong
         string text = Encoding.UTF8.GetString(utf8);
         return response.IsSuccessStatusCode ? Parse(path, response, text) : throw Refused(path, response, text);
     });
 
-    // Every fault of the connection as one line.
+    // Converts connection failures to one-line errors.
     private async Task<T> TryAsync<T>(string path, Func<Task<T>> ask)
     {
         long start = Stopwatch.GetTimestamp();
@@ -214,7 +214,7 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    // A problem document of a peer says what is wrong; any other answer is of something else on that port.
+    // A peer returns errors as problem documents. Any other response comes from another program on that port.
     private CliException Refused(string path, HttpResponseMessage response, string text)
     {
         try
@@ -228,7 +228,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (Exception foreign) when (foreign is FormatException or Newtonsoft.Json.JsonException)
         {
-            // Said below.
+            // Reported below.
         }
 
         return Foreign(
@@ -238,11 +238,11 @@ internal sealed class NodeClient : IDisposable
                 : $"{(int)response.StatusCode} and no problem document");
     }
 
-    // A hub, a page, some other program: the value is what it said.
+    // The error for a response that does not come from a peer's API, but for example from a hub or a website.
     private CliException Foreign(string path, string what) =>
         Failed($"{Node} is no peer's API: it answered {what} for /{path}; use the URL that pigeon join --http printed");
 
-    // Never shown: it is a secret.
+    // Validates the token without ever displaying it.
     private string Checked(string token)
     {
         int at = token.AsSpan().IndexOfAnyExceptInRange('!', '~');

@@ -3,13 +3,13 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>Which running node a verb talks to, and what proves that it may.</summary>
+/// <summary>The option and environment variables that select a running peer and its API token.</summary>
 internal static class NodeUrl
 {
-    /// <summary>Names the node where <c>--node</c> does not.</summary>
+    /// <summary>The variable with the peer's URL, used if <c>--node</c> is not given.</summary>
     public const string Variable = "PIGEON_NODE";
 
-    /// <summary>The token of a node that is open beyond its own machine.</summary>
+    /// <summary>The variable with the API token of a peer that accepts remote callers.</summary>
     public const string TokenVariable = "PIGEON_TOKEN";
 
     public static readonly Option<string?> Option = new("--node")
@@ -20,7 +20,7 @@ internal static class NodeUrl
 
     public static readonly Option<bool> Json = new("--json") { Description = "One JSON object a line on standard output, nothing else" };
 
-    /// <summary>What the help of each such verb says of the environment.</summary>
+    /// <summary>The help section on these variables.</summary>
     public static readonly (string Title, IReadOnlyList<string> Lines) Environment = (
         "Environment",
         [
@@ -30,7 +30,7 @@ internal static class NodeUrl
             "An answer may take 75 s; a message waits 60 s for a link.",
         ]);
 
-    /// <exception cref="CliException">None is named, or it is no URL.</exception>
+    /// <exception cref="CliException">No URL is given, or it is invalid.</exception>
     public static Uri Of(string verb, ParseResult parsed, Surroundings around)
     {
         string? given = parsed.GetValue(Option), source = "--node";
@@ -46,7 +46,7 @@ internal static class NodeUrl
             throw Unusable(
                 verb,
                 $"{source} '{Printable.Address(given)}' is not a URL such as http://127.0.0.1:8080; give scheme, host and port of the peer's --http");
-        // Not a word of it is repeated, here or in any later error.
+        // Never echo credentials from the URL, here or in any later error.
         return url.UserInfo.Length == 0
             ? new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/")
             : throw Unusable(verb, $"{source}: the URL of {url.Host} holds a user and password, which peers do not take; leave them out, and put the peer's token into {TokenVariable}");

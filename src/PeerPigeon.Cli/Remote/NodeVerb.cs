@@ -4,10 +4,10 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>What the verbs share that talk to a running peer.</summary>
+/// <summary>Shared code for the verbs that call the HTTP API of a running peer.</summary>
 internal static class NodeVerb
 {
-    /// <summary>Runs one until it is done or a signal comes.</summary>
+    /// <summary>Runs a verb until it completes or a stop signal arrives.</summary>
     public static async Task<int> RunAsync(string verb, ParseResult parsed, Surroundings around, Func<NodeClient, Task> ask)
     {
         using StopSignals signals = new(around.Time);
@@ -23,17 +23,17 @@ internal static class NodeVerb
         }
     }
 
-    /// <summary>A verb of a verb, for example <c>dht put</c>.</summary>
-    /// <param name="parent">The verb that it belongs to.</param>
-    /// <param name="name">Its own name.</param>
-    /// <param name="description">What it does.</param>
-    /// <param name="around">The process around it.</param>
-    /// <param name="ask">Does it.</param>
-    /// <param name="arguments">Its arguments, in order.</param>
-    /// <param name="options">Its options, beside those that all have.</param>
-    /// <param name="examples">Of its help.</param>
-    /// <param name="json">What its help says of <c>--json</c>.</param>
-    /// <param name="more">Further sections of its help.</param>
+    /// <summary>Creates a subcommand, for example <c>dht put</c>.</summary>
+    /// <param name="parent">The name of the parent verb.</param>
+    /// <param name="name">The name of the subcommand.</param>
+    /// <param name="description">The description for the help.</param>
+    /// <param name="around">The process environment.</param>
+    /// <param name="ask">The handler.</param>
+    /// <param name="arguments">The arguments, in order.</param>
+    /// <param name="options">The options in addition to <c>--node</c> and <c>--json</c>.</param>
+    /// <param name="examples">The examples for the help.</param>
+    /// <param name="json">The help text on <c>--json</c>.</param>
+    /// <param name="more">Further help sections.</param>
     public static Verb Sub(
         string parent, string name, string description, Surroundings around, Func<NodeClient, ParseResult, Surroundings, Task> ask,
         Argument[] arguments, Option[] options, string[] examples, string[] json, params (string Title, IReadOnlyList<string> Lines)[] more)

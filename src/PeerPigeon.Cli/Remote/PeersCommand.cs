@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary><c>peers</c>: whom a running peer is linked with.</summary>
+/// <summary><c>pigeon peers</c>: lists the links of a running peer.</summary>
 internal static class PeersCommand
 {
     public static Command Create(Surroundings around)

@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary><c>send</c>: a text to everybody in the active network of a running peer.</summary>
+/// <summary><c>pigeon send</c>: broadcasts text in the active network of a running peer.</summary>
 internal static class SendCommand
 {
     private static readonly Argument<string> Text = new("TEXT") { Description = "What to say; quote it where it holds spaces" };

@@ -8,10 +8,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary><c>status</c>: where a running peer stands.</summary>
+/// <summary><c>pigeon status</c>: prints the status of a running peer.</summary>
 internal static class StatusCommand
 {
-    // What another clock says may be anything.
+    // Caps the displayed wait, because the peer's clock may be arbitrarily wrong.
     private static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
     private static readonly (string, JTokenType)[] Needed =

@@ -4,23 +4,23 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary>Copies the values of a running peer into a <see cref="BackupFile"/>, and back, by the requests that any client has.</summary>
+/// <summary>Exports the document store of a running peer to a <see cref="BackupFile"/>, and imports it, through the public HTTP API.</summary>
 /// <param name="node">The peer.</param>
-/// <param name="time">Says what is left of a time to live.</param>
-/// <param name="onSkipped">Hears of each that is left out: its name, and why.</param>
+/// <param name="time">The clock for computing the remaining time to live.</param>
+/// <param name="onSkipped">Called with the name and the reason for each skipped item.</param>
 internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<string, string> onSkipped)
 {
-    // Writes that are under way together share a commit.
+    // Concurrent writes share a commit.
     private const int AtOnce = 16;
 
-    /// <summary>All that were left out.</summary>
+    /// <summary>The number of skipped items.</summary>
     public int Skipped { get; private set; }
 
-    /// <summary>Those of them that should have been copied.</summary>
+    /// <summary>The number of skipped items that should have been copied.</summary>
     public int Failed { get; private set; }
 
-    /// <summary>Waits until the peer has what its network has.</summary>
-    /// <returns>What it says of its store then.</returns>
+    /// <summary>Waits until the peer has caught up with its network.</summary>
+    /// <returns>The peer's store usage report.</returns>
     /// <exception cref="CliException">Documents are still arriving after a minute.</exception>
     public static async Task<JObject> AwaitCatchUpAsync(NodeClient node)
     {
@@ -36,7 +36,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     /// <returns>How many documents, fields, elements and counters were written.</returns>
     public async Task<int> ImportAsync(FileInfo file)
     {
-        _ = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(node.Stopping);      // a damaged file changes nothing
+        _ = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(node.Stopping);      // validate first, so that a damaged file changes nothing
         await AwaitCatchUpAsync(node);
         var count = 0;
         await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Chunk(AtOnce))
@@ -130,7 +130,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         }
     }
 
-    // Null also for what was deleted since it was listed.
+    // Also returns null for an item that was deleted after it was listed.
     private async Task<JObject?> ReadAsync(string name, string path)
     {
         JObject? read = null;

@@ -53,7 +53,7 @@ internal static partial class StoreCommand
             [Collection, .. arguments], options, [$"pigeon store {kind} {name} {example}"], ["One changed line: name, changed."]);
     }
 
-    // What all three have, and the verbs of one.
+    // Creates the verb of a collection type, with the common subcommands and its own.
     private static Verb CollectionVerb(string kind, string example, string description, Surroundings around, params Verb[] own)
     {
         string parent = $"store {kind}";

@@ -6,12 +6,12 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-// What each verb asks of the peer, and how it shows the answer.
+// The handlers of the document subcommands: their requests and their output.
 internal static partial class StoreCommand
 {
     private const string Path = "api/storage";
 
-    // Documents asked for at once.
+    // Documents per list request.
     private const int PageSize = 500;
 
     private static async Task PutAsync(NodeClient node, ParseResult parsed, Surroundings around)
@@ -125,7 +125,7 @@ internal static partial class StoreCommand
     private static string PathOf(string path, string name, params (string Name, string? Value)[] query) => name switch
     {
         "" => throw new CliException(ExitCodes.Unusable, "pigeon store: NAME is empty; name a document"),
-        // Whoever reads a URL takes them for directories, however they are encoded.
+        // URL parsers treat these as path segments, however they are encoded.
         "." or ".." => throw new CliException(ExitCodes.Unusable, "pigeon store: NAME cannot be . or .. alone; choose another, or put @OWNER/ before it"),
         _ => $"{path}/{Uri.EscapeDataString(name)}{Query(query)}",
     };

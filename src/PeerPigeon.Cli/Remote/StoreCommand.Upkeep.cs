@@ -8,7 +8,7 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Remote;
 
-// What an operator does with the store as a whole.
+// The maintenance subcommands: usage, block, unblock, reencrypt, export and import.
 internal static partial class StoreCommand
 {
     private static readonly Argument<string> BlockedOwner = new("ID") { Description = "The owner: its peer id, as pigeon store usage shows it" };

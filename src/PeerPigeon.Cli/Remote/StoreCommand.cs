@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Remote;
 
-/// <summary><c>store</c>: documents that the members of a network share, through a running peer.</summary>
+/// <summary><c>pigeon store</c>: reads and writes the shared document store through a running peer.</summary>
 internal static partial class StoreCommand
 {
     private const int MostListed = 100_000_000;

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Shell;
 
-/// <summary>Ends the program with one line on standard error: what, which value, which bound, what to do.</summary>
+/// <summary>An expected error that ends the program with an exit code and one line on standard error, which states the problem and a fix.</summary>
 internal sealed class CliException : Exception
 {
     public CliException(int exitCode, string message, Exception? cause = null) : base(message, cause) => ExitCode = exitCode;

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Shell;
 
-/// <summary>How the program ends; fixed for scripts.</summary>
+/// <summary>The exit codes of the program. They are stable, because scripts depend on them.</summary>
 internal static class ExitCodes
 {
     public const int Done = 0;

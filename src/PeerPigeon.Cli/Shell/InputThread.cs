@@ -1,8 +1,8 @@
 namespace PeerPigeon.Cli.Shell;
 
 /// <summary>
-/// Reads a stream that blocks, such as standard input, on a thread of its own. Whoever awaits a read goes on there, so that no other thread has to
-/// be woken for what was read.
+/// Reads a blocking stream, such as standard input, on a dedicated thread. Continuations of a read run on that thread, which avoids waking another
+/// one.
 /// </summary>
 internal sealed class InputThread(Stream input) : Stream
 {
@@ -24,7 +24,7 @@ internal sealed class InputThread(Stream input) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Reads once; one read at a time. What has begun cannot be cancelled.</summary>
+    /// <summary>Only one read may be pending at a time, and a started read cannot be cancelled.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (cancellationToken.IsCancellationRequested)

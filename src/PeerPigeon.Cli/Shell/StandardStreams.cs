@@ -4,7 +4,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Cli.Shell;
 
 /// <summary>
-/// Whether whoever started this process gave it standard streams: a shell closes one with <c>&gt;&amp;-</c>, and some supervisors all of them.
+/// Inspects the standard file descriptors on Unix. They may be closed at startup: by a shell with <c>&gt;&amp;-</c>, or by some supervisors.
 /// </summary>
 internal static class StandardStreams
 {
@@ -19,14 +19,12 @@ internal static class StandardStreams
     private const int ClosedOnExec = 1;     // FD_CLOEXEC
     private const short Writable = 4;       // POLLOUT
 
-    /// <summary>
-    /// False where the number was free at the start. By now it is a file or a pipe of the runtime's own, and nobody may write there.
-    /// </summary>
-    /// <remarks>What a process inherits is never marked to be closed on exec, or it would have been; what the runtime opens is.</remarks>
+    /// <summary>False if the descriptor was closed at startup. The runtime has then reused its number, so it must not be written to.</summary>
+    /// <remarks>An inherited descriptor never has the close-on-exec flag, while descriptors that the runtime opens always do.</remarks>
     public static bool IsGiven(int stream) =>
         OperatingSystem.IsWindows() || (Control(stream, GetFlags) is >= 0 and var flags && (flags & ClosedOnExec) == 0);
 
-    /// <summary>Whether a pipe or socket takes 4 KiB at once. Other systems than Linux promise less, and get false.</summary>
+    /// <summary>Whether a pipe or socket accepts 4 KiB without blocking. Always false outside Linux, where the guarantee is weaker.</summary>
     public static bool HasRoom(int stream)
     {
         var question = new Question { File = stream, Wanted = Writable };

@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Cli.Shell;
 
-/// <summary>SIGINT and SIGTERM: the first asks for a clean stop, the second ends the process at once.</summary>
+/// <summary>Handles SIGINT and SIGTERM. The first signal requests a graceful shutdown, and the second ends the process immediately.</summary>
 internal sealed class StopSignals : IDisposable
 {
-    /// <summary>Time for a clean stop, goodbyes included, before the process ends regardless. Users are promised five seconds.</summary>
+    /// <summary>The time allowed for a graceful shutdown before the process is ended. The documented limit is five seconds.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(4.5);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -17,7 +17,7 @@ internal sealed class StopSignals : IDisposable
     private int _exitCode = -1;
 
     /// <param name="time">The clock.</param>
-    /// <param name="exit">Ends the process; null: that of .NET.</param>
+    /// <param name="exit">Ends the process; null for <c>Environment.Exit</c>.</param>
     /// <param name="patience">How long a clean stop may take; null: <see cref="Deadline"/>.</param>
     public StopSignals(TimeProvider time, Action<int>? exit = null, TimeSpan? patience = null)
     {
@@ -34,7 +34,7 @@ internal sealed class StopSignals : IDisposable
     /// <summary>130 or 143 once a signal came, else null.</summary>
     public int? ExitCode => Volatile.Read(ref _exitCode) is var code and >= 0 ? code : null;
 
-    /// <summary>Runs a verb; a signal while it is still starting ends it as well as one later.</summary>
+    /// <summary>Runs a verb, and returns the signal's exit code if a signal cancels it, even during startup.</summary>
     public async Task<int> RunAsync(Func<Task<int>> verb)
     {
         try
@@ -55,7 +55,7 @@ internal sealed class StopSignals : IDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>What a signal does, whichever way it came.</summary>
+    /// <summary>Handles a stop signal.</summary>
     internal void Raise(int exitCode)
     {
         if (Interlocked.CompareExchange(ref _exitCode, exitCode, -1) >= 0)

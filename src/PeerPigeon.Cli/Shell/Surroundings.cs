@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Terminal;
 
 namespace PeerPigeon.Cli.Shell;
 
-/// <summary>What the program touches of the process around it: streams, terminal, clock.</summary>
+/// <summary>The process environment that verbs use: standard streams, terminal capabilities, environment variables and the clock.</summary>
 internal sealed record Surroundings
 {
     /// <summary>The encoding of redirected streams, on every system.</summary>
@@ -15,7 +15,7 @@ internal sealed record Surroundings
 
     public required TextWriter Out { get; init; }
 
-    /// <summary>Whether <see cref="Out"/> takes 4 KiB without blocking; null: nobody knows.</summary>
+    /// <summary>Returns whether <see cref="Out"/> accepts 4 KiB without blocking; null if that is unknown.</summary>
     public Func<bool>? OutHasRoom { get; init; }
 
     public required TextWriter Error { get; init; }
@@ -29,18 +29,18 @@ internal sealed record Surroundings
     /// <summary>Reads an environment variable; null where it is not set.</summary>
     public Func<string, string?> Variable { get; init; } = static _ => null;
 
-    /// <summary>Whether a person types and reads, at a terminal that can move its cursor.</summary>
+    /// <summary>Whether input and output are both a terminal that supports cursor movement.</summary>
     public bool IsInteractive => InIsTerminal && OutIsTerminal && Variable("TERM") != "dumb";
 
     /// <summary>Colours for standard output: on a terminal that has them, unless NO_COLOR is set (no-color.org).</summary>
     public Paint Paint => OutIsTerminal && string.IsNullOrEmpty(Variable("NO_COLOR")) && Variable("TERM") != "dumb" ? new(isOn: true) : Paint.None;
 
-    /// <summary>Whether they are the streams of this process, which another one can inherit.</summary>
+    /// <summary>Whether these are the real streams of this process, which a child process can inherit.</summary>
     public bool OwnsStreams { get; init; }
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Those of this process. <see cref="Out"/> is buffered: whoever writes flushes.</summary>
+    /// <summary>The environment of the current process. <see cref="Out"/> is buffered, so callers must flush it.</summary>
     public static Surroundings OfProcess() => OperatingSystem.IsWindows() ? OfWindowsProcess() : OfStreams(
         StandardStreams.IsGiven(StandardStreams.Input) ? new InputThread(Console.OpenStandardInput()) : Stream.Null,
         StandardStreams.IsGiven(StandardStreams.Output) ? OutWriter(OpenUnixOut(), Utf8) : TextWriter.Null,
@@ -83,7 +83,7 @@ internal sealed record Surroundings
     private static TextWriter ErrorWriter(Encoding encoding) =>
         TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), encoding) { AutoFlush = true, NewLine = "\n" });
 
-    // The console's own stream swallows the error of a pipe whose reader has gone; a peer would talk to nobody for ever.
+    // The console stream of .NET ignores broken-pipe errors, so a peer would keep running after its reader has gone.
     private static Stream OpenUnixOut()
     {
         if (Console.IsOutputRedirected)

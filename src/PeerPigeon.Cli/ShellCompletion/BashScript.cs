@@ -2,11 +2,11 @@ using System.Text;
 
 namespace PeerPigeon.Cli.ShellCompletion;
 
-/// <summary>Completion for bash 4 and later.</summary>
-/// <remarks>Files and directories are left to readline itself (<c>compopt</c>): it alone knows how to quote names with spaces.</remarks>
+/// <summary>Generates the completion script for bash 4 and later.</summary>
+/// <remarks>Files and directories are left to readline (<c>compopt</c>), because only it can quote names with spaces.</remarks>
 internal static class BashScript
 {
-    /// <summary>Ids of the peers with whom the node of PIGEON_NODE is linked; nothing where there is none.</summary>
+    /// <summary>A shell command that prints the neighbour ids of the peer at PIGEON_NODE, or nothing if there is no such peer.</summary>
     internal const string PeerIds = """pigeon peers --json 2>/dev/null | sed -n 's/.*"peerId":"\([0-9a-f]*\)".*/\1/p'""";
 
     public static string Of(CompletionModel model)

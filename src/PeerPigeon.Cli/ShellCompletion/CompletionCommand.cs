@@ -4,7 +4,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.ShellCompletion;
 
-/// <summary><c>completion</c>: the script with which a shell completes pigeon's command line.</summary>
+/// <summary><c>pigeon completion</c>: prints the tab completion script for a shell.</summary>
 internal static class CompletionCommand
 {
     private static readonly (string Shell, Func<CompletionModel, string> Script)[] Shells =
@@ -12,9 +12,9 @@ internal static class CompletionCommand
         ("bash", BashScript.Of), ("zsh", ZshScript.Of), ("fish", FishScript.Of), ("pwsh", PowerShellScript.Of),
     ];
 
-    /// <summary>Makes it.</summary>
-    /// <param name="around">The process around it.</param>
-    /// <param name="root">The whole command line, asked for when all verbs are there.</param>
+    /// <summary>Creates the verb.</summary>
+    /// <param name="around">The process environment.</param>
+    /// <param name="root">Returns the root command. It is called after all verbs have been added.</param>
     public static Command Create(Surroundings around, Func<RootCommand> root)
     {
         Argument<string> shell = new("SHELL")

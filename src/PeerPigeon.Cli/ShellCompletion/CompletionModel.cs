@@ -3,13 +3,13 @@ using System.CommandLine.Completions;
 
 namespace PeerPigeon.Cli.ShellCompletion;
 
-/// <summary>What may follow a word on the command line.</summary>
+/// <summary>The kind of value that an option or argument takes, for completion.</summary>
 internal enum WordKind
 {
-    /// <summary>Nothing: the option stands alone.</summary>
+    /// <summary>No value: the option is a flag.</summary>
     None,
 
-    /// <summary>Something that nobody can guess.</summary>
+    /// <summary>Free text, which cannot be completed.</summary>
     Text,
 
     /// <summary>A path of a file.</summary>
@@ -18,36 +18,36 @@ internal enum WordKind
     /// <summary>A path of a directory.</summary>
     Directory,
 
-    /// <summary>The id of a peer whom the node named by PIGEON_NODE is linked with.</summary>
+    /// <summary>The id of a neighbour of the peer at PIGEON_NODE.</summary>
     Peer,
 
     /// <summary>One of a few words.</summary>
     Words,
 }
 
-/// <summary>An option, or an argument, which has no name.</summary>
+/// <summary>The completion data of an option, or of an argument, whose name is empty.</summary>
 internal sealed record CompletableWord(string Name, string Description, WordKind Kind, IReadOnlyList<string> Words);
 
-/// <summary>A verb: <c>dht put</c> is one of its own.</summary>
+/// <summary>The completion data of a verb. A subcommand such as <c>dht put</c> has its own entry.</summary>
 internal sealed record CompletableVerb(
     string Path, string Description, IReadOnlyList<string> Verbs, IReadOnlyList<CompletableWord> Options, CompletableWord? Argument)
 {
-    /// <summary>Words that may stand first behind it: verbs of its own, or those of its argument.</summary>
+    /// <summary>The words that may directly follow the verb: its subcommands, or the values of its argument.</summary>
     public IEnumerable<string> First => Verbs.Concat(Argument is { Kind: WordKind.Words } argument ? argument.Words : []);
 }
 
-/// <summary>The whole command line, as the scripts for the shells need it; read from what parses it, so that it never differs.</summary>
+/// <summary>The command tree in the form that the completion scripts need. It is built from the parser's commands, so it is always in sync.</summary>
 internal sealed record CompletionModel(IReadOnlyList<CompletableVerb> Verbs)
 {
-    // Every verb takes it, and only the root says so.
+    // Every verb accepts --help, but only the root command declares it.
     private static readonly CompletableWord[] Help = [new("--help", "Show help and usage information", WordKind.None, [])];
 
     public static CompletionModel Of(RootCommand root) => new([.. Walk(root, "")]);
 
-    /// <summary>The path of the verb that a verb belongs to; empty: the program.</summary>
+    /// <summary>The path of a verb's parent; empty for the root command.</summary>
     public static string Parent(CompletableVerb verb) => verb.Path.LastIndexOf(' ') is var end and > 0 ? verb.Path[..end] : "";
 
-    /// <summary>The options behind which a value stands, each with its verb.</summary>
+    /// <summary>The options that take a value, each with its verb.</summary>
     public IEnumerable<(CompletableVerb Verb, CompletableWord Option)> Values() =>
         Verbs.SelectMany(verb => verb.Options.Where(option => option.Kind != WordKind.None).Select(option => (verb, option)));
 
@@ -93,7 +93,7 @@ internal sealed record CompletionModel(IReadOnlyList<CompletableVerb> Verbs)
     private static string[] WordsOf(IEnumerable<Func<CompletionContext, IEnumerable<CompletionItem>>> sources) =>
         [.. sources.SelectMany(source => source(CompletionContext.Empty)).Select(item => item.Label).Where(word => word is not ("True" or "False"))];
 
-    // Descriptions stand beside the words on one row, in quotes of the shell.
+    // A description must fit on one row and inside shell quotes.
     private static string FirstSentence(string? description)
     {
         string text = description ?? "";

@@ -2,8 +2,8 @@ using System.Text;
 
 namespace PeerPigeon.Cli.ShellCompletion;
 
-/// <summary>Completion for fish, with descriptions.</summary>
-/// <remarks>What is offered depends on the verb and on how many words that are neither options nor their values stand before the cursor.</remarks>
+/// <summary>Generates the completion script for fish, with descriptions.</summary>
+/// <remarks>The candidates depend on the verb and on the number of positional arguments before the cursor.</remarks>
 internal static class FishScript
 {
     public static string Of(CompletionModel model)

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Cli.ShellCompletion;
 
-/// <summary>Completion for PowerShell 7, with descriptions.</summary>
+/// <summary>Generates the completion script for PowerShell 7, with descriptions.</summary>
 /// <remarks>Where the script offers nothing, PowerShell offers files and directories, and quotes them itself.</remarks>
 internal static class PowerShellScript
 {

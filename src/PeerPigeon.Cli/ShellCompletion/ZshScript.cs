@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Cli.ShellCompletion;
 
-/// <summary>Completion for zsh, with descriptions.</summary>
+/// <summary>Generates the completion script for zsh, with descriptions.</summary>
 internal static class ZshScript
 {
     public static string Of(CompletionModel model)

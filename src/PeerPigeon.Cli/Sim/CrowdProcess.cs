@@ -6,10 +6,11 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Cli.Sim;
 
-/// <summary>
-/// A crowd is played in a process of its own. Every part of its large heap changes all the time, so that each collection goes through most of it:
-/// there the collector comes seldom, and uses every processor. Which collector a process has is settled when it starts.
-/// </summary>
+/// <summary>Runs a large simulation in a child process that uses the server garbage collector.</summary>
+/// <remarks>
+/// The simulation changes its whole heap constantly, so each collection scans most of it. The child collects rarely and on all processors. A new
+/// process is needed because the collector is chosen at startup.
+/// </remarks>
 internal static class CrowdProcess
 {
     private const int Crowd = 1000;
@@ -21,11 +22,11 @@ internal static class CrowdProcess
     /// <summary>Whether this machine has the processors and the memory for it.</summary>
     public static bool HasRoom => Environment.ProcessorCount > 1 && GC.GetGCMemoryInfo().TotalAvailableMemoryBytes >= LeastMemory;
 
-    /// <summary>Whether there is a point in it: the run is large, the machine too, and nobody chose a collector.</summary>
+    /// <summary>Whether to use a child process: the run and the machine are large, and the user has not chosen a collector.</summary>
     public static bool IsFor(SimArguments arguments, Surroundings around) =>
         arguments.Nodes >= Crowd && around.OwnsStreams && around.Variable(Collector) is null && HasRoom;
 
-    /// <summary>Plays there, with the streams of this process; null: it could not be started.</summary>
+    /// <summary>Runs the simulation in the child, which inherits the standard streams. Returns its exit code, or null if it did not start.</summary>
     public static async Task<int?> RunAsync(SimArguments arguments, Surroundings around)
     {
         ProcessStartInfo start = OwnProgram.With(Words(arguments));
@@ -36,7 +37,7 @@ internal static class CrowdProcess
         int heaps = Math.Min(Environment.ProcessorCount, 8);
         start.Environment["DOTNET_GCHeapCount"] = heaps.ToString("x", CultureInfo.InvariantCulture);
         start.Environment["DOTNET_GCgen0size"] = (Allocated / heaps).ToString("x", CultureInfo.InvariantCulture);
-        start.Environment["DOTNET_TC_QuickJit"] = "0";      // all of the code is soon in use, and soon often
+        start.Environment["DOTNET_TC_QuickJit"] = "0";      // nearly all of the code soon becomes hot
         using StopSignals signals = new(around.Time);
         try
         {
@@ -50,7 +51,7 @@ internal static class CrowdProcess
             }
             catch (OperationCanceledException)
             {
-                // At a terminal it gets the same signal; else it ends with this process.
+                // On a terminal the child gets the same signal. Otherwise it exits with this process.
                 await Task.WhenAny(process.WaitForExitAsync(CancellationToken.None), Task.Delay(Patience, around.Time, CancellationToken.None));
                 return signals.ExitCode;
             }

@@ -8,14 +8,14 @@ using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Cli.Sim;
 
-/// <summary>What <c>sim</c> was asked for.</summary>
+/// <summary>The parsed arguments of <c>pigeon sim</c>.</summary>
 internal sealed record SimArguments(Scenario Scenario, int Nodes, ulong FirstSeed, int Seeds, int MaxPeers, bool Trace, bool Json)
 {
-    /// <summary>Of a scenario that plays several plans, the one to play; null: all.</summary>
+    /// <summary>The plan to run in a scenario that has several, or null for all.</summary>
     public string? Plan { get; init; }
 }
 
-/// <summary>The arguments of <c>sim</c>.</summary>
+/// <summary>Defines and parses the command line of <c>pigeon sim</c>.</summary>
 internal static class SimCommand
 {
     private const int MaxNodes = 10_000;

@@ -4,15 +4,15 @@ using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Cli.Sim;
 
-/// <summary>Plays seeds side by side, a world per processor, and hands the results over in the order of the seeds.</summary>
+/// <summary>Runs a scenario for several seeds in parallel, one per processor, and yields the results in seed order.</summary>
 internal static class SimSeeds
 {
     private const int AheadPerProcessor = 4;
 
-    /// <summary>Every seed's result, with the trace that was asked for.</summary>
-    /// <param name="arguments">What to play.</param>
-    /// <param name="passed">Hears of virtual time that passed in any seed, on any thread.</param>
-    /// <param name="stop">No seed begins after it, and those under way end without a result.</param>
+    /// <summary>Yields the result of each seed, with its trace if one was requested.</summary>
+    /// <param name="arguments">The scenario and its seeds.</param>
+    /// <param name="passed">Receives the elapsed virtual time of every seed. It may be called on any thread.</param>
+    /// <param name="stop">Cancels the run. Seeds in progress end without a result.</param>
     public static async IAsyncEnumerable<(ulong Seed, ScenarioResult Result, string Trace)> PlayAsync(
         SimArguments arguments, Action<TimeSpan> passed, [EnumeratorCancellation] CancellationToken stop)
     {

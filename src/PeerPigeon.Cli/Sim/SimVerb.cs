@@ -8,7 +8,7 @@ using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Cli.Sim;
 
-/// <summary><c>sim</c>: plays a scenario once per seed. Standard output knows nothing of the machine or the time of day.</summary>
+/// <summary>Runs <c>pigeon sim</c>: one scenario run per seed. Standard output does not depend on the machine or the wall clock.</summary>
 internal static class SimVerb
 {
     private static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -130,7 +130,7 @@ internal static class SimVerb
             ]);
     }
 
-    // Of one run its own; of several that of theirs, in order.
+    // The digest of a single run, or a hash of the digests of several runs in order.
     private static string Digest(List<ScenarioResult> results) => results.Count == 1
         ? results[0].Digest
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(string.Concat(results.Select(result => result.Digest)))));

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>How many columns of a terminal a text takes.</summary>
+/// <summary>Measures and clips text by its width in terminal columns.</summary>
 internal static class Cells
 {
-    // East Asian wide and full width, and pictures: two columns each.
+    // East Asian wide and full-width characters, and emoji: two columns each.
     private static readonly (int First, int Last)[] Wide =
     [
         (0x1100, 0x115f), (0x2e80, 0x303e), (0x3041, 0xa4cf), (0xac00, 0xd7a3), (0xf900, 0xfaff),
@@ -27,7 +27,7 @@ internal static class Cells
         return cells;
     }
 
-    /// <summary>Columns of one character as people see them.</summary>
+    /// <summary>The width of one grapheme cluster.</summary>
     public static int OfElement(ReadOnlySpan<char> element)
     {
         if (Rune.DecodeFromUtf16(element, out Rune rune, out _) != System.Buffers.OperationStatus.Done)

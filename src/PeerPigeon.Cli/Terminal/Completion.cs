@@ -1,16 +1,16 @@
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>What may stand in place of the word before the cursor.</summary>
+/// <summary>The tab completion candidates for the word before the cursor.</summary>
 /// <param name="Start">Where that word begins.</param>
 /// <param name="Candidates">Whole words, sorted.</param>
 internal sealed record Completion(int Start, IReadOnlyList<string> Candidates)
 {
-    /// <summary>Candidates shown at once, 30; of more it is said how many there are.</summary>
+    /// <summary>The maximum number of candidates shown. Further ones are only counted.</summary>
     public const int MaxShown = 30;
 
     public static Completion None { get; } = new(0, []);
 
-    /// <summary>The beginning that all of them share.</summary>
+    /// <summary>The longest common prefix of the candidates.</summary>
     public string Shared()
     {
         if (Candidates.Count == 0)

@@ -3,13 +3,13 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>Lines that were typed, oldest first; kept in a file where there is one, else for this run alone.</summary>
+/// <summary>The input history of the prompt, oldest line first. It is kept in memory and optionally in a file.</summary>
 internal sealed class History
 {
-    /// <summary>Lines kept, 500. More: older ones come back, for a larger file.</summary>
+    /// <summary>The maximum number of lines kept.</summary>
     public const int MaxLines = 500;
 
-    /// <summary>Characters of a line that is kept, 4,096; a longer one is a paste that nobody wants back.</summary>
+    /// <summary>The maximum length of a kept line. Longer lines are usually pastes that are not worth recalling.</summary>
     public const int MaxLineChars = 4096;
 
     private readonly string? _path;
@@ -21,10 +21,10 @@ internal sealed class History
 
     public string this[int index] => _lines[index];
 
-    /// <summary>One that ends with the program.</summary>
+    /// <summary>Creates a history that is not saved.</summary>
     public static History InMemory() => new(null);
 
-    /// <summary>One in a file, readable by its owner alone. A file that cannot be read or written costs the past, not the present.</summary>
+    /// <summary>Opens a history file that only its owner can read. If the file cannot be used, the history still works for this run.</summary>
     public static History Open(string path)
     {
         History history = new(path);
@@ -43,7 +43,7 @@ internal sealed class History
         return history;
     }
 
-    /// <summary>Remembers a line, unless it is the last one again.</summary>
+    /// <summary>Adds a line, unless it repeats the previous one.</summary>
     public void Add(string line)
     {
         if (line.Length is 0 or > MaxLineChars || (_lines.Count > 0 && _lines[^1] == line))

@@ -2,34 +2,36 @@ using System.Text;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>What a person types, as the prompt takes it: one key, many characters at once, or a paste.</summary>
-/// <param name="Key">The key; of no meaning where there is text.</param>
-/// <param name="Text">Characters to put in; null: the key alone.</param>
+/// <summary>One unit of terminal input: a single key, a run of characters, or a paste.</summary>
+/// <param name="Key">The key. It is ignored if there is text.</param>
+/// <param name="Text">The text to insert, or null for a single key.</param>
 internal readonly record struct Typed(ConsoleKeyInfo Key, string? Text);
 
-/// <summary>Reads keys, and takes together what is there at once, so that a paste costs as much as a key.</summary>
+/// <summary>Reads keys from the console and batches available characters, so that a paste is as cheap to process as one key.</summary>
 /// <remarks>
-/// A terminal that was asked to (<see cref="On"/>) brackets a paste: <c>ESC [200~ … ESC [201~</c>. The console hands the marks over key by key,
-/// the escape alone or as Alt of what follows it.
+/// In bracketed paste mode (<see cref="On"/>), a terminal wraps a paste in <c>ESC [200~ … ESC [201~</c>. The console delivers these markers key by
+/// key, with the escape either on its own or as the Alt modifier of the next key.
 /// </remarks>
 internal sealed class Keys(Func<ConsoleKeyInfo> read, Func<bool> available, int maxChars)
 {
-    /// <summary>Asks a terminal to bracket what is pasted.</summary>
+    /// <summary>The sequence that enables bracketed paste mode.</summary>
     public const string On = "\u001b[?2004h";
 
-    /// <summary>Asks it to stop that.</summary>
+    /// <summary>The sequence that disables bracketed paste mode.</summary>
     public const string Off = "\u001b[?2004l";
 
     private const string Begin = "\u001b[200~";
     private const string End = "\u001b[201~";
 
-    // Looked at and not used yet.
+    // Keys that were peeked but not yet consumed.
     private readonly Queue<ConsoleKeyInfo> _ahead = new();
 
     /// <summary>Whether the next read returns at once.</summary>
     public bool HasMore => _ahead.Count > 0 || available();
 
-    /// <summary>Waits for the next key, run of characters or paste. Of text beyond the greatest length so much is kept that it shows.</summary>
+    /// <summary>
+    /// Waits for the next key, run of characters or paste. Overlong text is truncated to just above the limit, so that the caller can detect it.
+    /// </summary>
     public Typed Read()
     {
         ConsoleKeyInfo key = Next();
@@ -41,7 +43,7 @@ internal sealed class Keys(Func<ConsoleKeyInfo> read, Func<bool> available, int 
     private static bool IsPlain(ConsoleKeyInfo key) =>
         !char.IsControl(key.KeyChar) && (key.Modifiers & (ConsoleModifiers.Control | ConsoleModifiers.Alt)) == ConsoleModifiers.None;
 
-    // The bytes behind a key: Alt is an escape before it.
+    // The characters that a key stands for. Alt becomes an escape prefix.
     private static string Of(ConsoleKeyInfo key) => key.Modifiers.HasFlag(ConsoleModifiers.Alt) ? $"\u001b{key.KeyChar}" : key.KeyChar.ToString();
 
     // Windows reports AltGr as Ctrl+Alt. Many keyboard layouts need it for characters such as @, { and the backslash.
@@ -71,7 +73,7 @@ internal sealed class Keys(Func<ConsoleKeyInfo> read, Func<bool> available, int 
         return run.ToString();
     }
 
-    // The rest of the mark comes with its beginning; a lone Escape is a person's, and nothing follows it.
+    // A paste marker arrives all at once. An Escape with nothing after it is a key press.
     private bool IsPaste(ConsoleKeyInfo first)
     {
         StringBuilder seen = new(Of(first));
@@ -93,7 +95,7 @@ internal sealed class Keys(Func<ConsoleKeyInfo> read, Func<bool> available, int 
         return false;
     }
 
-    // One line: ends of lines and tabs become spaces, but for those at the end, and no other control character comes through.
+    // Joins a paste into one line: trailing line ends are dropped, other line ends and tabs become spaces, and control characters are removed.
     private string ReadPaste()
     {
         StringBuilder raw = new();
@@ -101,7 +103,7 @@ internal sealed class Keys(Func<ConsoleKeyInfo> read, Func<bool> available, int 
         {
             raw.Append(Of(Next()));
             if (raw.Length > maxChars + 1 + (2 * End.Length))
-                raw.Remove(maxChars + 1, End.Length);      // too long already: only the mark matters
+                raw.Remove(maxChars + 1, End.Length);      // already too long: keep only enough to find the end marker
         }
 
         raw.Length -= End.Length;

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>One line being typed: text, a cursor, what was cut, and the way through the history. Knows no terminal.</summary>
+/// <summary>The editing state of one input line: text, cursor, cut buffer and history position. It does no terminal I/O.</summary>
 internal sealed class LineEditor(History history, int maxChars)
 {
     private string _cut = "";
@@ -14,7 +14,7 @@ internal sealed class LineEditor(History history, int maxChars)
     /// <summary>Characters left of the cursor.</summary>
     public int Cursor { get; private set; }
 
-    /// <summary>Puts text in at the cursor; false: it would make the line too long, and is left out.</summary>
+    /// <summary>Inserts text at the cursor. Returns false, without inserting, if the line would become too long.</summary>
     public bool Insert(string text)
     {
         if (Text.Length + text.Length > maxChars)
@@ -25,7 +25,7 @@ internal sealed class LineEditor(History history, int maxChars)
         return true;
     }
 
-    /// <summary>Puts other text in place of what stands between <paramref name="start"/> and the cursor.</summary>
+    /// <summary>Replaces the text between <paramref name="start"/> and the cursor.</summary>
     public void Replace(int start, string text)
     {
         string rest = Text[Cursor..];
@@ -36,7 +36,7 @@ internal sealed class LineEditor(History history, int maxChars)
         Touch();
     }
 
-    /// <summary>Takes the line; the editor is empty then.</summary>
+    /// <summary>Returns the line, adds it to the history and clears the editor.</summary>
     public string Take()
     {
         string line = Text;
@@ -51,7 +51,7 @@ internal sealed class LineEditor(History history, int maxChars)
         Touch();
     }
 
-    /// <summary>What a key does to the line; false: nothing, it is for others.</summary>
+    /// <summary>Applies a key to the line. Returns false if the editor does not handle that key.</summary>
     public bool Press(ConsoleKeyInfo key)
     {
         bool control = key.Modifiers.HasFlag(ConsoleModifiers.Control), alt = key.Modifiers.HasFlag(ConsoleModifiers.Alt);
@@ -121,10 +121,10 @@ internal sealed class LineEditor(History history, int maxChars)
         }
     }
 
-    // From here on Up looks for what is typed now.
+    // Restarts the history search, with the current text as its prefix.
     private void Touch() => (_typed, _recalled) = (Text, history.Count);
 
-    // Up and Down stop at lines that begin with what was typed; past the last one that comes back.
+    // Up and Down visit the lines that begin with the typed prefix. Moving past the newest one restores the typed text.
     private void Recall(int step)
     {
         for (int i = _recalled + step; i >= 0 && i <= history.Count; i += step)
@@ -152,7 +152,7 @@ internal sealed class LineEditor(History history, int maxChars)
         Touch();
     }
 
-    // Characters as people see them: an accent, half a surrogate pair or a joined picture is never left alone.
+    // Moves by grapheme clusters, so that accents, surrogate pairs and emoji sequences are never split.
     private int Before(int at)
     {
         int last = 0;

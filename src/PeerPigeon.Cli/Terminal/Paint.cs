@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>Colours for a person's terminal; switched off it changes nothing, byte for byte.</summary>
+/// <summary>Adds ANSI colours to text. When disabled, it returns the text unchanged.</summary>
 internal sealed class Paint(bool isOn)
 {
-    // What is legible on black and on white: green, blue, magenta, cyan, and their bright ones without yellow.
+    // Colours that are legible on black and on white: green, blue, magenta, cyan and their bright variants.
     private static readonly int[] Names = [32, 34, 35, 36, 92, 94, 95, 96];
 
     public static Paint None { get; } = new(isOn: false);
@@ -20,7 +20,7 @@ internal sealed class Paint(bool isOn)
 
     public string Notice(string text) => With(36, text);
 
-    /// <summary>The short form of an id, in a colour that follows from it.</summary>
+    /// <summary>The short form of an id, in a colour derived from the id.</summary>
     public string Name(PeerId peer)
     {
         var text = peer.ToShortString();

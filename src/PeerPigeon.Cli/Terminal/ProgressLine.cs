@@ -1,9 +1,9 @@
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>A row at the bottom of a terminal that says how far long work is; without a terminal, nothing at all.</summary>
+/// <summary>A periodically redrawn progress row at the bottom of a terminal.</summary>
 internal sealed class ProgressLine : IDisposable
 {
-    /// <summary>How often it is drawn anew, while nothing else is.</summary>
+    /// <summary>The redraw interval.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private const string Erase = "\r\u001b[K";
@@ -22,11 +22,11 @@ internal sealed class ProgressLine : IDisposable
         _timer = time.CreateTimer(_ => Draw(), null, Interval, Interval);
     }
 
-    /// <summary>One on a terminal; null where <paramref name="isTerminal"/> is false.</summary>
+    /// <summary>Creates a progress row, or returns null if <paramref name="isTerminal"/> is false.</summary>
     public static ProgressLine? On(bool isTerminal, TextWriter terminal, TimeProvider time, Func<string> read) =>
         isTerminal ? new(terminal, time, read) : null;
 
-    /// <summary>Lets somebody else write whole lines to the same terminal.</summary>
+    /// <summary>Clears the row so that the action can write whole lines above it.</summary>
     public void Above(Action write)
     {
         lock (_gate)

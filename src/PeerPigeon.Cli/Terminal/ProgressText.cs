@@ -2,18 +2,18 @@ using System.Globalization;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>How far long work is, in one row: a bar, done and total, rate, time left.</summary>
+/// <summary>Formats progress rows (bar, amount, rate and remaining time), byte sizes and durations.</summary>
 internal static class ProgressText
 {
     private const int BarCells = 20;
 
-    /// <summary>Writes it.</summary>
-    /// <param name="title">What is being done.</param>
-    /// <param name="done">How much of it is.</param>
-    /// <param name="total">How much there is; null: not known, and then there is no bar.</param>
-    /// <param name="elapsed">How long it took so far.</param>
-    /// <param name="amount">An amount with its unit, for example <c>12 seeds</c>.</param>
-    /// <param name="room">Columns; the bar goes first where there are few.</param>
+    /// <summary>Formats a progress row.</summary>
+    /// <param name="title">The name of the task.</param>
+    /// <param name="done">The completed amount.</param>
+    /// <param name="total">The total amount. If null, there is no bar.</param>
+    /// <param name="elapsed">The elapsed time.</param>
+    /// <param name="amount">Formats an amount with its unit, for example <c>12 seeds</c>.</param>
+    /// <param name="room">The available columns. If they are too few, the bar is omitted first.</param>
     public static string Of(string title, double done, double? total, TimeSpan elapsed, Func<double, string> amount, int room)
     {
         double rate = elapsed.TotalSeconds > 0.2 ? done / elapsed.TotalSeconds : 0;

@@ -4,12 +4,14 @@ using PeerPigeon.Cli.Commands;
 
 namespace PeerPigeon.Cli.Terminal;
 
-/// <summary>Keeps what a person is typing at the bottom of the terminal, with a few rows of state under it, below what arrives meanwhile.</summary>
-/// <remarks>As a writer it takes whole lines and puts the typing back at each flush. Keys are those
-/// of <see cref="LineEditor"/>, Tab, Ctrl+L and Ctrl+D.</remarks>
+/// <summary>An interactive prompt that keeps the input line and a status footer at the bottom of the terminal, below other output.</summary>
+/// <remarks>
+/// As a writer it accepts whole lines, and redraws the input on each flush. It handles the keys of <see cref="LineEditor"/>, plus Tab, Ctrl+L and
+/// Ctrl+D.
+/// </remarks>
 internal sealed class Prompt : TextWriter
 {
-    /// <summary>Columns below which there are no rows of state: they would leave too little.</summary>
+    /// <summary>The minimum terminal width at which the footer is shown.</summary>
     public const int LeastWidth = 30;
 
     private static readonly TimeSpan ExitPatience = TimeSpan.FromMilliseconds(200);
@@ -27,12 +29,12 @@ internal sealed class Prompt : TextWriter
     private bool _bracketed;
     private bool _ended;
 
-    /// <summary>Makes one.</summary>
-    /// <param name="terminal">What it draws on.</param>
+    /// <summary>Creates a prompt.</summary>
+    /// <param name="terminal">The terminal to draw on.</param>
     /// <param name="readKey">Waits for a key.</param>
-    /// <param name="keyAvailable">Whether one is there; as long as one is, nothing is drawn.</param>
-    /// <param name="width">Columns of the terminal.</param>
-    /// <param name="history">Lines typed before.</param>
+    /// <param name="keyAvailable">Returns whether a key is waiting. Drawing is deferred while one is.</param>
+    /// <param name="width">Returns the terminal width in columns.</param>
+    /// <param name="history">The input history.</param>
     public Prompt(TextWriter terminal, Func<ConsoleKeyInfo> readKey, Func<bool> keyAvailable, Func<int> width, History history)
     {
         _terminal = terminal;
@@ -43,10 +45,10 @@ internal sealed class Prompt : TextWriter
 
     public override Encoding Encoding => Encoding.UTF8;
 
-    /// <summary>What may follow the text before the cursor.</summary>
+    /// <summary>Returns the completions for the text before the cursor.</summary>
     public Func<string, Completion> Complete { get; set; } = static _ => Completion.None;
 
-    /// <summary>The rows under the typing, for so many columns.</summary>
+    /// <summary>Returns the footer rows for a given width.</summary>
     public Func<int, IReadOnlyList<string>> Footer { get; set; } = static _ => [];
 
     /// <summary>The prompt of this process's terminal.</summary>
@@ -57,7 +59,7 @@ internal sealed class Prompt : TextWriter
         return prompt;
     }
 
-    /// <summary>Has the terminal say what is pasted, until the end, also that of the process: a shell after us may not know of it.</summary>
+    /// <summary>Enables bracketed paste mode until disposal or process exit, because the parent shell may not support it.</summary>
     internal void BracketPastes()
     {
         AppDomain.CurrentDomain.ProcessExit += OnExit;
@@ -93,7 +95,7 @@ internal sealed class Prompt : TextWriter
             Draw();
     }
 
-    /// <summary>Draws the rows of state anew, as they are now.</summary>
+    /// <summary>Redraws the prompt with the current footer.</summary>
     public void Refresh()
     {
         lock (_gate)
@@ -103,7 +105,7 @@ internal sealed class Prompt : TextWriter
         }
     }
 
-    /// <summary>The next line that is typed. A thread of its own waits for the keys.</summary>
+    /// <summary>Reads the next line. A dedicated thread waits for the keys.</summary>
     public Task<InputLine> ReadAsync(CancellationToken stop) => Task.Factory.StartNew(
         () => ReadLine() is { } line ? new InputLine(LineKind.Line, Encoding.UTF8.GetBytes(line)) : new InputLine(LineKind.End, []),
         stop,
@@ -118,7 +120,7 @@ internal sealed class Prompt : TextWriter
         base.Dispose(disposing);
     }
 
-    // A second signal ends the process where it stands, perhaps while somebody writes to a terminal that does not take it.
+    // A second signal ends the process immediately, possibly while a blocked terminal write holds the lock.
     private void OnExit(object? sender, EventArgs exit)
     {
         if (!_gate.TryEnter(ExitPatience))
@@ -157,7 +159,7 @@ internal sealed class Prompt : TextWriter
                 else
                     _editor.Press(typed.Key);
 
-                // Of many keys at once the last one draws. The other half of a pair follows at once.
+                // Draw only after the last of a batch of keys, and never between the halves of a surrogate pair.
                 if (!_keys.HasMore && typed.Text is not [.., >= '\ud800' and <= '\udbff'])
                     Draw();
             }
@@ -227,7 +229,7 @@ internal sealed class Prompt : TextWriter
         _drawn = true;
     }
 
-    // Of a long line what is around the cursor, so that it stays on one row of the screen; and the cursor's column in it.
+    // Returns the part of a long line around the cursor that fits on one row, and the cursor's column in it.
     private (string Shown, int Cursor) Window(int room)
     {
         string text = _editor.Text;
