@@ -4,13 +4,13 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>The simulator plays what is shipped: it replaces sockets, clock, chance and keys, and decides nothing about meshes.</summary>
+/// <summary>The simulator runs the production code: it replaces only sockets, clock, randomness and keys, and has no mesh logic of its own.</summary>
 public sealed class ArchitectureTests
 {
     private static readonly Assembly Simulator = typeof(SimulatedWorld).Assembly;
 
     [Fact]
-    public void The_simulation_references_shipped_projects_and_the_platform_alone()
+    public void Simulation_references_only_production_projects_and_the_platform()
     {
         string[] shipped = [
             "PeerPigeon.Protocol", "PeerPigeon.Core", "PeerPigeon.Transport", "PeerPigeon.Actors", "PeerPigeon.Hub", "PeerPigeon.Hocon",
@@ -33,7 +33,7 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void Links_and_hub_connections_of_its_own_only_pass_on_to_the_shipped_ones()
+    public void Simulation_links_and_hub_connections_only_delegate_to_the_production_ones()
     {
         Type[] ports = [typeof(ILink), typeof(ILinkTransport), typeof(ISignalingConnector), typeof(ISignalingConnection)];
         IEnumerable<Type> own = Simulator.GetTypes().Where(type => ports.Any(port => port.IsAssignableFrom(type)));

@@ -15,11 +15,11 @@ public sealed class AttackTests
     [InlineData("covert-flash", 40)]
     [InlineData("spam", 30)]
     [InlineData("route-poison", 60)]
-    [InlineData("forged-ack", 100)]      // among fewer, two who relay broadcasts cut the honest in two by chance: docs/security.md
+    [InlineData("forged-ack", 100)]      // with fewer, two that forward only broadcasts can partition the honest peers: docs/security.md
     [InlineData("impersonate", 30)]
     [InlineData("replay", 60)]
-    [InlineData("replay", 16)]      // some peers have links with the adversaries alone
-    public void The_honest_go_on_during_an_attack(string plan, int nodes)
+    [InlineData("replay", 16)]      // some peers have links only to adversaries
+    public void Honest_peers_keep_communicating_during_an_attack(string plan, int nodes)
     {
         ScenarioResult result = Play(plan, nodes);
 
@@ -27,9 +27,9 @@ public sealed class AttackTests
         Assert.Equal(0, result.Measures.Single(measure => measure.Name == $"{plan}.honestRefused").Value);
     }
 
-    // What the floor is worth: where no link has to bear, the same adversaries succeed.
+    // Control: without the replacement of idle links, the same adversaries succeed.
     [Fact]
-    public void Where_links_need_not_bear_censors_silence_the_mesh()
+    public void Censors_silence_the_mesh_when_idle_links_are_not_replaced()
     {
         ScenarioResult result = Play("censor", 40, "peerpigeon.scoring.barren-frames = 0");
 
@@ -47,7 +47,7 @@ public sealed class AttackTests
 public sealed class AttackCheckerTests : CheckerBench
 {
     [Fact]
-    public void A_forgery_that_is_told_is_found()
+    public void Delivered_forgery_is_detected()
     {
         World.Observers.Add(new NoForgeryVerified(World, Story.Findings));
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
@@ -58,7 +58,7 @@ public sealed class AttackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_lie_that_is_called_verified_is_found()
+    public void Impersonated_message_marked_as_verified_is_detected()
     {
         World.Observers.Add(new NoForgeryVerified(World, Story.Findings));
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
@@ -71,7 +71,7 @@ public sealed class AttackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void An_honest_peer_that_is_closed_for_misbehaviour_is_found()
+    public void Honest_peer_closed_for_misbehaviour_is_detected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
 
@@ -81,7 +81,7 @@ public sealed class AttackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void An_acknowledgement_of_what_never_came_is_found()
+    public void Acknowledgement_of_an_undelivered_message_is_detected()
     {
         var direct = new NoFalseAcknowledgement(World, Story.Findings);
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");

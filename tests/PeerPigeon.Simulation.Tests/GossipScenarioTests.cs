@@ -8,7 +8,7 @@ public sealed class GossipScenarioTests
     [Trait("Category", "Long")]
     [InlineData(3, 1UL)]
     [InlineData(5, 2UL)]
-    public void Everybody_hears_everything_by_few_copies_and_hops_also_when_frames_are_lost_and_peers_die(int maxPeers, ulong seed)
+    public void Broadcasts_reach_all_members_within_copy_and_hop_limits_despite_loss_and_crashes(int maxPeers, ulong seed)
     {
         using var trace = new SimulationTrace();
 
@@ -32,9 +32,9 @@ public sealed class GossipScenarioTests
         Assert.InRange(Measure(result, "mixedDelivery"), 0.5, 0.999);
     }
 
-    // Far beyond the pace that links take and that histories hold: links slow the sender down, and nobody is refused for what it could not serve.
+    // Far beyond the links' rate and the histories' size: links slow the sender down, and no peer is penalized for frames that it could not serve.
     [Fact]
-    public void Who_says_much_at_once_is_heard_by_everybody_once()
+    public void Large_burst_is_delivered_to_every_member_once()
     {
         const int Messages = 5_000, Lanes = 128;
         using var trace = new SimulationTrace();
@@ -69,7 +69,7 @@ public sealed class GossipScenarioTests
     }
 
     [Fact]
-    public void What_was_said_while_the_network_was_in_two_reaches_both_halves_when_they_meet_and_nobody_who_came_after_it()
+    public void Broadcast_during_a_partition_reaches_both_halves_after_healing_but_not_later_joiners()
     {
         using var trace = new SimulationTrace();
         using var story = new Story(new(Nodes: 20, Seed: 5, MaxPeers: 3), trace) { Pace = 0 };

@@ -6,7 +6,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class NetworkDiscoveryTests
 {
     [Fact]
-    public void Peers_of_a_simulated_world_are_told_the_networks_by_its_hub()
+    public void Simulated_peers_get_the_network_list_from_their_hub()
     {
         using SimulatedWorld world = new(1, new SimulationTrace());
         SimulatedPeer peer = world.Add(new() { NetworkName = "gaming" }, TimeSpan.Zero);

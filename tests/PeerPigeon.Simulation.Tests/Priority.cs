@@ -4,7 +4,9 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>Simulations know no clock: tests of real processes and browsers, which run beside them, go first.</summary>
+/// <summary>
+/// Lowers the priority of this process. Simulations do not depend on real time, unlike the process and browser tests that run in parallel.
+/// </summary>
 internal static class Priority
 {
     private const int OfThread = 0;
@@ -15,7 +17,7 @@ internal static class Priority
     {
         if (!OperatingSystem.IsLinux())
             return;
-        // Each thread has its own; those that begin later take over their creator's.
+        // Priority is per thread, and new threads inherit it from their creator.
         foreach (string thread in Directory.EnumerateDirectories("/proc/self/task"))
             _ = SetPriority(OfThread, uint.Parse(Path.GetFileName(thread), CultureInfo.InvariantCulture), Nice);
     }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>What a scenario promises. A test that finds a promise broken ends with the command that plays the scenario again.</summary>
+/// <summary>Asserts that a scenario has no violations. A failure includes the command that reproduces the run.</summary>
 internal static class Promises
 {
     public static void AssertKept(ScenarioResult result, string scenario, int nodes, ulong seed, int maxPeers = 3, string options = "") =>

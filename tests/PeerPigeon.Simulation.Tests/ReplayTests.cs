@@ -10,7 +10,7 @@ public sealed class ReplayTests
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Two_processes_play_a_network_of_two_hundred_peers_byte_for_byte_alike()
+    public async Task Two_processes_produce_identical_traces_for_two_hundred_peers()
     {
         byte[][] outputs = await Task.WhenAll(PlayAsync("mesh", nodes: 200, seed: 7), PlayAsync("mesh", nodes: 200, seed: 7));
 
@@ -20,7 +20,7 @@ public sealed class ReplayTests
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Two_processes_play_every_fault_byte_for_byte_alike()
+    public async Task Two_processes_produce_identical_traces_with_every_fault()
     {
         byte[][] outputs = await Task.WhenAll(PlayAsync("soak", nodes: 20, seed: 7), PlayAsync("soak", nodes: 20, seed: 7));
 
@@ -30,7 +30,7 @@ public sealed class ReplayTests
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task Two_processes_play_hours_of_records_byte_for_byte_alike()
+    public async Task Two_processes_produce_identical_traces_for_hours_of_records()
     {
         byte[][] outputs = await Task.WhenAll(PlayAsync("cut-off", nodes: 6, seed: 3), PlayAsync("cut-off", nodes: 6, seed: 3));
 

@@ -27,7 +27,7 @@ public sealed class ScenarioTests
     [InlineData("cut-off", 4)]
     [InlineData("storage", 6)]
     [InlineData("soak", 6)]
-    public void Every_promise_holds_among_few_peers(string name, int nodes) => Promises.AssertKept(Play(name, nodes, 1), name, nodes, 1);
+    public void All_invariants_hold_with_few_peers(string name, int nodes) => Promises.AssertKept(Play(name, nodes, 1), name, nodes, 1);
 
     [Theory]
     [Trait("Category", "Long")]
@@ -54,7 +54,7 @@ public sealed class ScenarioTests
     [InlineData("cut-off", 8, 1)]
     [InlineData("storage", 12, 5)]
     [InlineData("storage", 40, 1)]
-    public void Every_promise_holds_with_every_seed(string name, int nodes, int seeds)
+    public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds)
     {
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
             Promises.AssertKept(Play(name, nodes, seed), name, nodes, seed);
@@ -72,7 +72,7 @@ public sealed class ScenarioTests
     // Two peers leave the global network a second before it is looked at, and had the only links between its parts.
     [Fact]
     [Trait("Category", "Long")]
-    public void Parts_find_each_other_when_those_between_them_go_home() => Promises.AssertKept(Play("soak", 30, 4509), "soak", 30, 4509);
+    public void Parts_reconnect_when_the_peers_between_them_return_home() => Promises.AssertKept(Play("soak", 30, 4509), "soak", 30, 4509);
 
     internal static ScenarioResult Play(string name, int nodes, ulong seed, int maxPeers = 3)
     {

@@ -32,7 +32,7 @@ public sealed class SharedListTests : IDisposable
     }
 
     [Fact]
-    public void After_a_week_away_every_change_is_there_once_for_services_and_tabs_and_what_was_deleted_stays_deleted()
+    public void After_a_week_away_native_and_legacy_peers_have_every_change_once_and_deletions_hold()
     {
         foreach (string id in (string[])["bread", "jam", "milk", "rent", "tea"])
             Run(() => _lists[0].AddAsync(id, "new"));
@@ -55,7 +55,7 @@ public sealed class SharedListTests : IDisposable
         Run(() => _lists[1].DeleteAsync("jam"));
         Run(() => _lists[1].DeleteAsync("tab 1"));
         Run(() => _lists[2].DeleteAsync("tea"));
-        Run(() => _lists[2].ChangeAsync("rent", text => text + ", paid"));      // has not heard that it is gone
+        Run(() => _lists[2].ChangeAsync("rent", text => text + ", paid"));      // has not seen the deletion
         _services[2].Join();
         _world.Advance(2 * Minute);
 
@@ -97,7 +97,7 @@ public sealed class SharedListTests : IDisposable
     {
         LegacyLookup lookup = tab.Records.Get($"todo:{id}");
         _world.Advance(Patience);
-        // It reads the mark of a deletion as nothing.
+        // It reads a tombstone as no value.
         return lookup.Found is { IsTombstone: false } found ? (string?)found.Value.ToToken()["value"] : null;
     }
 }

@@ -8,7 +8,7 @@ public sealed class SoakTests
     [InlineData(30, 2)]
     [InlineData(30, 3)]
     [InlineData(1, 1)]
-    public void Every_promise_holds_while_everything_goes_wrong(int nodes, ulong seed) =>
+    public void All_invariants_hold_under_every_kind_of_fault(int nodes, ulong seed) =>
         Promises.AssertKept(ScenarioTests.Play("soak", nodes, seed), "soak", nodes, seed);
 
     [Fact]

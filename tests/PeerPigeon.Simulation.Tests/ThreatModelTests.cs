@@ -94,7 +94,7 @@ public sealed class ThreatModelTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Stranger_learns_the_name_of_a_network_only_if_it_is_listed_and_receives_nothing_from_it(bool isUnlisted)
+    public void Outsider_learns_the_name_of_a_network_only_if_it_is_listed_and_receives_nothing_from_it(bool isUnlisted)
     {
         SimulatedPeer[] members = [.. Enumerable.Range(0, 2).Select(_ => _world.Add(new() { NetworkName = Family, Unlisted = isUnlisted }, Deliver))];
         SimulatedPeer stranger = _world.Add(new() { NetworkName = "global" }, TimeSpan.Zero);

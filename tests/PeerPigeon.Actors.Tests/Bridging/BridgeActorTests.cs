@@ -25,7 +25,7 @@ public sealed class BridgeActorTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void What_is_delivered_at_one_end_is_told_at_the_other_byte_for_byte()
+    public void Message_delivered_at_one_end_is_republished_at_the_other_byte_for_byte()
     {
         Start();
 
@@ -39,7 +39,7 @@ public sealed class BridgeActorTests : IDisposable
     }
 
     [Fact]
-    public void What_is_not_told_on_is_counted_by_reason()
+    public void Messages_that_are_not_bridged_are_counted_by_reason()
     {
         Start("b-to-a = off");
 
@@ -50,7 +50,7 @@ public sealed class BridgeActorTests : IDisposable
     }
 
     [Fact]
-    public void While_the_other_network_takes_nothing_no_more_than_pending_wait_there()
+    public void Queue_is_limited_to_pending_while_the_other_network_accepts_nothing()
     {
         IActorRef bridge = Start("pending = 2, burst = 10");
 
@@ -65,7 +65,7 @@ public sealed class BridgeActorTests : IDisposable
     }
 
     [Fact]
-    public void A_bridge_that_has_stopped_hears_nothing()
+    public void Stopped_bridge_receives_no_messages()
     {
         IActorRef bridge = Start();
         _actors.Stop(bridge);
@@ -76,7 +76,7 @@ public sealed class BridgeActorTests : IDisposable
     }
 
     [Fact]
-    public void A_bridge_ends_with_either_of_its_meshes()
+    public void Bridge_stops_when_either_of_its_meshes_stops()
     {
         Start();
         _actors.Stop(_meshA.Ref);
@@ -95,7 +95,7 @@ public sealed class BridgeActorTests : IDisposable
     [InlineData("hops = 9", "from 1 to 8")]
     [InlineData("grants = [\"nonsense\"]", "number 1")]
     [InlineData("accept = maybe", "must be one of off, granted, any")]
-    public void A_bridge_that_cannot_be_is_refused_at_start_in_words(string settings, string named)
+    public void Invalid_bridge_is_refused_at_start_with_an_explanation(string settings, string named)
     {
         var refused = Assert.Throws<ConfigurationException>(() => Settings(settings).For(new(A, Peer(1)), new(B, Peer(2)), DateTimeOffset.UnixEpoch));
 

@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A bridge elsewhere: signs what it tells on in <see cref="VirtualActors.Team"/>.</summary>
+/// <summary>Simulates a remote bridge: builds the signed frames that it would publish in <see cref="VirtualActors.Team"/>.</summary>
 internal sealed class BridgedFrames : IDisposable
 {
     public const string Secret = "a secret of sixteen or more";
@@ -21,7 +21,7 @@ internal sealed class BridgedFrames : IDisposable
 
     public PeerId Self => _key.Id;
 
-    /// <summary>A frame that tells on what <see cref="Origin"/> said.</summary>
+    /// <summary>A frame that carries a bridged message of <see cref="Origin"/>.</summary>
     public string Json(string text, string secret = Secret, string message = "", string network = "team")
     {
         BridgeGrant grant = new BridgeGrant(

@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a bridge brought, at a mesh that is a member of the network.</summary>
+/// <summary>How a member of a network handles bridged messages.</summary>
 public sealed class BridgedMessageTests : IDisposable
 {
     private const string KnowsSecret = $"bridge.secrets {{ team = \"{BridgedFrames.Secret}\" }}";
@@ -14,7 +14,7 @@ public sealed class BridgedMessageTests : IDisposable
     public void Dispose() => _bridge.Dispose();
 
     [Fact]
-    public void A_bridged_message_with_a_grant_is_delivered_and_says_where_it_comes_from()
+    public void Bridged_message_with_a_grant_is_delivered_with_its_origin()
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
 
@@ -29,7 +29,7 @@ public sealed class BridgedMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_message_that_no_bridge_brought_says_nothing_of_bridges()
+    public void Local_message_has_no_bridge_information()
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
 
@@ -43,7 +43,7 @@ public sealed class BridgedMessageTests : IDisposable
     [InlineData("", DropReason.BridgedNotGranted)]
     [InlineData("bridge.accept = off", DropReason.BridgedOff)]
     [InlineData("bridge.secrets { team = \"another secret altogether\" }", DropReason.BridgedNotGranted)]
-    public void A_refused_bridged_message_is_counted_and_still_relayed(string settings, DropReason reason)
+    public void Refused_bridged_message_is_counted_and_still_forwarded(string settings, DropReason reason)
     {
         (MeshBench bench, FakeLink link, FakeLink other) = Start(settings);
 
@@ -57,7 +57,7 @@ public sealed class BridgedMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_trail_changed_on_the_way_is_refused()
+    public void Bridge_trail_that_was_tampered_with_is_refused()
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
 
@@ -70,7 +70,7 @@ public sealed class BridgedMessageTests : IDisposable
     }
 
     [Fact]
-    public void Two_bridges_bring_one_message_once()
+    public void Message_carried_by_two_bridges_is_delivered_once()
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
         using BridgedFrames second = new();
@@ -84,7 +84,7 @@ public sealed class BridgedMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_bridge_in_front_of_a_mesh_that_takes_anything_needs_no_grant()
+    public void Bridge_needs_no_grant_when_the_mesh_accepts_any_bridge()
     {
         (MeshBench bench, FakeLink link, _) = Start("bridge.accept = any");
 
@@ -95,7 +95,7 @@ public sealed class BridgedMessageTests : IDisposable
     }
 
     [Fact]
-    public void What_a_bridge_tells_on_is_stamped_signed_and_stays_when_others_are_escalated()
+    public void Bridged_message_is_stamped_and_signed_and_stays_home_during_fallback()
     {
         using RouterBench bench = new("fallback.carry-over = on");
         Probe global = bench.Actors.NewProbe();

@@ -2,11 +2,11 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a subscriber hears of a record while another handler keeps everything waiting.</summary>
+/// <summary>Record change notifications while another handler blocks the handler queue.</summary>
 public sealed class ChangeTellerTests
 {
     [Fact]
-    public async Task The_last_change_is_told_however_much_waits()
+    public async Task Last_change_is_notified_however_full_the_queue_is()
     {
         var queue = new HandlerQueue { Most = 3 };
         List<string> told = [];

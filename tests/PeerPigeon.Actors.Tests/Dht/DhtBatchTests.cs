@@ -3,7 +3,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Several messages in one frame, between members that both take them.</summary>
+/// <summary>Batching of several DHT messages in one frame, between members that both support it.</summary>
 public sealed class DhtBatchTests : IDisposable
 {
     private static readonly PeerId Member = Peer(1);
@@ -30,7 +30,7 @@ public sealed class DhtBatchTests : IDisposable
     }
 
     [Fact]
-    public void Requests_to_a_member_that_is_asked_much_wait_for_the_answers_of_others()
+    public void Requests_to_a_member_with_many_pending_requests_wait_for_earlier_answers()
     {
         PeerId other = Peer(2);
         _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(other, [Capabilities.Dht, Capabilities.DhtBatches]));
@@ -50,7 +50,7 @@ public sealed class DhtBatchTests : IDisposable
     }
 
     [Fact]
-    public void What_was_asked_over_a_link_that_ended_is_asked_again_at_once()
+    public void Requests_sent_over_a_closed_link_are_retried_at_once()
     {
         _bench.Get("a");
         RecordMessage asked = Assert.Single(_bench.Requests()).Message;
@@ -74,7 +74,7 @@ public sealed class DhtBatchTests : IDisposable
     }
 
     [Fact]
-    public void They_do_not_wait_for_somebody_who_was_asked_long_ago()
+    public void Requests_do_not_wait_behind_an_old_unanswered_request()
     {
         PeerId gone = Peer(2);
         _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(gone, [Capabilities.Dht, Capabilities.DhtBatches]));
@@ -102,7 +102,7 @@ public sealed class DhtBatchTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_with_a_malformed_message_loses_that_message_alone()
+    public void Batch_with_a_malformed_message_drops_only_that_message()
     {
         _bench.Hear(
             Member, new RecordMessage.Batch([FakeTransport.Json("""{"kind":"find","request":1}"""), new RecordMessage.Find(2, "team:b").Encode()]));
@@ -112,7 +112,7 @@ public sealed class DhtBatchTests : IDisposable
     }
 
     [Fact]
-    public void A_request_beyond_the_share_of_its_link_is_answered_with_busy_and_takes_nothing_of_the_share()
+    public void Request_beyond_the_quota_of_its_link_is_answered_with_busy_and_uses_no_quota()
     {
         RawJson[] records = [.. Enumerable.Range(0, 8).Select(i => _bench.Record($"team:{i}", "one", Member).Encode())];
         Say(new RecordMessage.Store(1, [.. records]));
@@ -130,7 +130,7 @@ public sealed class DhtBatchTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_is_busy_is_asked_again_and_not_taken_for_gone()
+    public void Busy_member_is_retried_and_not_considered_gone()
     {
         Probe reader = _bench.Get("a");
         long first = Assert.Single(_bench.Requests()).Message.Request;
@@ -146,7 +146,7 @@ public sealed class DhtBatchTests : IDisposable
         Assert.Empty(_bench.Members.All<MembersProtocol.Doubt>());
     }
 
-    // Nobody has anything.
+    // No member has a record.
     private void Answer(PeerId from, RecordMessage asked)
     {
         IEnumerable<RecordMessage> requests = asked is RecordMessage.Batch batch ? batch.Messages.Select(Read) : [asked];
@@ -159,7 +159,7 @@ public sealed class DhtBatchTests : IDisposable
         return message;
     }
 
-    // As the router tells it once it has checked the signature.
+    // As the router delivers it after checking the signature.
     private void Say(RecordMessage message) => _bench.Actors.Tell(_bench.Dht, new NetworkRouterProtocol.Heard(
         Frames.Read(Frames.Json(Member, message.Encode().ToString(), Subtypes.Dht, more: Frames.To(_bench.Actors.Self))), Member)
         {

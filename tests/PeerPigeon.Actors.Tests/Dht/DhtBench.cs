@@ -7,7 +7,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>The DHT of one network between a router and a membership that are the test's.</summary>
+/// <summary>A fixture for the DHT actor of one network, with a fake router and fake membership.</summary>
 public sealed class DhtBench : IDisposable
 {
     private int _read;
@@ -30,7 +30,7 @@ public sealed class DhtBench : IDisposable
 
     public Probe Members { get; }
 
-    /// <summary>Stands for the network's actor.</summary>
+    /// <summary>A probe in place of the network actor.</summary>
     public Probe Parent { get; }
 
     /// <summary>The link of a legacy peer.</summary>
@@ -48,8 +48,8 @@ public sealed class DhtBench : IDisposable
         Requests();
     }
 
-    /// <param name="incarnation">Of the first one; all others are in their first.</param>
-    /// <param name="members">Who is here.</param>
+    /// <param name="incarnation">The incarnation of the first member; all others are in their first.</param>
+    /// <param name="members">The current members.</param>
     public static MembersProtocol.MembersChanged Changed(long incarnation, params PeerId[] members) => new(
         [
             .. members.Select(peer => new MemberFact(
@@ -58,7 +58,7 @@ public sealed class DhtBench : IDisposable
         ],
         members.Length + 1);
 
-    /// <summary>What was sent to others since the last look.</summary>
+    /// <summary>The messages sent to other members since the last call.</summary>
     public IReadOnlyList<(PeerId To, RecordMessage Message)> Requests()
     {
         IReadOnlyList<NetworkRouterProtocol.SendRouted> all = Router.All<NetworkRouterProtocol.SendRouted>();
@@ -77,7 +77,7 @@ public sealed class DhtBench : IDisposable
         Actors.Tell(Dht, new NetworkRouterProtocol.Heard(
             Frames.Read(Frames.Json(from, message.Encode().ToString(), Subtypes.Dht, more: Frames.To(Actors.Self))), from));
 
-    /// <summary>Everybody answers what was asked, until nothing is asked any more.</summary>
+    /// <summary>Answers requests on behalf of all members until there are no more.</summary>
     public void AnswerAll(Func<PeerId, RecordMessage, RecordMessage?> answer)
     {
         for (IReadOnlyList<(PeerId To, RecordMessage Message)> requests = Requests(); requests.Count > 0; requests = Requests())
@@ -105,13 +105,13 @@ public sealed class DhtBench : IDisposable
 
     public void LinkTab(PeerId peer) => Actors.Tell(Dht, new DhtProtocol.TabLinked(peer, Link.Ref));
 
-    /// <summary>What the legacy neighbours were asked for: key and request.</summary>
+    /// <summary>The queries sent to legacy neighbours: key and request id.</summary>
     public IReadOnlyList<(string Key, string Request)> Queries() =>
         [.. Link.All<RemotePeerProtocol.SendFrame>().Select(frame => (JObject)JObject.Parse(Encoding.UTF8.GetString(frame.Utf8.Span)))
             .Where(frame => (string?)frame["messageType"] == "dht_query")
             .Select(frame => ((string)frame["data"]!["key"]!, (string)frame["data"]!["requestId"]!))];
 
-    /// <summary>What the legacy neighbour was answered.</summary>
+    /// <summary>The responses sent to the legacy neighbour.</summary>
     public IReadOnlyList<JObject> Answers() =>
         [.. Link.All<RemotePeerProtocol.SendFrame>().Select(frame => (JObject)JObject.Parse(Encoding.UTF8.GetString(frame.Utf8.Span))["data"]!)];
 

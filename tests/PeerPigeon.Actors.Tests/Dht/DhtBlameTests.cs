@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Who pays for records that are forged, or none.</summary>
+/// <summary>Which peer is reported for forged or malformed records.</summary>
 public sealed class DhtBlameTests : IDisposable
 {
     private static readonly RawJson NoRecord = FakeTransport.Json("""{"key":7}""");
@@ -21,7 +21,7 @@ public sealed class DhtBlameTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_offers_a_forged_record_is_told_of()
+    public void Neighbour_that_offers_a_forged_record_is_reported()
     {
         Say(_liar.Id, new RecordMessage.Store(1, [Forged()]));
 
@@ -30,7 +30,7 @@ public sealed class DhtBlameTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_answers_or_tells_of_changes_with_what_is_forged_or_no_record_is_told_of()
+    public void Neighbour_that_sends_a_forged_or_malformed_record_in_an_answer_or_change_is_reported()
     {
         _bench.Know(_liar.Id);
         _bench.Get("a");
@@ -44,7 +44,7 @@ public sealed class DhtBlameTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_whose_own_message_is_none_is_told_of()
+    public void Neighbour_that_sends_a_malformed_message_is_reported()
     {
         Say(_liar.Id, """{"kind":"find"}""", FrameStanding.Verified);
 
@@ -52,7 +52,7 @@ public sealed class DhtBlameTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_relays_a_forgery_of_another_is_not_told_of()
+    public void Neighbour_that_forwards_a_forgery_of_another_peer_is_not_reported()
     {
         PeerId relay = Peer(1);
         Say(relay, new RecordMessage.Store(1, [Forged()]));
@@ -64,7 +64,7 @@ public sealed class DhtBlameTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_named_on_an_unsigned_message_is_not_told_of()
+    public void Peer_named_on_an_unsigned_message_is_not_reported()
     {
         _bench.Hear(Peer(1), new RecordMessage.Store(1, [Forged()]));
 
@@ -73,7 +73,7 @@ public sealed class DhtBlameTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_peer_that_asks_to_keep_a_forged_record_is_told_of()
+    public void Legacy_peer_that_stores_a_forged_record_is_reported()
     {
         Assert.True(DhtRecord.TryRead(Forged(), out DhtRecord? forged, out _));
         _bench.SaysNeighbour(Peer(200), new DhtMessage.Store(forged));

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>The DHT on a disk that takes nothing, for a while or for good.</summary>
+/// <summary>The DHT on a disk whose writes fail, temporarily or permanently.</summary>
 public sealed class DhtDiskTests : IDisposable
 {
     private readonly Disk _disk = new();
@@ -14,7 +14,7 @@ public sealed class DhtDiskTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_failing_disk_is_warned_of_at_once_and_then_once_a_minute_with_a_count()
+    public void Failing_disk_logs_a_warning_at_once_and_then_once_a_minute_with_a_count()
     {
         List<string> warnings = _bench.Actors.Warnings();
         for (var i = 0; i < 30; i++)
@@ -36,7 +36,7 @@ public sealed class DhtDiskTests : IDisposable
     }
 
     [Fact]
-    public void A_disk_that_is_well_again_gets_what_waited_without_a_restart()
+    public void Recovered_disk_receives_the_queued_writes_without_a_restart()
     {
         FillUp();
         _disk.IsFull = false;
@@ -46,7 +46,7 @@ public sealed class DhtDiskTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_is_refused_twice_by_a_disk_that_is_well_again()
+    public void Write_is_refused_at_most_once_after_the_disk_has_recovered()
     {
         FillUp();
         _disk.IsFull = false;
@@ -61,7 +61,7 @@ public sealed class DhtDiskTests : IDisposable
         Assert.Equal(Disk.MostWaiting, _disk.Waiting);
     }
 
-    /// <summary>One that keeps what it could not write, so much and no more, until it is asked again.</summary>
+    /// <summary>A fake disk that queues a bounded number of failed writes until the next attempt.</summary>
     private sealed class Disk : IRecordStorage
     {
         public const int MostWaiting = 40;

@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Look-ups of ours that go on at linked legacy peers.</summary>
+/// <summary>DHT lookups that continue at linked legacy peers.</summary>
 public sealed class DhtLegacyTests : IDisposable
 {
     private readonly DhtBench _bench = new();
@@ -22,7 +22,7 @@ public sealed class DhtLegacyTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void What_no_native_peer_has_is_read_from_legacy_ones_the_latest_counts_and_owners_get_it()
+    public void Record_missing_at_native_peers_is_read_from_legacy_peers_and_the_latest_is_sent_to_its_owners()
     {
         Probe asker = _bench.Get("a");
         FindNothing();
@@ -39,7 +39,7 @@ public sealed class DhtLegacyTests : IDisposable
     }
 
     [Fact]
-    public void What_native_peers_have_is_not_asked_of_legacy_ones()
+    public void Record_found_at_native_peers_is_not_requested_from_legacy_peers()
     {
         _bench.Get("a");
         _bench.AnswerAll(
@@ -63,7 +63,7 @@ public sealed class DhtLegacyTests : IDisposable
     }
 
     [Fact]
-    public void Records_of_tabs_that_break_a_rule_are_not_taken()
+    public void Invalid_records_from_legacy_peers_are_rejected()
     {
         Probe asker = _bench.Get("a");
         FindNothing();
@@ -82,7 +82,7 @@ public sealed class DhtLegacyTests : IDisposable
     }
 
     [Fact]
-    public void A_forged_record_of_a_legacy_peer_is_refused_and_costs_whoever_passed_it_on_nothing()
+    public void Forged_record_from_a_legacy_peer_is_refused_without_penalizing_the_forwarder()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         DhtRecord signed = key.Sign(_bench.Record("team:a", "true", key.Id));
@@ -99,7 +99,7 @@ public sealed class DhtLegacyTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_peer_that_is_silent_or_goes_does_not_hold_up_the_answer_beyond_the_time_of_a_look_up()
+    public void Silent_or_departing_legacy_peer_does_not_delay_the_answer_beyond_the_lookup_timeout()
     {
         Probe silent = _bench.Get("a");
         FindNothing();

@@ -3,7 +3,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What is at the edge of what a frame may say, two writers at once, and many things due together.</summary>
+/// <summary>Extreme values in frames, concurrent writers, and many timers that are due at once.</summary>
 public sealed class DhtLimitTests : IDisposable
 {
     private readonly DhtBench _bench = new();
@@ -12,7 +12,7 @@ public sealed class DhtLimitTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_watch_may_ask_for_any_lease_and_costs_nobody_its_records()
+    public void Watch_with_an_extreme_lease_loses_no_records()
     {
         _bench.Know(_members);
         _bench.Hear(_members[0], new RecordMessage.Store(1, [_bench.Record("team:a", "one", _members[0]).Encode()]));
@@ -43,7 +43,7 @@ public sealed class DhtLimitTests : IDisposable
     [Theory]
     [InlineData(1, "later one")]            // another writer, a moment later
     [InlineData(420, "set the clocks")]     // another writer, by a clock that is seven minutes ahead
-    public void A_write_that_loses_to_another_one_is_not_called_done(int secondsAhead, string reason)
+    public void Write_that_loses_to_another_is_not_reported_as_successful(int secondsAhead, string reason)
     {
         _bench.Know(_members);
         DhtRecord other = _bench.Record("team:a", "theirs", _members[0], secondsAhead);
@@ -58,7 +58,7 @@ public sealed class DhtLimitTests : IDisposable
     }
 
     [Fact]
-    public void One_member_that_speaks_of_the_future_makes_no_write_fail()
+    public void Future_timestamp_from_one_member_does_not_fail_a_write()
     {
         _bench.Know(_members);
         DhtRecord ahead = _bench.Record("team:a", "lie", _members[0], secondsAhead: 3600);
@@ -74,14 +74,14 @@ public sealed class DhtLimitTests : IDisposable
         Assert.Equal(2, writer.Only<DhtProtocol.PutDone>().Owners);
     }
 
-    // Within the same millisecond chance decides which of two records is the greater one, so several are tried.
+    // Within one millisecond the order of two records is random, so several are tried.
     [Theory]
     [InlineData("two")]
     [InlineData("three")]
     [InlineData("four")]
     [InlineData("five")]
     [InlineData("six")]
-    public void Of_two_writes_of_the_same_application_at_once_neither_fails_and_the_second_stays(string value)
+    public void Two_concurrent_writes_of_one_application_both_succeed_and_the_second_wins(string value)
     {
         _bench.Know(_members);
         Probe first = _bench.Put("a", "one"), second = _bench.Put("a", value);
@@ -105,7 +105,7 @@ public sealed class DhtLimitTests : IDisposable
     }
 
     [Fact]
-    public void Watches_that_are_all_due_leave_the_application_its_look_ups()
+    public void Watches_that_are_all_due_do_not_starve_application_lookups()
     {
         using var bench = new DhtBench("dht.lookup.at-once = 32");
         bench.Know(_members);
@@ -122,11 +122,11 @@ public sealed class DhtLimitTests : IDisposable
         });
 
         Assert.All(readers, reader => Assert.NotNull(reader.Only<DhtProtocol.Got>()));
-        Assert.Equal(1024, watched.Count);      // and each had its turn
+        Assert.Equal(1024, watched.Count);      // each was renewed
     }
 
     [Fact]
-    public void Records_that_are_all_due_leave_the_application_its_look_ups_and_are_all_renewed()
+    public void Records_that_are_all_due_are_renewed_without_starving_application_lookups()
     {
         using var bench = new DhtBench("dht.lookup.at-once = 32");
         for (var i = 0; i < 200; i++)
@@ -164,7 +164,7 @@ public sealed class DhtLimitTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_neighbour_that_stores_much_leaves_the_application_its_look_ups()
+    public void Many_stores_from_a_legacy_neighbour_do_not_starve_application_lookups()
     {
         using var bench = new DhtBench("dht.lookup.at-once = 32");
         bench.Know(_members);
@@ -180,7 +180,7 @@ public sealed class DhtLimitTests : IDisposable
         Assert.Equal(32, bench.Counters.Adopted);
     }
 
-    // Whoever is asked to keep a record has another one, which nobody had when the walk went by.
+    // Every member that is asked to store a record has a different one, which the lookup did not find.
     private Probe Write(Probe writer, DhtRecord other)
     {
         _bench.AnswerAll((_, request) => request switch

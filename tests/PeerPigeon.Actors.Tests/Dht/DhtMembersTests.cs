@@ -17,7 +17,7 @@ public sealed class DhtMembersTests
     }
 
     [Fact]
-    public void Who_is_linked_holds_records_even_if_the_membership_suspects_it()
+    public void Linked_member_owns_records_even_while_suspected()
     {
         _members.OnMembers([Member(1, isSuspected: true), Member(2, isSuspected: true), Member(3)]);
         Apply(new DhtProtocol.NeighbourLinked(Peer(1), [Capabilities.Dht]));
@@ -30,7 +30,7 @@ public sealed class DhtMembersTests
     }
 
     [Fact]
-    public void A_member_begins_when_it_comes_and_with_each_incarnation()
+    public void Member_start_is_reported_on_join_and_on_each_new_incarnation()
     {
         _members.OnMembers([Member(1), Member(2)]);
         _members.OnMembers([Member(1), Member(2, incarnation: 2)]);
@@ -39,7 +39,7 @@ public sealed class DhtMembersTests
     }
 
     [Fact]
-    public void A_legacy_neighbour_that_turns_out_to_be_native_is_gone_as_such()
+    public void Legacy_neighbour_is_removed_as_such_when_it_identifies_as_native()
     {
         Apply(new DhtProtocol.TabLinked(Peer(1), new Listener()));
         Assert.Equal(Peer(1), Assert.Single(_links.Legacy).Peer);

@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Legacy peers that are linked with us.</summary>
+/// <summary>DHT requests from linked legacy peers.</summary>
 public sealed class DhtNeighbourTests : IDisposable
 {
     private readonly DhtBench _bench = new();
@@ -14,7 +14,7 @@ public sealed class DhtNeighbourTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void What_a_legacy_peer_stores_is_adopted_and_sent_to_its_owners()
+    public void Record_stored_by_a_legacy_peer_is_adopted_and_sent_to_its_owners()
     {
         _bench.Know(_members);
         _bench.SaysNeighbour(_tab, new DhtMessage.Store(_bench.Record("team:a", "one", _tab)));
@@ -31,7 +31,7 @@ public sealed class DhtNeighbourTests : IDisposable
     }
 
     [Fact]
-    public void A_copy_that_the_network_knows_to_be_old_is_not_adopted()
+    public void Outdated_copy_is_not_adopted()
     {
         _bench.Know(_members);
         DhtRecord old = _bench.Record("team:a", "old", _tab), young = _bench.Record("team:a", "young", _members[0], secondsAhead: 1);
@@ -49,7 +49,7 @@ public sealed class DhtNeighbourTests : IDisposable
     }
 
     [Fact]
-    public void A_query_is_answered_with_what_the_network_has()
+    public void Query_is_answered_with_the_record_from_the_network()
     {
         _bench.Know(_members);
         DhtRecord record = _bench.Record("team:a", "far", _members[2]);
@@ -61,7 +61,7 @@ public sealed class DhtNeighbourTests : IDisposable
     }
 
     [Fact]
-    public void A_query_is_answered_within_three_and_a_half_seconds_though_nobody_else_answers()
+    public void Query_is_answered_within_three_and_a_half_seconds_when_no_member_answers()
     {
         _bench.Know(_members);
         _bench.SaysNeighbour(_tab, new DhtMessage.Query(_bench.Record("team:a", "x", _tab).Key, "q1"));
@@ -71,7 +71,7 @@ public sealed class DhtNeighbourTests : IDisposable
     }
 
     [Fact]
-    public void One_query_more_than_may_be_under_way_is_answered_at_once()
+    public void Query_beyond_the_concurrency_limit_is_answered_at_once()
     {
         _bench.Know(_members);
         for (var i = 0; i < 32; i++)
@@ -85,7 +85,7 @@ public sealed class DhtNeighbourTests : IDisposable
     }
 
     [Fact]
-    public void A_key_of_another_network_is_refused_without_a_look()
+    public void Key_of_another_network_is_refused_without_a_lookup()
     {
         _bench.Know(_members);
         _bench.SaysNeighbour(_tab, new DhtMessage.Query(_bench.Record("other:a", "x", _tab).Key, "q"));

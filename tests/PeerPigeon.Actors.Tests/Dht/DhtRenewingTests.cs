@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A publisher writes its records anew so that they live on, and never over what others wrote or deleted meanwhile.</summary>
+/// <summary>A publisher renews its records before they expire, and never overwrites later writes or deletions of other peers.</summary>
 public sealed class DhtRenewingTests : IDisposable
 {
     private readonly DhtBench _bench = new();
@@ -13,7 +13,7 @@ public sealed class DhtRenewingTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void Who_hears_nobody_leaves_its_record_as_it_is_until_that_would_end_and_keeps_it_then()
+    public void Isolated_publisher_renews_its_record_only_just_before_it_expires()
     {
         _bench.Put("a", "one");
         DhtRecord first = Held();
@@ -30,7 +30,7 @@ public sealed class DhtRenewingTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Who_comes_back_after_days_does_not_bring_back_what_was_written_over_or_deleted(bool isDeleted)
+    public void Publisher_returning_after_days_does_not_resurrect_overwritten_or_deleted_records(bool isDeleted)
     {
         _bench.Put("a", "one");
         _bench.Advance(TimeSpan.FromHours(20).TotalSeconds);
@@ -49,7 +49,7 @@ public sealed class DhtRenewingTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_is_renewed_while_one_who_may_know_better_is_left_out()
+    public void Record_is_not_renewed_while_a_member_that_may_have_a_newer_one_is_excluded()
     {
         _bench.Know(_members);
         _bench.Put("a", "one");
@@ -62,7 +62,7 @@ public sealed class DhtRenewingTests : IDisposable
     }
 
     [Fact]
-    public void A_record_that_a_member_of_an_older_build_takes_for_beaten_is_renewed_and_wins_there_too()
+    public void Record_that_an_older_build_considers_superseded_is_renewed_and_wins_there_too()
     {
         _bench.Know(_members);
         _bench.Put("a", "two");
@@ -70,7 +70,7 @@ public sealed class DhtRenewingTests : IDisposable
         DhtRecord ours = Held(Agree);
         DhtRecord renewal = _bench.Record("team:a", "one", _members[0], secondsAhead: -60).Renew(ours.Timestamp + 5);
 
-        _bench.Know(incarnation: 2, _members);      // it began anew, so it is told what it should hold
+        _bench.Know(incarnation: 2, _members);      // it restarted, so it is sent the records that it should hold
         Pass(TimeSpan.FromSeconds(20), TimeSpan.FromSeconds(0.5), (peer, request) => request is RecordMessage.Digest { Entries.Length: > 0 } digest
             ? new RecordMessage.Lacking(digest.Request, [0], [], digest.Entries[0].Timestamp < renewal.Timestamp ? [renewal.Encode()] : [])
             : Agree(peer, request));
@@ -81,7 +81,7 @@ public sealed class DhtRenewingTests : IDisposable
     }
 
     [Fact]
-    public void A_write_over_a_renewal_from_a_clock_ahead_is_later_than_it_and_of_its_own_time()
+    public void Write_over_a_future_dated_renewal_supersedes_it_and_keeps_its_own_write_time()
     {
         _bench.Know(_members);
         DhtRecord renewal = _bench.Record("team:a", "one", _members[0], secondsAhead: -60).Renew(Clock() + 240_000);
@@ -97,7 +97,7 @@ public sealed class DhtRenewingTests : IDisposable
     }
 
     [Fact]
-    public void Of_a_digest_that_is_no_later_by_a_renewals_time_the_whole_record_is_wanted()
+    public void Full_record_is_requested_when_its_digest_is_older_only_than_a_renewal_timestamp()
     {
         _bench.Know(_members);
         DhtRecord first = _bench.Record("team:a", "one", _members[0]);

@@ -3,7 +3,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Who is told what it should hold, as members come and begin anew.</summary>
+/// <summary>Replication of records to members that join or restart.</summary>
 public sealed class DhtReplicatingTests : IDisposable
 {
     private readonly DhtBench _bench = new();
@@ -12,7 +12,7 @@ public sealed class DhtReplicatingTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void What_was_written_alone_goes_to_whoever_comes()
+    public void Record_written_while_alone_is_replicated_to_a_joining_member()
     {
         Assert.Equal(0, _bench.Put("a", "one").Only<DhtProtocol.PutDone>().Owners);
 
@@ -35,7 +35,7 @@ public sealed class DhtReplicatingTests : IDisposable
     }
 
     [Fact]
-    public void Who_begins_anew_is_told_again_what_it_should_hold_and_nobody_else_is()
+    public void Records_are_replicated_again_only_to_the_member_that_restarted()
     {
         PeerId[] owners = _members[..DhtSettings.Replicas];
         _bench.Know(owners);
@@ -72,7 +72,7 @@ public sealed class DhtReplicatingTests : IDisposable
     }
 
     [Fact]
-    public void After_a_fault_those_around_are_told_that_what_was_held_may_be_lost()
+    public void Nearby_members_are_notified_of_possible_record_loss_after_a_fault()
     {
         _bench.Know(_members);
 

@@ -21,7 +21,7 @@ public sealed class DhtRequestsTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void A_silent_member_is_asked_over_other_ways_and_then_told_of_once()
+    public void Silent_member_is_retried_over_other_routes_and_then_reported_once()
     {
         Ask(Peer(1), "first");
         Ask(Peer(1), "second");
@@ -34,7 +34,7 @@ public sealed class DhtRequestsTests : IDisposable
     }
 
     [Fact]
-    public void What_still_waits_for_a_silent_member_fails_with_what_it_left_unanswered()
+    public void Queued_requests_to_a_silent_member_fail_with_its_unanswered_request()
     {
         for (var i = 0; i < RequestWindow.Least * _actors.Mesh.Settings.Dht.Tries; i++)     // the next ones go out while the first are late
             Ask(Peer(1), "sent");
@@ -48,7 +48,7 @@ public sealed class DhtRequestsTests : IDisposable
     }
 
     [Fact]
-    public void A_request_that_is_vain_when_its_turn_comes_is_not_sent()
+    public void Queued_request_that_has_become_obsolete_is_not_sent()
     {
         var isVain = false;
         for (var i = 0; i < RequestWindow.Least; i++)
@@ -61,7 +61,7 @@ public sealed class DhtRequestsTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_is_awaited_from_whom_was_asked_alone()
+    public void Answer_is_accepted_only_from_the_requested_member()
     {
         Ask(Peer(1), "asked");
         var answer = new RecordMessage.Found(Numbers().Single(), default, []);

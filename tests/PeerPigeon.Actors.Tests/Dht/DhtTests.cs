@@ -12,7 +12,7 @@ public sealed class DhtTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_write_says_how_many_owners_acknowledged_it()
+    public void Write_reports_how_many_owners_acknowledged_it()
     {
         _bench.Know(_members);
         Probe asker = _bench.Put("a", "one");
@@ -30,7 +30,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_write_that_no_member_took_says_why()
+    public void Write_that_no_member_accepted_reports_the_reason()
     {
         _bench.Know(_members);
         Probe asker = _bench.Put("a", "one");
@@ -53,7 +53,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void Who_refuses_a_record_says_why()
+    public void Refusal_of_a_record_includes_the_reason()
     {
         _bench.Know(_members);
         _bench.Hear(_members[0], new RecordMessage.Store(7, [_bench.Record("team:a", "ahead", _members[0], secondsAhead: 3600).Encode()]));
@@ -63,7 +63,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_write_where_nobody_else_is_says_so()
+    public void Write_without_other_members_reports_that()
     {
         DhtProtocol.PutDone done = _bench.Put("a", "one").Only<DhtProtocol.PutDone>();
 
@@ -71,7 +71,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_read_takes_the_newest_of_what_is_offered_and_repairs_who_had_an_older_one()
+    public void Read_returns_the_newest_record_and_repairs_members_with_an_older_one()
     {
         _bench.Know(_members);
         DhtRecord old = _bench.Record("team:a", "old", _members[0]), young = _bench.Record("team:a", "young", _members[1], secondsAhead: 1);
@@ -97,7 +97,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void Records_that_break_a_rule_are_taken_from_nobody()
+    public void Invalid_records_are_rejected_from_any_sender()
     {
         _bench.Know(_members);
         DhtRecord ahead = _bench.Record("team:a", "ahead", _members[0], secondsAhead: 3600);
@@ -113,7 +113,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_of_somebody_who_was_not_asked_is_no_answer()
+    public void Answer_from_a_member_that_was_not_asked_is_ignored()
     {
         _bench.Know(_members[0]);
         Probe asker = _bench.Get("a");
@@ -126,7 +126,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void Who_does_not_answer_is_asked_again_over_other_ways_and_then_given_up()
+    public void Unanswered_request_is_retried_over_other_routes_and_then_abandoned()
     {
         _bench.Know(_members[0]);
         Probe asker = _bench.Put("a", "one");
@@ -141,7 +141,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void Who_answers_nothing_is_suspected_once_and_who_answers_late_is_not()
+    public void Silent_member_is_suspected_once_and_a_late_member_is_not()
     {
         _bench.Know(_members[0], _members[1]);
         _bench.Get("a");
@@ -160,7 +160,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_read_that_finds_nothing_asks_those_too_who_were_silent_a_while_ago()
+    public void Read_that_finds_nothing_also_asks_recently_silent_members()
     {
         _bench.Know(_members[0]);
         _bench.Get("a");
@@ -176,7 +176,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_write_that_finds_too_few_owners_asks_those_too_who_were_silent_a_while_ago()
+    public void Write_that_finds_too_few_owners_also_asks_recently_silent_members()
     {
         _bench.Know(_members[0], _members[1]);
         _bench.Get("a");
@@ -195,7 +195,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void What_is_asked_beyond_the_requests_at_once_waits_for_answers()
+    public void Requests_beyond_the_concurrency_limit_wait_for_answers()
     {
         using var bench = new DhtBench("dht.request.at-once = 16");
         bench.Know(_members[0]);
@@ -211,7 +211,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_is_silent_keeps_nobody_waiting_who_asks_others()
+    public void Silent_member_does_not_delay_requests_to_other_members()
     {
         using var bench = new DhtBench("dht.request.at-once = 16");
         bench.Know(_members[0], _members[1]);
@@ -257,7 +257,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_copy_that_is_older_than_its_tombstone_does_not_come_back()
+    public void Copy_older_than_its_tombstone_is_not_resurrected()
     {
         DhtRecord old = _bench.Record("team:a", "old", _members[0]);
         _bench.Advance(1);
@@ -279,7 +279,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void An_owned_key_of_somebody_else_cannot_be_written()
+    public void Key_owned_by_another_peer_cannot_be_written()
     {
         MeshProtocol.Refused refused = _bench.Put($"@{_members[0]}/a", "mine").Only<MeshProtocol.Refused>();
 
@@ -298,7 +298,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void A_subscriber_hears_of_changes_that_come_from_elsewhere_once_each()
+    public void Subscriber_receives_each_remote_change_once()
     {
         List<string?> values = [];
         _bench.Know(_members);
@@ -314,7 +314,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void An_owner_tells_whoever_watches_a_key_for_as_long_as_it_asked()
+    public void Owner_notifies_a_watcher_until_its_lease_expires()
     {
         _bench.Know(_members);
         _bench.Hear(_members[0], new RecordMessage.Watch(1, "team:a", 60_000));
@@ -330,7 +330,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void An_owner_tells_so_many_watchers_of_a_key_and_whoever_asks_unproven_and_unknown_is_none()
+    public void Owner_limits_the_watchers_of_a_key_and_ignores_unknown_unsigned_ones()
     {
         using DhtBench bench = new("dht.watchers = 2");
         bench.Know(_members[0], _members[1], _members[2]);
@@ -360,7 +360,7 @@ public sealed class DhtTests : IDisposable
     }
 
     [Fact]
-    public void An_unsigned_answer_in_the_name_of_somebody_unknown_is_no_answer()
+    public void Unsigned_answer_from_an_unknown_peer_is_ignored()
     {
         PeerId named = Peer(77);
         _bench.Know(_members[0]);
@@ -373,7 +373,7 @@ public sealed class DhtTests : IDisposable
         _bench.Hear(named, new RecordMessage.Found(message.Request, _bench.Record("team:a", "forged", named).Encode(), []));
         _bench.Advance(12);
 
-        // Nor does silence say that there is nothing.
+        // A missing answer does not prove that there is no record.
         Assert.Equal(MeshErrors.Busy, asker.Only<MeshProtocol.Refused>().Code);
         Assert.Equal(1, _bench.Actors.Drops(DropReason.DhtForged));
     }
@@ -381,7 +381,7 @@ public sealed class DhtTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_record_of_ours_is_written_anew_unless_one_who_may_know_better_is_silent(bool answers)
+    public void Own_record_is_renewed_unless_a_member_that_may_have_a_newer_one_is_silent(bool answers)
     {
         _bench.Know(_members[0]);
         RecordMessage? Answer(PeerId peer, RecordMessage request) => request switch

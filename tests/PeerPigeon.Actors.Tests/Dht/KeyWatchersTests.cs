@@ -14,7 +14,7 @@ public sealed class KeyWatchersTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void A_full_key_takes_no_other_watcher_and_renews_the_lease_of_those_it_has()
+    public void Key_at_its_watcher_limit_refuses_new_watchers_and_renews_existing_leases()
     {
         Watch("a", peer: 1, seconds: 10);
         Watch("a", peer: 2, seconds: 10);
@@ -27,7 +27,7 @@ public sealed class KeyWatchersTests : IDisposable
     }
 
     [Fact]
-    public void Leases_that_are_over_make_room_for_other_keys()
+    public void Expired_leases_make_room_for_other_keys()
     {
         Watch("a", peer: 1, seconds: 10);
         Watch("b", peer: 1, seconds: 10);

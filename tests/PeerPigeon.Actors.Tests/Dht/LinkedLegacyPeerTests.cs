@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A mesh that is linked with a legacy peer alone, and reads what only that one has.</summary>
+/// <summary>A mesh whose only neighbour is a legacy peer reads records that only that peer has.</summary>
 public sealed class LinkedLegacyPeerTests : IDisposable
 {
     private readonly MeshBench _bench = new();
@@ -15,7 +15,7 @@ public sealed class LinkedLegacyPeerTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_a_linked_legacy_peer_has_is_read_also_after_a_fault_of_the_dht(bool faulty)
+    public void Record_of_a_linked_legacy_peer_is_readable_even_after_a_dht_fault(bool faulty)
     {
         _bench.Connect();
         PeerId tab = Peer(1);

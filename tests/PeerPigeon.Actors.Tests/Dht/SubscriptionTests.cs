@@ -2,7 +2,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Subscriptions of one mesh across the ends of what serves them.</summary>
+/// <summary>Record subscriptions of a mesh across restarts of the actors that serve them.</summary>
 public sealed class SubscriptionTests : IDisposable
 {
     private static readonly DhtGetOptions HomeOnly = new() { HomeOnly = true };
@@ -15,7 +15,7 @@ public sealed class SubscriptionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_subscription_holds_again_after_the_network_was_left_and_joined_anew(bool homeOnly)
+    public void Subscription_resumes_after_leaving_and_rejoining_the_network(bool homeOnly)
     {
         _bench.Connect();
         Subscribe("a", homeOnly ? HomeOnly : DhtGetOptions.Default);
@@ -28,7 +28,7 @@ public sealed class SubscriptionTests : IDisposable
     }
 
     [Fact]
-    public void A_subscription_holds_again_after_a_fault_of_the_dht()
+    public void Subscription_resumes_after_a_dht_fault()
     {
         _bench.Connect();
         Subscribe("a", HomeOnly);
@@ -41,7 +41,7 @@ public sealed class SubscriptionTests : IDisposable
     }
 
     [Fact]
-    public void A_subscription_that_is_ended_while_the_mesh_is_disconnected_does_not_come_back()
+    public void Subscription_ended_while_disconnected_does_not_resume()
     {
         _bench.Connect();
         IAsyncDisposable ended = Subscribe("a", HomeOnly);

@@ -9,7 +9,7 @@ public sealed class TransferQueueTests
     private readonly TransferQueue _queue = new();
 
     [Fact]
-    public void Members_take_turns_however_much_one_of_them_is_to_get()
+    public void Members_are_served_round_robin_regardless_of_queue_length()
     {
         _queue.Add(Peer(1), [Version("a"), Version("b"), Version("c")]);
         _queue.Add(Peer(2), [Version("d")]);
@@ -24,7 +24,7 @@ public sealed class TransferQueueTests
     }
 
     [Fact]
-    public void A_later_version_of_a_key_takes_the_place_of_the_one_that_waits()
+    public void Later_version_of_a_key_replaces_the_queued_one()
     {
         _queue.Add(Peer(1), [Version("a", timestamp: 1), Version("b", timestamp: 1)]);
         _queue.Add(Peer(1), [Version("a", timestamp: 2)]);

@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a tab stores with <c>mesh.distributedStorage</c> is a document here, and the other way round.</summary>
+/// <summary>Documents interoperate in both directions with <c>mesh.distributedStorage</c> of legacy peers.</summary>
 public sealed class BrowserDocumentTests : IDisposable
 {
     private readonly MeshBench _bench = new();
@@ -26,7 +26,7 @@ public sealed class BrowserDocumentTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_document_of_a_tab_is_read_with_its_metadata_changed_here_and_read_by_the_tab_again()
+    public void Legacy_document_is_read_with_its_metadata_and_updated_and_read_back_by_the_legacy_peer()
     {
         Store("list:milk", Stored("list:milk", "1 l", isPublic: true));
 
@@ -43,7 +43,7 @@ public sealed class BrowserDocumentTests : IDisposable
     }
 
     [Fact]
-    public void A_tab_reads_what_is_public_here_and_nothing_that_is_private()
+    public void Legacy_peer_reads_public_documents_but_not_private_ones()
     {
         _bench.Run(() => Storage.StoreAsync("news", new JObject { ["t"] = 1 }, new() { Space = DocumentSpace.Public }));
         _bench.Run(() => Storage.StoreAsync("diary", "dear", new() { Space = DocumentSpace.Private }));
@@ -58,7 +58,7 @@ public sealed class BrowserDocumentTests : IDisposable
     }
 
     [Fact]
-    public void What_is_private_to_a_tab_is_read_by_nobody_here_and_passed_on_whole()
+    public void Private_legacy_document_is_unreadable_and_passed_on_unchanged()
     {
         JObject stored = Stored("priv", new JObject { ["ciphertext"] = "x", ["iv"] = "y" }, isPublic: false);
         stored["encrypted"] = true;

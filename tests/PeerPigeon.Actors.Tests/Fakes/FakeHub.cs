@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A hub that does as the test says.</summary>
+/// <summary>A fake hub that the test controls.</summary>
 public sealed class FakeHub : ISignalingConnector
 {
     public static Uri Address { get; } = new("ws://hub.test/");

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A kind of link whose handshakes end as the test says.</summary>
+/// <summary>A fake link transport whose handshakes the test completes or fails.</summary>
 public sealed class FakeTransport : ILinkTransport
 {
     public List<FakeAttempt> Attempts { get; } = [];
@@ -61,7 +61,7 @@ public sealed class FakeAttempt(LinkHandshake handshake, ILinkAttemptObserver ob
     }
 }
 
-/// <summary>One end of a link; what it sends is kept, what arrives is the test's.</summary>
+/// <summary>A fake link end that records sent frames and lets the test inject received ones.</summary>
 public sealed class FakeLink(LinkHandshake handshake) : ILink, IRenegotiable, IFrameOwner
 {
     private ILinkReceiver? _receiver;
@@ -76,7 +76,7 @@ public sealed class FakeLink(LinkHandshake handshake) : ILink, IRenegotiable, IF
         set => Room = value ? 0 : int.MaxValue;
     }
 
-    /// <summary>Frames that it takes until it is full.</summary>
+    /// <summary>The number of frames that it accepts before it is full.</summary>
     public int Room { get; set; } = int.MaxValue;
 
     public int Arrived { get; private set; }
@@ -101,7 +101,7 @@ public sealed class FakeLink(LinkHandshake handshake) : ILink, IRenegotiable, IF
 
     public int MaxFrameBytes { get; set; } = ProtocolLimits.Default.MaxFrameBytes;
 
-    /// <summary>Offers of the remote to change the session, each with who waits for its answer.</summary>
+    /// <summary>Renegotiation offers from the remote peer, each with the receiver of its answer.</summary>
     public List<(string Sdp, Action<string> Answered)> Renegotiations { get; } = [];
 
     public long BytesIn => 0;

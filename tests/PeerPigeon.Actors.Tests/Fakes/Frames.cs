@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Gossip as it comes over a link.</summary>
+/// <summary>Builds gossip frames as they arrive over a link.</summary>
 internal static class Frames
 {
     public static GossipFrame Read(string json)
@@ -15,15 +15,15 @@ internal static class Frames
         return frame.Gossip!;
     }
 
-    /// <summary>A frame by <paramref name="from"/>; members can be replaced by their JSON.</summary>
+    /// <summary>A frame from <paramref name="from"/>. Fields can be overridden with raw JSON.</summary>
     public static string Json(
         PeerId from, string content = "\"hello\"", string subtype = "chat", string id = "frame", string network = "team", int ttl = 40,
         string? path = null, string more = "") =>
         $$"""{"id":"{{id}}","type":"gossip","subtype":"{{subtype}}","content":{{content}},"from":"{{from}}","networkName":"{{network}}","timestamp":946684800000,"ttl":{{ttl}},"path":[{{path ?? $"\"{from}\""}}]{{more}}}""";
 
     /// <summary>
-    /// A frame that <paramref name="key"/> signs for <paramref name="to"/>, or for
-    /// everybody, in the name of <paramref name="from"/> if that is another.
+    /// A frame signed with <paramref name="key"/>, addressed to <paramref name="to"/> or broadcast. If given, <paramref name="from"/> is its claimed
+    /// sender.
     /// </summary>
     public static string Signed(
         EcdsaPeerKey key, string subtype, RawJson content, PeerId? to, string id, PeerId? from = null, double at = 0, FrameId? message = null)

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>An address that keeps what it is told, without an actor behind it.</summary>
+/// <summary>An actor reference without an actor, which records the messages sent to it.</summary>
 internal sealed class Listener : MinimalActorRef
 {
     public List<object> Messages { get; } = [];

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A clock that stands still until the test moves it, for the parts of an actor without the actor.</summary>
+/// <summary>A manually advanced clock, for testing the components of an actor without the actor.</summary>
 internal sealed class ManualClock : IActorClock
 {
     private readonly Dictionary<object, (DateTimeOffset Due, TimeSpan? Interval, Action Then)> _timers = [];
@@ -18,7 +18,7 @@ internal sealed class ManualClock : IActorClock
 
     public void Cancel(object key) => _timers.Remove(key);
 
-    /// <summary>Calls everything that is due on the way, in the order in which it is due.</summary>
+    /// <summary>Advances the clock, and runs the callbacks that fall due in order.</summary>
     public void Advance(TimeSpan by)
     {
         DateTimeOffset end = Now + by;

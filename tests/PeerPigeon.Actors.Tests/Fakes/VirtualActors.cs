@@ -9,7 +9,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>An actor system in virtual time, on the test's thread, and what one mesh is made of: fakes instead of sockets, a real key.</summary>
+/// <summary>A deterministic actor system with the dependencies of one mesh: fakes instead of sockets, and a real key.</summary>
 public sealed class VirtualActors : IDisposable
 {
     private readonly ActorSystem _system;
@@ -42,7 +42,7 @@ public sealed class VirtualActors : IDisposable
 
     public DeterministicRuntime Time { get; }
 
-    /// <summary>How far our own clock is ahead.</summary>
+    /// <summary>How far the local peer's clock is ahead.</summary>
     public TimeSpan ClockSkew { get; set; }
 
     public FakeHub Hub { get; } = new();
@@ -53,7 +53,7 @@ public sealed class VirtualActors : IDisposable
 
     public PeerId Self => Mesh.Self;
 
-    /// <summary>Ids that are not ours; the greater the number, the greater the id.</summary>
+    /// <summary>The id of a remote peer. A greater number gives a greater id.</summary>
     public static PeerId Peer(int number) => PeerId.Parse($"{number:x2}{new string('0', 38)}");
 
     public long Drops(DropReason reason) => Mesh.Counters.Drops(reason);
@@ -65,7 +65,7 @@ public sealed class VirtualActors : IDisposable
         return actor;
     }
 
-    /// <summary>Starts an actor below one that remembers what its child tells it.</summary>
+    /// <summary>Starts an actor under a parent that records the messages from its child.</summary>
     public (IActorRef Child, Probe Parent) StartBelow(Props props)
     {
         var probe = new Probe();
@@ -86,7 +86,7 @@ public sealed class VirtualActors : IDisposable
         Time.RunUntilIdle();
     }
 
-    /// <summary>What is warned of from now on.</summary>
+    /// <summary>Collects the warnings logged from now on.</summary>
     public List<string> Warnings()
     {
         List<string> warnings = [];
@@ -95,7 +95,7 @@ public sealed class VirtualActors : IDisposable
         return warnings;
     }
 
-    /// <summary>Faults from now on: handlers that threw, among others.</summary>
+    /// <summary>Collects the errors logged from now on, including exceptions of handlers.</summary>
     public List<string> Errors()
     {
         List<string> errors = [];
@@ -104,7 +104,7 @@ public sealed class VirtualActors : IDisposable
         return errors;
     }
 
-    /// <summary>What is logged as information from now on.</summary>
+    /// <summary>Collects the info messages logged from now on.</summary>
     public List<string> Infos()
     {
         List<string> infos = [];
@@ -117,7 +117,7 @@ public sealed class VirtualActors : IDisposable
         Time.Run(
             () => _system.ActorSelection(path).Ask<ActorIdentity>(new Identify(path), Timeout.InfiniteTimeSpan), TimeSpan.FromSeconds(1)).Subject;
 
-    /// <summary>A handler of an actor throws; its supervisor decides.</summary>
+    /// <summary>Makes an actor throw in its handler, so that its supervisor handles the failure.</summary>
     public void Fail(string path)
     {
         _faults.Fail(path);
@@ -156,7 +156,7 @@ public sealed class VirtualActors : IDisposable
         }
     }
 
-    // The greater id offers, the smaller waits: with any id of ours, what a test sees would depend on the key.
+    // The greater id offers and the smaller waits, so with an arbitrary local id the result of a test would depend on the key.
     private static EcdsaPeerKey CreateGreatest()
     {
         while (true)
@@ -169,7 +169,7 @@ public sealed class VirtualActors : IDisposable
     }
 }
 
-/// <summary>What an actor was told.</summary>
+/// <summary>Records the messages that an actor receives.</summary>
 public sealed class Probe
 {
     public IActorRef Ref { get; set; } = ActorRefs.Nobody;

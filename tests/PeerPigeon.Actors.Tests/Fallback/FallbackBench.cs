@@ -3,7 +3,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests.Fallback;
 
-/// <summary>One mesh of network "team", and what takes it to global and home again; hub and links are the test's.</summary>
+/// <summary>A fixture with one mesh of network "team", a fake hub and fake links, and helpers to make it fall back and return.</summary>
 public abstract class FallbackBench : IDisposable
 {
     protected MeshBench Bench { get; } = new();
@@ -53,7 +53,7 @@ public abstract class FallbackBench : IDisposable
         return link;
     }
 
-    // The close is through, the pause is over, and the legacy hub accepts us anew.
+    // Completes the close and the pause, after which the legacy hub accepts a new connection.
     protected void Reopen()
     {
         Bench.Actors.Hub.Last.Break(1000, "Client disconnect");
@@ -66,7 +66,7 @@ public abstract class FallbackBench : IDisposable
         Task<SentMessage>? sent = null;
         Bench.Run(() =>
         {
-            sent = Bench.Mesh.SendMessageAsync(text, new(carry));      // begun in virtual time, it goes on there too, and not on the thread pool
+            sent = Bench.Mesh.SendMessageAsync(text, new(carry));      // started in the runtime, so it continues there and not on the thread pool
             return Task.CompletedTask;
         });
         Bench.Actors.Time.RunUntilIdle();

@@ -4,11 +4,11 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests.Fallback;
 
-/// <summary>An actor throws while the peer is in the global network, or on its way. Whoever takes its place knows where the peer is.</summary>
+/// <summary>An actor throws during or after a fallback. Its replacement must know which network the peer is in.</summary>
 public sealed class FallbackFaultTests : FallbackBench
 {
     [Fact]
-    public void A_home_network_that_begins_anew_while_the_peer_is_away_still_sends_in_global()
+    public void Home_network_restarted_during_fallback_still_sends_in_global()
     {
         FakeLink global = FallBack();
 
@@ -21,7 +21,7 @@ public sealed class FallbackFaultTests : FallbackBench
     }
 
     [Fact]
-    public void A_home_network_that_begins_anew_while_the_peer_returns_seeks_links()
+    public void Home_network_restarted_during_the_return_seeks_links()
     {
         FallBack();
         Count(active: [Peer(7)], away: [Bench.Actors.Self]);
@@ -36,7 +36,7 @@ public sealed class FallbackFaultTests : FallbackBench
     }
 
     [Fact]
-    public void A_supervisor_that_begins_anew_while_the_peer_is_away_brings_it_home()
+    public void Supervisor_restarted_during_fallback_brings_the_peer_home()
     {
         FakeLink global = FallBack();
 
@@ -52,12 +52,12 @@ public sealed class FallbackFaultTests : FallbackBench
         Assert.NotNull(global.Closed);
         FakeLink home = LinkIn("team", Peer(7));
         Assert.Equal(Team, Bench.Run(() => Bench.Mesh.SendMessageAsync("hello team")).NetworkName);
-        Advance(0.1);      // the link's actor may still have it before it
+        Advance(0.1);      // the link's actor may still be processing it
         Assert.Single(home.Texts, text => text.Contains("hello team", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void A_supervisor_that_begins_anew_knows_the_links_of_home()
+    public void Restarted_supervisor_knows_the_home_links()
     {
         ConnectToOurHub();
         LinkIn("team", Peer(7));
@@ -71,7 +71,7 @@ public sealed class FallbackFaultTests : FallbackBench
     }
 
     [Fact]
-    public void A_hub_connection_that_begins_anew_announces_where_the_peer_is()
+    public void Restarted_signaling_actor_announces_the_current_network()
     {
         FallBack();
 
@@ -85,7 +85,7 @@ public sealed class FallbackFaultTests : FallbackBench
     }
 
     [Fact]
-    public void What_waits_in_global_comes_home_although_the_global_router_began_anew()
+    public void Messages_queued_in_global_return_home_after_the_global_router_restarted()
     {
         FakeLink global = FallBack();
         global.Break("lost");

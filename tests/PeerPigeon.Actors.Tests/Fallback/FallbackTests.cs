@@ -5,13 +5,13 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests.Fallback;
 
-/// <summary>One mesh of network "team" that loses its company, goes to global and comes home; hub and links are the test's.</summary>
+/// <summary>One mesh of network "team" loses its other members, falls back to global and returns. Hub and links are fakes.</summary>
 public sealed class FallbackTests : FallbackBench
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public void On_a_native_hub_a_switch_is_one_announce_on_the_same_connection_and_tells_the_hub_alone_where_home_is()
+    public void Switch_on_a_native_hub_is_one_announce_on_the_same_connection_and_reveals_home_only_to_the_hub()
     {
         ConnectToOurHub();
 
@@ -25,7 +25,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void On_a_hub_of_1_1_3_a_switch_says_goodbye_closes_waits_for_the_close_and_a_while_longer_and_comes_anew()
+    public void Switch_on_a_legacy_hub_sends_goodbye_and_closes_and_pauses_and_reconnects()
     {
         Bench.Connect();
         FakeHubConnection first = Bench.Actors.Hub.Last;
@@ -35,7 +35,7 @@ public sealed class FallbackTests : FallbackBench
         Assert.NotNull(first.Closed);
 
         Advance(0.9);
-        Assert.Single(Bench.Actors.Hub.Attempts);      // the close is not through yet
+        Assert.Single(Bench.Actors.Hub.Attempts);      // the close has not completed yet
         first.Break(1000, "Client disconnect");
         Advance(0.49);
         Assert.Single(Bench.Actors.Hub.Attempts);
@@ -51,7 +51,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void The_active_network_flips_at_the_first_link_and_the_application_is_told_why()
+    public void Active_network_switches_at_the_first_link_and_the_application_gets_the_reason()
     {
         ConnectToOurHub();
         Advance(13);
@@ -81,7 +81,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public async Task What_waits_at_home_is_not_told_to_strangers()
+    public async Task Messages_queued_at_home_are_not_sent_in_global()
     {
         ConnectToOurHub();
         Task<SentMessage> waiting = Publish("secret", carry: false);
@@ -94,7 +94,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public async Task What_may_be_carried_follows_the_peer_once()
+    public async Task Message_that_may_be_carried_over_follows_the_peer_once()
     {
         ConnectToOurHub();
         Task<SentMessage> waiting = Publish("come with me", carry: true);
@@ -106,7 +106,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public async Task What_waits_at_home_goes_out_when_home_has_a_link_again()
+    public async Task Messages_queued_at_home_are_sent_when_home_has_a_link_again()
     {
         ConnectToOurHub();
         Task<SentMessage> waiting = Publish("for the team", carry: false);
@@ -119,7 +119,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void The_return_takes_the_dwell_flips_at_the_first_home_link_and_says_goodbye_in_global_then()
+    public void Return_waits_for_the_dwell_and_switches_at_the_first_home_link_and_then_leaves_global()
     {
         FakeLink global = FallBack();
         Count(active: [Peer(7)], away: [Bench.Actors.Self]);
@@ -141,7 +141,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public async Task What_was_said_before_the_flip_is_sent_before_the_goodbye()
+    public async Task Message_published_before_the_switch_is_sent_before_the_goodbye()
     {
         FakeLink global = FallBack();
         Count(active: [Peer(7)], away: [Bench.Actors.Self]);
@@ -196,7 +196,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void What_is_published_after_fallback_was_forbidden_never_goes_to_global()
+    public void Message_published_after_fallback_was_forbidden_never_goes_to_global()
     {
         FakeLink global = FallBack();
 
@@ -209,7 +209,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void Two_of_one_home_that_both_fell_back_recognise_each_other_where_no_hub_counts()
+    public void Peers_of_one_home_that_both_fell_back_recognise_each_other_without_hub_counts()
     {
         Bench.Connect();
         Advance(13);
@@ -226,7 +226,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void A_sighting_of_another_home_moves_nobody()
+    public void Sighting_of_another_home_does_not_trigger_a_return()
     {
         Bench.Connect();
         Advance(13);
@@ -240,7 +240,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void A_goodbye_to_the_hub_alone_does_not_end_a_link_of_ours()
+    public void Goodbye_sent_only_to_the_hub_does_not_close_a_native_link()
     {
         Bench.Connect();
         Bench.Discover(Peer(1));
@@ -266,7 +266,7 @@ public sealed class FallbackTests : FallbackBench
     }
 
     [Fact]
-    public void A_lost_hub_is_unknown_and_the_peer_stays_where_it_is()
+    public void Peer_stays_in_its_network_when_the_hub_is_lost()
     {
         ConnectToOurHub();
         Advance(3);

@@ -10,13 +10,13 @@ using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What the logging of a host is told.</summary>
+/// <summary>The log entries that a mesh writes to the host's logging.</summary>
 public sealed class HostLogTests
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Lines_of_a_mesh_have_their_category_id_and_name_and_those_of_others_are_Akka_Hosting_s()
+    public async Task Mesh_log_entries_have_their_own_category_and_event_id_and_others_keep_those_of_Akka_Hosting()
     {
         await using HubServer hub = await HubServer.StartAsync(new()
         {

@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A host stops by itself, whatever its mesh and its services are at.</summary>
+/// <summary>A host stops without hanging, whatever its mesh and its services are doing.</summary>
 public sealed class HostStopTests : IAsyncLifetime
 {
     private HostedNetwork _network = null!;
@@ -48,7 +48,7 @@ public sealed class HostStopTests : IAsyncLifetime
         StopsAsync(what, wait, isLinked: true);
 
     [Fact]
-    public async Task A_host_whose_hub_is_not_there_stops()
+    public async Task Host_stops_when_its_hub_is_unreachable()
     {
         IHost host = await _network.HostAsync(options => options.SignalingUrl = new("ws://127.0.0.1:1"));
 
@@ -90,7 +90,7 @@ public sealed class HostStopTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_host_that_never_ran_lets_its_directory_go(bool startFails)
+    public async Task Host_that_never_ran_releases_its_state_directory(bool startFails)
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-").FullName;
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
@@ -143,7 +143,7 @@ public sealed class HostStopTests : IAsyncLifetime
                 Assert.IsType<MeshException>(work.Exception!.InnerException).Code, (string[])[MeshErrors.NotConnected, MeshErrors.StreamAborted]);
     }
 
-    /// <summary>A service that finishes its work before it stops, as Kestrel its requests.</summary>
+    /// <summary>A service that finishes its work before it stops, as Kestrel does with requests.</summary>
     private sealed class Waiting : IHostedService
     {
         public Task Work { get; set; } = Task.CompletedTask;
@@ -167,7 +167,7 @@ public sealed class HostStopTests : IAsyncLifetime
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
-    /// <summary>Gives one chunk, and then nothing until it is given up.</summary>
+    /// <summary>A stream that returns one chunk and then blocks until it is cancelled.</summary>
     private sealed class SlowSource : MemoryStream
     {
         private bool _hasGiven;

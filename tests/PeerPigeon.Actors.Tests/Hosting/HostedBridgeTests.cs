@@ -64,7 +64,7 @@ public sealed class HostedBridgeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_the_leave_of_both_networks_or_with_meshes_that_may_fall_back_the_host_does_not_start()
+    public async Task Host_does_not_start_without_grants_of_both_networks_or_with_meshes_that_may_fall_back()
     {
         ConfigurationException ungranted = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync("", akka => akka
             .WithPeerPigeon("a", mesh => Strict(mesh, "alpha"))

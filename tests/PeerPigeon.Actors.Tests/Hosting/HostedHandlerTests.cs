@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What an application may do where it is told of something.</summary>
+/// <summary>What an application may do inside its event handlers.</summary>
 public sealed class HostedHandlerTests : IAsyncLifetime
 {
     private HostedNetwork _network = null!;
@@ -55,7 +55,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Two_handlers_that_answer_each_other_and_wait_go_on()
+    public async Task Two_handlers_that_reply_to_each_other_and_wait_do_not_deadlock()
     {
         const int Rounds = 300;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,7 +80,7 @@ public sealed class HostedHandlerTests : IAsyncLifetime
     {
         const int Messages = 500, Late = 100;
         await using IAsyncEnumerator<MeshMessage> reader = _other.ReadMessagesAsync(capacity: 2).GetAsyncEnumerator();
-        ValueTask<bool> first = reader.MoveNextAsync();       // it gets what comes from here on
+        ValueTask<bool> first = reader.MoveNextAsync();       // it receives the messages that arrive from now on
         var isLate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         async Task SendAsync()
         {

@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Peers whose id is not theirs alone.</summary>
+/// <summary>Peers that reuse an id, and the notice about the default fallback.</summary>
 public sealed class HostedIdentityTests : IAsyncLifetime
 {
     private HostedNetwork _network = null!;
@@ -15,7 +15,7 @@ public sealed class HostedIdentityTests : IAsyncLifetime
     public async Task DisposeAsync() => await _network.DisposeAsync();
 
     [Fact]
-    public async Task Whoever_comes_back_without_its_key_is_told_that_nobody_hears_it()
+    public async Task Peer_that_returns_without_its_key_is_warned_that_its_messages_are_dropped()
     {
         IPeerPigeonMesh member = Of(await _network.HostAsync());
         Task<MemberJoined> joined = Next<MemberJoined>(handler => member.MemberJoined += handler);
@@ -42,7 +42,7 @@ public sealed class HostedIdentityTests : IAsyncLifetime
     [Theory]
     [InlineData(null, 1)]
     [InlineData(true, 0)]
-    public async Task A_mesh_whose_host_did_not_choose_says_so_when_it_first_falls_back(bool? choice, int warnings)
+    public async Task Mesh_without_an_explicit_fallback_option_logs_a_notice_on_its_first_fallback(bool? choice, int warnings)
     {
         IHost host = await _network.HostAsync(options => options.AutoConnect = false, fallback: choice);
         List<string> warned = [];

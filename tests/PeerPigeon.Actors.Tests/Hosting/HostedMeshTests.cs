@@ -13,7 +13,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
-    // Five seconds is the promise; a busy machine gets three times as long.
+    // The documented limit is five seconds; a busy machine gets three times as long.
     private static readonly TimeSpan StopsWithin = TimeSpan.FromSeconds(15);
 
     private readonly List<IHost> _hosts = [];
@@ -57,7 +57,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_host_that_stops_says_goodbye_and_is_gone_within_its_time()
+    public async Task Stopping_host_sends_goodbye_and_stops_in_time()
     {
         IPeerPigeonMesh one = (await StartAsync("team-alpha")).Services.GetRequiredService<IPeerPigeonMesh>();
         Task linked = Linked(one);
@@ -92,7 +92,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
         Assert.Contains("WithPeerPigeon", missing.Message, StringComparison.Ordinal);
     }
 
-    // C# chooses between overloads by what a lambda does and says: each way of writing it has to find the one that registers the mesh.
+    // C# picks an overload by the form of the lambda, and every form must resolve to one that registers the mesh.
     public static TheoryData<string, Action<IServiceCollection>> Spellings => new()
     {
         { "expression", services => services.AddAkka("one", akka => akka.WithPeerPigeon(mesh => mesh.AutoConnect = false)) },
@@ -105,7 +105,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
     };
 
     [Theory, MemberData(nameof(Spellings))]
-    public async Task However_the_actor_system_is_added_its_mesh_is_a_service_at_once(string spelling, Action<IServiceCollection> add)
+    public async Task Mesh_is_registered_as_a_service_for_every_way_of_adding_the_actor_system(string spelling, Action<IServiceCollection> add)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         add(builder.Services);
@@ -115,7 +115,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
 
         await host.StartAsync().WaitAsync(HangGuard);
         Assert.False(mesh.GetStatus().Connected, spelling);
-        // Signals are the host's: it stops its services in order.
+        // The host handles process signals and stops its services in order.
         Assert.False(
             host.Services.GetRequiredService<Akka.Actor.ActorSystem>().Settings.Config.GetBoolean(
                 "akka.coordinated-shutdown.run-by-clr-shutdown-hook", true));
@@ -123,7 +123,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Without_WithPeerPigeon_a_service_that_needs_the_mesh_is_told_what_lacks()
+    public void Resolving_the_mesh_without_WithPeerPigeon_explains_what_is_missing()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddAkka("one", akka => akka.AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)).AddSingleton<Needy>();
@@ -135,7 +135,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_mesh_that_is_asked_for_while_it_is_added_says_so()
+    public void Resolving_the_mesh_during_its_registration_gives_a_clear_error()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddSingleton<Needy>().AddAkka("one", (akka, services) =>
@@ -172,7 +172,7 @@ public sealed class HostedMeshTests : IAsyncLifetime
     [InlineData("team", "xyz", 3, "xyz")]
     [InlineData("team", null, 51, "MaxPeers")]
     [InlineData("team", null, 1, "MinPeers (2)")]
-    public async Task An_option_that_cannot_be_used_is_named(string network, string? peerId, int maxPeers, string named)
+    public async Task Invalid_option_is_named_in_the_error(string network, string? peerId, int maxPeers, string named)
     {
         using IHost host = Build(akka => akka.WithPeerPigeon(mesh =>
         {

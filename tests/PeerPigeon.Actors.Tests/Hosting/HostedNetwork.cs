@@ -6,12 +6,12 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A hub and hosts around it, over real sockets on loopback. All of them end with it.</summary>
+/// <summary>A fixture with a hub and hosts, over real sockets on loopback. Disposing it stops all of them.</summary>
 internal sealed class HostedNetwork : IAsyncDisposable
 {
     public const string Quiet = "akka { loggers = [], loglevel = WARNING, stdout-loglevel = OFF }\npeerpigeon { links = [direct], fallback { delay = 100 ms, drain = 100 ms } }";
 
-    /// <summary>How long something may take that takes no time worth naming: only what hangs fails.</summary>
+    /// <summary>A generous timeout for fast operations, so that only a hang fails a test.</summary>
     public static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     private readonly List<IHost> _hosts = [];
@@ -39,7 +39,7 @@ internal sealed class HostedNetwork : IAsyncDisposable
     /// <summary>Starts a host with one mesh.</summary>
     /// <param name="options">Changes its options.</param>
     /// <param name="services">Adds services that stop before the mesh does.</param>
-    /// <param name="fallback">Whether it may fall back; null: the host does not say.</param>
+    /// <param name="fallback">Whether it may fall back; null leaves the option unset.</param>
     public async Task<IHost> HostAsync(Action<MeshOptions>? options = null, Action<IServiceCollection>? services = null, bool? fallback = false)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
@@ -53,7 +53,7 @@ internal sealed class HostedNetwork : IAsyncDisposable
                 mesh.SignalingUrl = Hub;
                 options?.Invoke(mesh);
             }));
-        // A service that goes on for ever is ended by the mesh, or by nobody while a test waits.
+        // A service that never finishes must be ended by the mesh; the host's own timeout does not elapse during a test.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = HangGuard * 5);
         services?.Invoke(builder.Services);
         IHost host = builder.Build();
@@ -62,7 +62,7 @@ internal sealed class HostedNetwork : IAsyncDisposable
         return host;
     }
 
-    /// <summary>Starts one more, and waits until it is linked with a mesh of before.</summary>
+    /// <summary>Starts another host, and waits until it is linked with an existing mesh.</summary>
     public async Task<IPeerPigeonMesh> JoinAsync(IPeerPigeonMesh other)
     {
         Task<PeerLinked> there = Next<PeerLinked>(heard => other.PeerConnected += heard);

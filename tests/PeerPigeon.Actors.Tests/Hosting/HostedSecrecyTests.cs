@@ -17,7 +17,7 @@ public sealed class HostedSecrecyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Direct_messages_come_encrypted_also_after_a_restart_and_the_key_stays_in_the_state_directory()
+    public async Task Direct_messages_arrive_encrypted_after_a_restart_and_the_key_stays_in_the_state_directory()
     {
         IPeerPigeonMesh sender = Of(await _network.HostAsync());
         IHost first = await _network.HostAsync(options => options.StatePath = _directory);
@@ -45,7 +45,7 @@ public sealed class HostedSecrecyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_damaged_file_is_set_aside_and_messages_come_all_the_same()
+    public async Task Damaged_key_file_is_set_aside_and_messages_still_arrive()
     {
         string file = Path.Combine(_directory, "encryption.json");
         await File.WriteAllTextAsync(file, """{"version":1,"keys":[{"created":1,"key":"AAAA"}]}""");

@@ -71,7 +71,7 @@ public sealed class HostedStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_reader_that_takes_its_time_holds_the_sender_back()
+    public async Task Slow_reader_applies_backpressure_to_the_sender()
     {
         var begun = new TaskCompletionSource<MeshStream>(TaskCreationOptions.RunContinuationsAsynchronously);
         _other.StreamReceived += (_, stream) => begun.TrySetResult(stream);
@@ -87,7 +87,7 @@ public sealed class HostedStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Where_nobody_takes_streams_the_sender_is_told()
+    public async Task Sender_is_notified_when_the_receiver_accepts_no_streams()
     {
         MeshException refused = await Assert.ThrowsAsync<MeshException>(
             () => _one.SendStreamAsync(_other.PeerId, new MemoryStream(new byte[30_000_000])).WaitAsync(HangGuard));

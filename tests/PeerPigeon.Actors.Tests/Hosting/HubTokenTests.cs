@@ -10,7 +10,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A service whose hub does not take everybody.</summary>
+/// <summary>A service that connects to a hub with admission control.</summary>
 public sealed class HubTokenTests
 {
     private const string Token = "a-token-for-friends";
@@ -18,7 +18,7 @@ public sealed class HubTokenTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task It_shows_its_token_and_says_in_its_log_which_network_is_closed_to_it(bool asks)
+    public async Task Peer_presents_its_token_and_logs_which_network_refused_it(bool asks)
     {
         Night night = new();
         await using HubServer hub = await HubServer.StartAsync(new()
@@ -84,7 +84,7 @@ public sealed class HubTokenTests
     [InlineData("")]
     [InlineData("my secret")]
     [InlineData("secret\n")]
-    public void What_is_no_token_is_refused_and_not_repeated(string token)
+    public void Invalid_token_is_refused_and_not_echoed(string token)
     {
         var error = Assert.Throws<ValidationException>(() => new MeshOptions { HubToken = token }.Validate());
         Assert.StartsWith("HubToken is empty, or has blanks", error.Message, StringComparison.Ordinal);

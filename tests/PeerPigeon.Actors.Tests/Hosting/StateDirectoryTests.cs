@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What meshes in hosts keep across starts.</summary>
+/// <summary>The state that hosted meshes persist across restarts.</summary>
 public sealed class StateDirectoryTests : IDisposable
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
@@ -20,7 +20,7 @@ public sealed class StateDirectoryTests : IDisposable
     [InlineData(null, false)]
     [InlineData(true, true)]
     [InlineData(false, false)]
-    public async Task The_last_choice_about_fallback_holds_until_an_option_says_otherwise(bool? option, bool expected)
+    public async Task Last_fallback_choice_is_kept_until_an_option_overrides_it(bool? option, bool expected)
     {
         await RunAsync(_ => { }, mesh =>
         {
@@ -92,7 +92,7 @@ public sealed class StateDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task An_id_that_was_given_once_is_a_former_id_of_the_key_ever_after()
+    public async Task Explicitly_given_id_is_remembered_as_a_former_id()
     {
         string given = new('a', PeerId.TextLength);
         await RunAsync(mesh => mesh.PeerId = given, _ => Task.CompletedTask);

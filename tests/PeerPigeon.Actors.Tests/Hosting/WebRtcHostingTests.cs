@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class WebRtcHostingTests
 {
     [Fact]
-    public async Task Without_openssl_the_error_names_the_way_out()
+    public async Task Error_without_openssl_names_the_remedy()
     {
         IOException error = await Assert.ThrowsAnyAsync<IOException>(
             () => StartAsync("", _ => throw new DllNotFoundException("libssl.so.3 is not there")));
@@ -28,7 +28,7 @@ public sealed class WebRtcHostingTests
     [InlineData("webrtc = off", "peerpigeon.webrtc is a section")]
     [InlineData("webrtc.port = 70000", "peerpigeon.webrtc.port (70000)")]
     [InlineData("webrtc.ice-servers = [\"turn:host\"]", "peerpigeon.webrtc.ice-servers: a TURN server needs a user and a password")]
-    public async Task A_setting_that_cannot_be_used_is_named(string setting, string named)
+    public async Task Invalid_setting_is_named_in_the_error(string setting, string named)
     {
         ConfigurationException error = await Assert.ThrowsAsync<ConfigurationException>(
             () => StartAsync(setting, _ => throw new IOException("not asked for")));
@@ -47,7 +47,7 @@ public sealed class WebRtcHostingTests
     }
 
     [Fact]
-    public async Task The_stack_gets_what_the_settings_say()
+    public async Task Stack_is_created_with_the_configured_settings()
     {
         RtcStackOptions? given = null;
         await Assert.ThrowsAnyAsync<IOException>(() => StartAsync(
@@ -76,7 +76,7 @@ public sealed class WebRtcHostingTests
     }
 
     [Fact]
-    public async Task Direct_alone_never_asks_for_the_stack()
+    public async Task Stack_is_not_created_when_only_direct_links_are_enabled()
     {
         using IHost host = Build("links = [direct]", _ => throw new IOException("asked for"));
         await host.StartAsync();

@@ -14,7 +14,7 @@ public sealed class MembersActorTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void Nothing_is_said_before_there_is_a_neighbour()
+    public void Nothing_is_announced_before_there_is_a_neighbour()
     {
         _bench.Advance(600);
 
@@ -41,7 +41,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_member_whose_part_of_the_network_may_have_met_another_announces_itself_soon()
+    public void Member_announces_itself_soon_after_a_possible_partition_merge()
     {
         _bench.Link(_near);
         _bench.Advance(30);
@@ -54,7 +54,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void Who_proves_that_it_is_here_is_a_member_and_its_way_is_learned()
+    public void Signed_announcement_adds_the_member_and_its_route()
     {
         EcdsaPeerKey key = _bench.Key();
 
@@ -70,7 +70,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_subscriber_hears_what_is_known_and_what_changes()
+    public void Subscriber_receives_current_members_and_later_changes()
     {
         Probe listener = _bench.Actors.NewProbe();
         _bench.Tell(new MembersProtocol.Subscribe(listener.Ref));
@@ -84,7 +84,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_forged_announcement_is_dropped_counted_and_told_of()
+    public void Forged_announcement_is_dropped_and_counted_and_reported()
     {
         EcdsaPeerKey liar = _bench.Key(), victim = _bench.Key();
 
@@ -110,7 +110,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void One_neighbour_cannot_make_us_check_more_than_its_budget()
+    public void Signature_checks_for_one_neighbour_are_limited_by_its_budget()
     {
         using var bench = new MembersBench("members { verifications-per-second = 1, verification-burst = 3 }");
         bench.Link(_near);
@@ -128,7 +128,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void What_tells_nothing_new_costs_no_check()
+    public void Redundant_announcement_is_not_verified()
     {
         using var bench = new MembersBench("members { verifications-per-second = 1, verification-burst = 1 }");
         bench.Link(_near);
@@ -160,7 +160,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void What_was_recorded_long_ago_is_not_believed()
+    public void Replayed_old_announcement_is_ignored()
     {
         EcdsaPeerKey key = _bench.Key();
 
@@ -173,7 +173,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void Who_is_suspected_and_lives_says_so_at_once()
+    public void Live_member_refutes_a_suspicion_at_once()
     {
         _bench.Link(_near);
         _bench.Advance(30);
@@ -203,7 +203,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_storm_of_suspicions_by_one_member_is_not_heeded()
+    public void Storm_of_suspicions_from_one_member_is_ignored()
     {
         using var bench = new MembersBench("members { suspicions-per-minute = 2 }");
         EcdsaPeerKey liar = bench.Key();
@@ -221,7 +221,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_member_whose_link_is_lost_is_suspected_and_gone_unless_it_says_that_it_lives()
+    public void Member_whose_link_is_lost_is_suspected_and_removed_unless_it_refutes()
     {
         EcdsaPeerKey dead = _bench.Key(), alive = _bench.Key();
         _bench.Link(_near);
@@ -249,7 +249,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_link_that_comes_back_or_was_given_up_on_purpose_makes_nobody_suspect()
+    public void Restored_or_deliberately_closed_link_causes_no_suspicion()
     {
         EcdsaPeerKey one = _bench.Key(), two = _bench.Key();
         _bench.Link(_near);
@@ -269,7 +269,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_is_suspected_is_asked_and_stays_while_its_link_stands()
+    public void Suspected_neighbour_is_probed_and_stays_while_its_link_is_open()
     {
         EcdsaPeerKey neighbour = _bench.Key();
         _bench.Link(neighbour.Id);
@@ -283,7 +283,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_does_not_answer_is_suspected()
+    public void Unresponsive_member_is_suspected()
     {
         EcdsaPeerKey silent = _bench.Key();
         _bench.Link(_near);
@@ -296,7 +296,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void Who_leaves_says_so_first_and_comes_back_as_another_run()
+    public void Leaving_member_sends_a_notice_first_and_rejoins_with_a_new_incarnation()
     {
         _bench.Link(_near);
         _bench.Advance(20);
@@ -318,7 +318,7 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
-    public void Who_says_goodbye_is_gone_at_once()
+    public void Member_that_sends_goodbye_is_removed_at_once()
     {
         EcdsaPeerKey key = _bench.Key();
         _bench.Hear(key, Alive(), via: _near);

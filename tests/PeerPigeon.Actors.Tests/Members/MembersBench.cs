@@ -4,7 +4,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>The membership of one network with a router, a network and a mesh that only listen; others speak with keys of their own.</summary>
+/// <summary>
+/// A fixture for the members actor of one network, with probes for router, network and mesh. Remote members sign with their own keys.
+/// </summary>
 public sealed class MembersBench : IDisposable
 {
     private readonly List<EcdsaPeerKey> _keys = [];

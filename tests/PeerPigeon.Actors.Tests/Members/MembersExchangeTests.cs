@@ -13,7 +13,7 @@ public sealed class MembersExchangeTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_new_neighbour_is_told_how_much_is_known()
+    public void New_neighbour_is_sent_a_summary_of_known_members()
     {
         EcdsaPeerKey known = _bench.Key(), gone = _bench.Key();
         _bench.Hear(known, Alive(1000, 3), via: _near);
@@ -28,7 +28,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void What_a_neighbour_lacks_is_handed_on_byte_for_byte_and_ourselves_with_it()
+    public void Neighbour_is_sent_its_missing_announcements_byte_for_byte_including_the_own_one()
     {
         EcdsaPeerKey key = _bench.Key();
         GossipFrame frame = _bench.Frame(key, Alive());
@@ -59,7 +59,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void What_is_handed_on_is_verified_and_lasts_no_longer_than_what_is_left()
+    public void Forwarded_announcement_is_verified_and_keeps_only_its_remaining_lease()
     {
         EcdsaPeerKey key = _bench.Key(), liar = _bench.Key();
         _bench.Link(_near);
@@ -82,7 +82,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void A_former_run_of_ours_that_somebody_remembers_is_outdone()
+    public void Remembered_earlier_incarnation_of_this_peer_is_superseded()
     {
         using EcdsaPeerKey self = EcdsaPeerKey.Create();
         _bench.Link(_near);
@@ -150,7 +150,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_missed_who_went_makes_us_suspect_them()
+    public void Departed_member_that_a_neighbour_still_lists_is_suspected()
     {
         EcdsaPeerKey gone = _bench.Key();
         _bench.Hear(gone, Alive(1000, 3), via: _near);
@@ -163,7 +163,7 @@ public sealed class MembersExchangeTests : IDisposable
     }
 
     [Fact]
-    public void Members_of_long_standing_that_were_never_heard_make_us_speak_soon()
+    public void Learning_of_an_unknown_long_running_member_triggers_an_early_announcement()
     {
         _bench.Link(_near);
         _bench.Advance(60);

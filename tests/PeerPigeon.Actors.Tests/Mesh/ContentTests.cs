@@ -5,7 +5,7 @@ using JsonSerializer = System.Text.Json.JsonSerializer;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a service gets from its mesh and answers with, as JSON.</summary>
+/// <summary>JSON serialization of the content that a service sends and receives.</summary>
 public sealed class ContentTests
 {
     private static readonly PeerId Peer = VirtualActors.Peer(1);
@@ -52,7 +52,7 @@ public sealed class ContentTests
     }
 
     [Fact]
-    public void Content_and_values_are_read_as_types_of_ones_own()
+    public void Content_and_values_are_deserialized_to_custom_types()
     {
         MeshMessage message = Message with { Content = JToken.Parse("""{"name":"soup","count":2}""") };
 
@@ -63,7 +63,7 @@ public sealed class ContentTests
     }
 
     [Fact]
-    public void What_is_no_number_is_refused_and_not_sent_as_null()
+    public void Non_finite_number_is_refused_and_not_sent_as_null()
     {
         using var bench = new MeshBench();
         bench.Connect();

@@ -3,7 +3,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>An actor throws: the mesh goes on, and whoever called gets an answer.</summary>
+/// <summary>After an actor throws, the mesh keeps working and every pending call completes.</summary>
 public sealed class FaultTests : IDisposable
 {
     private const string Connected = """{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""";
@@ -22,7 +22,7 @@ public sealed class FaultTests : IDisposable
     [InlineData("/networks/team/members")]
     [InlineData("/networks/team/dht")]
     [InlineData("/networks/team/1*")]
-    public void Whichever_actor_throws_the_mesh_links_and_speaks_again(string failing)
+    public void Mesh_links_and_sends_again_whichever_actor_throws(string failing)
     {
         _bench.Connect();
         _bench.LinkWith(Peer(0x10));
@@ -93,7 +93,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void A_value_that_cannot_be_written_is_refused_and_the_mesh_notices_nothing()
+    public void Unserializable_value_is_refused_without_affecting_the_mesh()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -133,7 +133,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_gives_up_waiting_for_a_disconnection_may_go_on_once_it_is_through()
+    public void Mesh_is_usable_once_a_disconnect_completes_after_its_caller_stopped_waiting()
     {
         _bench.Connect();
         using var impatience = new CancellationTokenSource();

@@ -10,7 +10,7 @@ public class FrameVerificationTests
     [InlineData("AB")]
     [InlineData("not base64url")]
     [InlineData("")]
-    public void A_signature_that_cannot_be_decoded_is_no_signature_and_no_fault(string value)
+    public void Undecodable_signature_counts_as_missing_and_does_not_throw(string value)
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         var frame = GossipFrame.Create(

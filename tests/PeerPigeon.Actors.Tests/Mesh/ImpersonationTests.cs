@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A neighbour without a key tries to pass for Ben, who has one, or to have its messages called more than they are.</summary>
+/// <summary>A neighbour without a key tries to impersonate Ben, who has one, or to have its messages marked as encrypted or direct.</summary>
 public sealed class ImpersonationTests : IDisposable
 {
     private const string EmptySignature = ""","sig":{}""";
@@ -93,7 +93,7 @@ public sealed class ImpersonationTests : IDisposable
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void After_the_key_was_shown_a_link_needs_it_and_a_peer_without_one_is_told_why(bool inUpperCase)
+    public void Link_requires_a_known_key_and_a_peer_without_it_gets_the_reason(bool inUpperCase)
     {
         MeshBench bench = Start();
         bench.LinkWith(_ben.Id, isSealed: true).Break("gone");
@@ -150,7 +150,7 @@ public sealed class ImpersonationTests : IDisposable
     [InlineData("dm", """{"disk":"sda","encrypted":true}""", true)]
     [InlineData("encrypted", """{"encrypted":true,"broadcast":true,"data":"in clear"}""", false)]
     [InlineData("chat", "\"for all, though it names us\"", false)]
-    public void Encrypted_and_direct_are_not_taken_from_the_sender(string subtype, string content, bool isDirect)
+    public void Encrypted_and_direct_flags_are_not_taken_from_the_sender(string subtype, string content, bool isDirect)
     {
         MeshBench bench = Start();
 
@@ -163,7 +163,7 @@ public sealed class ImpersonationTests : IDisposable
     [InlineData("9007199254740993", "9007199254740992")]
     [InlineData("9007199254740993", "9007199254740992.5")]
     [InlineData("\"salt\"", "\"other\"")]
-    public void A_relay_cannot_change_the_digits_that_a_double_does_not_hold(string original, string changed)
+    public void Forwarder_cannot_change_digits_beyond_double_precision(string original, string changed)
     {
         MeshBench bench = Start();
         bench.LinkWith(_ben.Id, isSealed: true);

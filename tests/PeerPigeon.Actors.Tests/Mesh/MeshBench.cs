@@ -51,7 +51,7 @@ public sealed class MeshBench : IDisposable
         return link;
     }
 
-    /// <summary>Somebody offers of whom nothing is known, and its link opens.</summary>
+    /// <summary>An unidentified peer offers, and its link opens.</summary>
     public FakeLink LinkWithStranger(PeerId peer)
     {
         Offer(peer);
@@ -68,7 +68,7 @@ public sealed class MeshBench : IDisposable
         Offer(peer, network);
     }
 
-    /// <summary>Somebody offers of whom nobody spoke.</summary>
+    /// <summary>A peer that the hub has not introduced offers.</summary>
     public void Offer(PeerId peer, string network = "team") =>
         HubSays($$"""{"type":"offer","data":{"type":"fake-offer","attempt":"1"},"fromPeerId":"{{peer}}","targetPeerId":"{{Actors.Self}}","networkName":"{{network}}"}""");
 

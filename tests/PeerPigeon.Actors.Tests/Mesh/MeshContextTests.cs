@@ -3,7 +3,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class MeshContextTests
 {
     [Fact]
-    public void The_secret_of_a_network_is_in_no_text_that_a_log_may_hold()
+    public void Network_secret_appears_in_no_loggable_text()
     {
         using VirtualActors actors = new();
         MeshContext mesh = actors.Mesh with { NetworkSecret = "swordfish" };

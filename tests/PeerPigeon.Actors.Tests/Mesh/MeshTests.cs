@@ -36,7 +36,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void While_the_hub_is_tried_again_the_network_stays()
+    public void Network_cannot_be_changed_while_the_hub_is_being_retried()
     {
         _bench.Actors.Hub.IsDown = true;
         _bench.Run(() => _bench.Mesh.ConnectAsync());
@@ -45,7 +45,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void What_is_set_is_so_when_the_call_returns()
+    public void Setting_takes_effect_before_the_call_returns()
     {
         _bench.Mesh.SetNetworkName("second");
         _bench.Mesh.SetNetworkName("third");
@@ -91,7 +91,7 @@ public sealed class MeshTests : IDisposable
         Assert.Equal(MeshErrors.BadNetworkName, Assert.Throws<MeshException>(() => _bench.Mesh.SetNetworkName(name)).Code);
 
     [Fact]
-    public void Disconnecting_says_goodbye_on_the_links_and_to_the_hub()
+    public void Disconnecting_sends_goodbye_on_the_links_and_to_the_hub()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -106,7 +106,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_awaits_a_publication_hears_of_the_disconnection()
+    public void Pending_publication_is_notified_of_the_disconnection()
     {
         _bench.Connect();
         string code = _bench.Run(async () =>
@@ -125,7 +125,7 @@ public sealed class MeshTests : IDisposable
     {
         _bench.Connect();
         _bench.Run(() => _bench.Mesh.DisconnectAsync());
-        // Its hub, which does not say that it is one of ours, gets time to deal with the old socket.
+        // The hub does not identify as native, so it gets time to clean up the old socket.
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(1));
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -136,7 +136,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void What_was_heard_before_leaving_is_not_heard_again_after_the_return()
+    public void Message_received_before_leaving_is_not_delivered_again_after_rejoining()
     {
         for (var visit = 0; visit < 2; visit++)
         {
@@ -160,7 +160,7 @@ public sealed class MeshTests : IDisposable
         FakeAttempt offered = _bench.Actors.Links.Last;
         Assert.Equal(peer, offered.Handshake.Remote);
 
-        // It was killed before it heard the offer.
+        // It was killed before it received the offer.
         _bench.HubSays($$"""{"type":"peer-disconnected","data":{"peerId":"{{peer}}"},"fromPeerId":"system","networkName":"team"}""");
         _bench.Discover(peer);
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(2));
@@ -182,7 +182,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_stream_that_is_cancelled_while_it_opens_is_over_for_its_reader_too()
+    public void Stream_cancelled_while_opening_also_ends_for_its_reader()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -200,7 +200,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_stream_that_is_cancelled_before_it_begins_reaches_nobody()
+    public void Stream_cancelled_before_it_begins_is_not_sent()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -212,7 +212,7 @@ public sealed class MeshTests : IDisposable
     }
 
     [Fact]
-    public void A_handler_that_throws_costs_neither_the_mesh_nor_the_next_message()
+    public void Throwing_handler_affects_neither_the_mesh_nor_the_next_message()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -239,7 +239,7 @@ public sealed class MeshTests : IDisposable
     [Theory]
     [InlineData("\"hello\"", "\"hullo\"")]
     [InlineData("\"timestamp\":0", "\"timestamp\":1")]
-    public void A_broadcast_that_was_changed_on_its_way_is_neither_delivered_nor_in_the_way_of_the_true_one(string was, string becomes)
+    public void Tampered_broadcast_is_not_delivered_and_does_not_block_the_original(string was, string becomes)
     {
         string json = System.Text.Encoding.UTF8.GetString(Signed("hello").Utf8.Span);
         string changed = json.Replace(was, becomes, StringComparison.Ordinal);
@@ -256,7 +256,7 @@ public sealed class MeshTests : IDisposable
         Assert.Equal(link.Arrived, link.Released);
     }
 
-    // 1.1.3 writes such a number anew, and what was signed is lost with it.
+    // 1.1.3 reserializes such a number, which breaks the signature.
     [Fact]
     public void A_signature_over_content_without_a_canonical_form_that_fails_counts_as_none()
     {
@@ -283,7 +283,7 @@ public sealed class MeshTests : IDisposable
     public void A_broadcast_without_a_signature_is_not_verified() => Assert.False(Deliver(Frames.Json(Peer(1))).Verified);
 
     [Fact]
-    public void What_the_hub_says_of_other_networks_is_dropped_and_counted()
+    public void Hub_messages_about_other_networks_are_dropped_and_counted()
     {
         _bench.Connect();
 

@@ -6,7 +6,7 @@ using PeerPigeon.Tests;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Whatever a program hands to a mesh is answered in time: done, or refused with a reason; and the next good call works.</summary>
+/// <summary>Every call with unusual arguments completes in time or is refused with a reason, and the next valid call works.</summary>
 [Trait("Category", Fuzz.Category)]
 public sealed class OddCallTests : IDisposable
 {
@@ -67,7 +67,7 @@ public sealed class OddCallTests : IDisposable
             Answers(mesh => mesh.Dht.PutAsync(text, 1));
             Answers(mesh => mesh.Dht.DeleteAsync(text));
             Answers(async mesh => await (await mesh.Dht.SubscribeAsync(text, static _ => { })).DisposeAsync());
-            // Not while connected, whatever it is.
+            // Refused while connected, whatever the name.
             Assert.IsAssignableFrom<MeshException>(Record.Exception(() => _one.Mesh.SetNetworkName(text)));
         }
 

@@ -9,7 +9,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A neighbour says anything at all, in frames of every kind: no actor throws, and the others notice nothing.</summary>
+/// <summary>A neighbour sends malformed frames of every kind. No actor throws, and other neighbours are unaffected.</summary>
 [Trait("Category", Fuzz.Category)]
 public sealed class OddFrameTests : IDisposable
 {
@@ -19,7 +19,7 @@ public sealed class OddFrameTests : IDisposable
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    // One value of each member that is as it should be; the rest is tried in its place.
+    // One valid value for each field; invalid ones are substituted for it.
     private static readonly string[] Frames =
     [
         """{"type":"pigeon","kind":"hello","agent":"a","capabilities":["topology/1","probe/1","members/1","dht/1","gossip/1","routing/1"],"links":1,"maxPeers":3}""",
@@ -69,7 +69,7 @@ public sealed class OddFrameTests : IDisposable
     }
 
     [Fact]
-    public void Whatever_a_neighbour_says_no_actor_throws_and_the_others_go_on()
+    public void Malformed_frames_make_no_actor_throw_and_do_not_affect_other_neighbours()
     {
         List<string> errors = _bench.Actors.Errors();
         _bench.Connect();
@@ -103,11 +103,11 @@ public sealed class OddFrameTests : IDisposable
             if (odd.Closed is not null)
                 odd = _bench.LinkWith(_key.Id);
             _bench.Say(odd, frame);
-            _bench.Actors.Time.Advance(Pause);      // what comes faster than this is dropped unread
+            _bench.Actors.Time.Advance(Pause);      // frames that arrive faster are dropped unread
         }
     }
 
-    // Each member as it should be, left out, and replaced by what it should not be.
+    // Each field is valid, omitted, or replaced by an invalid value.
     private static IEnumerable<string> Variants(string json, Random random)
     {
         yield return json;

@@ -6,7 +6,7 @@ using static PeerPigeon.Actors.Tests.HostedNetwork;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>How a call to an actor ends, and where its caller goes on.</summary>
+/// <summary>How a call to an actor completes, and where its caller continues.</summary>
 public sealed class PendingAnswerTests : IDisposable
 {
     private readonly ActorSystem _system = ActorSystem.Create("answers", ConfigurationFactory.ParseString("akka.loglevel = OFF"));
@@ -38,7 +38,7 @@ public sealed class PendingAnswerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cancelled_call_ends_and_its_answer_troubles_nobody()
+    public async Task Cancelled_call_completes_and_its_late_answer_is_ignored()
     {
         using CancellationTokenSource stop = new();
         Task<object> call = AskAsync(stop.Token);
@@ -51,7 +51,7 @@ public sealed class PendingAnswerTests : IDisposable
     }
 
     [Fact]
-    public Task The_caller_goes_on_where_it_was_answered_after_all_other_work() => Task.Run(() =>
+    public Task Caller_continues_on_the_answering_thread_after_all_other_work() => Task.Run(() =>
     {
         Task<object> call = AskAsync(CancellationToken.None);
         bool? wasOver = null;
@@ -69,7 +69,7 @@ public sealed class PendingAnswerTests : IDisposable
     });
 
     [Fact]
-    public Task A_caller_that_may_block_by_now_does_not_hold_up_who_answers() => Task.Run(async () =>
+    public Task Caller_that_may_block_does_not_hold_up_the_answering_thread() => Task.Run(async () =>
     {
         using ManualResetEventSlim answered = new();
         async Task<bool> CallAndBlockAsync()
@@ -104,7 +104,7 @@ public sealed class PendingAnswerTests : IDisposable
         public void Execute() => action();
     }
 
-    /// <summary>Answers nothing; the test does.</summary>
+    /// <summary>Never replies; the test replies in its place.</summary>
     private sealed class Addressee(IActorRefProvider provider) : MinimalActorRef
     {
         public IActorRef Asker { get; private set; } = ActorRefs.Nobody;

@@ -16,11 +16,11 @@ public sealed class RecordSubscriptionsTests
     }
 
     [Fact]
-    public void A_subscription_goes_along_to_another_active_network_unless_it_is_for_home_only() => Assert.Equal(
+    public void Subscription_follows_the_active_network_unless_it_is_home_only() => Assert.Equal(
         [new(Team, new DhtProtocol.Unsubscribe(1)), new(NetworkName.Global, Anywhere)], _subscriptions.Move(Team, NetworkName.Global));
 
     [Fact]
-    public void Records_that_begin_are_told_what_is_watched_there()
+    public void Starting_dht_is_given_the_subscriptions_of_its_network()
     {
         Assert.Equal([new(Team, AtHome)], _subscriptions.For(Team, active: NetworkName.Global, home: Team));
         Assert.Equal([new(NetworkName.Global, Anywhere)], _subscriptions.For(NetworkName.Global, active: NetworkName.Global, home: Team));

@@ -2,7 +2,7 @@ using PeerPigeon.TestKit;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Faults, and orders that cross each other, among whole meshes.</summary>
+/// <summary>Actor faults and racing commands among complete meshes.</summary>
 public sealed class WorldFaultTests
 {
     [Theory]
@@ -51,7 +51,7 @@ public sealed class WorldFaultTests
     }
 
     [Fact]
-    public void What_waits_in_the_global_network_comes_home_when_fallback_is_forbidden()
+    public void Messages_queued_in_global_return_home_when_fallback_is_forbidden()
     {
         using var world = new TestWorld(seed: 5);
         TestPeer stranger = world.AddPeer("global"), alone = world.AddPeer("team");
@@ -71,7 +71,7 @@ public sealed class WorldFaultTests
     }
 
     [Fact]
-    public void Whoever_allows_fallback_and_forbids_it_says_nothing_more_to_strangers()
+    public void Peer_sends_nothing_more_in_global_after_fallback_is_allowed_and_then_forbidden()
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {

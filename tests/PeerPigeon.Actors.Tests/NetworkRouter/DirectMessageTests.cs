@@ -24,7 +24,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_message_to_us_is_delivered_acknowledged_and_not_relayed()
+    public void Message_to_this_peer_is_delivered_and_acknowledged_and_not_forwarded()
     {
         _bench.Arrive(Message(_far, "one"), _near);
 
@@ -36,7 +36,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_message_to_us_that_is_spelled_in_capitals_is_ours_too()
+    public void Message_to_the_own_id_in_upper_case_is_accepted()
     {
         string json = Message(_far, "one").Replace(
             _bench.Actors.Self.ToString(), _bench.Actors.Self.ToString().ToUpperInvariant(), StringComparison.Ordinal);
@@ -58,7 +58,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_message_of_a_peer_that_names_none_is_delivered_and_not_acknowledged()
+    public void Message_without_a_message_id_is_delivered_and_not_acknowledged()
     {
         _bench.Arrive(Frames.Json(_far, "\"hello\"", Subtypes.DirectMessage, "one", more: Frames.To(_bench.Actors.Self)), _near);
 
@@ -82,7 +82,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void At_least_four_attempts_fit_into_the_time_that_the_addressee_has()
+    public void At_least_four_attempts_fit_into_the_acknowledge_timeout()
     {
         _bench.Direct(_near, "hello");
         for (var i = 0; i < 40; i++)
@@ -97,7 +97,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void An_acknowledgement_that_its_addressee_signed_ends_the_waiting_and_the_sending()
+    public void Acknowledgement_signed_by_the_addressee_stops_the_retries()
     {
         Probe asker = _bench.Direct(_key.Id, "hello");
         FrameId message = Message();
@@ -113,7 +113,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void Somebody_elses_acknowledgement_counts_for_nothing()
+    public void Acknowledgement_from_another_peer_is_ignored()
     {
         Probe asker = _bench.Direct(_key.Id, "hello");
         FrameId message = Message();
@@ -130,7 +130,7 @@ public sealed class DirectMessageTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Who_is_known_to_have_a_key_acknowledges_with_it_or_not_at_all(bool byAnnouncement)
+    public void Peer_with_a_known_key_must_sign_its_acknowledgement(bool byAnnouncement)
     {
         if (byAnnouncement)
             _bench.Tell(new LearnRoute(_key.Id, _near, 1, 1));
@@ -147,7 +147,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void Who_was_known_to_have_a_key_when_the_message_went_stays_so_however_many_other_keys_show_up()
+    public void Key_known_at_send_time_is_still_required_after_many_other_keys_were_learned()
     {
         using RouterBench small = new("router.routes = 2");
         small.Link(_near);
@@ -178,7 +178,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_far_peer_without_a_key_is_believed_once_another_attempt_brought_no_signature()
+    public void Unsigned_acknowledgement_of_a_distant_peer_is_accepted_after_a_retry_brought_no_signed_one()
     {
         Probe asker = _bench.Direct(_far, "hello");
         _bench.Arrive(Unsigned(_far, Message()), _other);
@@ -194,7 +194,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void An_unsigned_acknowledgement_gives_way_to_a_signed_one()
+    public void Signed_acknowledgement_takes_precedence_over_an_unsigned_one()
     {
         Probe asker = _bench.Direct(_key.Id, "hello");
         FrameId message = Message();
@@ -211,7 +211,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_is_known_and_silent_did_not_acknowledge()
+    public void Message_to_a_known_but_silent_peer_fails_as_not_acknowledged()
     {
         Probe asker = _bench.Direct(_near, "hello");
 
@@ -221,7 +221,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_nobody_ever_heard_of_is_searched_for_twice_and_then_unknown()
+    public void Unknown_peer_is_searched_for_twice_and_then_reported_as_unknown()
     {
         Probe asker = _bench.Direct(_far, "hello");
 
@@ -235,7 +235,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void Who_is_found_gets_the_message_at_once_over_the_link_that_brought_the_answer()
+    public void Found_peer_is_sent_the_message_at_once_over_the_link_that_brought_the_answer()
     {
         _bench.Direct(_key.Id, "hello");
         FrameId search = _bench.SentTo(_other).Single(frame => frame.Subtype == Subtypes.Search).Id;
@@ -247,7 +247,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void Who_is_searched_for_here_or_next_to_here_is_answered_for()
+    public void Search_for_this_peer_or_its_legacy_neighbour_is_answered()
     {
         PeerId tab = Peer(6);
         _bench.Link(tab, isOurs: false);
@@ -264,7 +264,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_neighbour_gets_what_others_send_it_once_whatever_way_it_comes_and_the_sender_is_told()
+    public void Legacy_neighbour_gets_a_forwarded_message_once_and_the_sender_is_notified()
     {
         PeerId tab = Peer(6);
         _bench.Link(tab, isOurs: false);
@@ -283,7 +283,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void What_a_legacy_neighbour_did_not_get_before_its_link_ended_was_not_handed_over()
+    public void Message_is_not_reported_as_handed_over_when_the_legacy_link_closes_first()
     {
         PeerId tab = Peer(6);
         _bench.Link(tab, isOurs: false);
@@ -296,7 +296,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void What_a_legacy_neighbour_that_answers_does_not_get_fails()
+    public void Message_that_a_responsive_legacy_neighbour_does_not_receive_fails()
     {
         _bench.Link(_far, isOurs: false);
         Probe first = _bench.Direct(_far, "hello");
@@ -311,7 +311,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void What_was_handed_to_a_legacy_peer_far_away_is_not_acknowledged_and_no_error()
+    public void Handover_to_a_distant_legacy_peer_succeeds_without_acknowledgement()
     {
         Probe asker = _bench.Direct(_far, "hello");
 
@@ -323,7 +323,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_can_say_of_a_peer_with_a_key_that_it_acknowledges_nothing()
+    public void Handover_notice_is_ignored_for_a_peer_with_a_known_key()
     {
         _bench.Tell(new LearnRoute(_key.Id, _near, 1, 1));
         Probe asker = _bench.Direct(_key.Id, "hello");
@@ -336,7 +336,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_neighbour_that_never_answered_anything_gets_one_frame_and_has_the_links_word()
+    public void Legacy_neighbour_that_never_answered_is_sent_one_frame_and_the_link_is_trusted()
     {
         _bench.Link(_far, isOurs: false);
 
@@ -348,7 +348,7 @@ public sealed class DirectMessageTests : IDisposable
     }
 
     [Fact]
-    public void Too_many_that_wait_for_their_acknowledgement_are_refused()
+    public void Message_is_refused_when_too_many_await_acknowledgement()
     {
         _bench.Direct(_near, "one");
         _bench.Direct(_near, "two");

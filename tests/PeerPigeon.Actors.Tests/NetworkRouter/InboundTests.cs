@@ -18,7 +18,7 @@ public sealed class InboundTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_frame_whose_signature_was_taken_off_does_not_keep_the_true_via_out()
+    public void Frame_with_a_stripped_signature_does_not_block_the_signed_original()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         string signed = Frames.Signed(key, Subtypes.Chat, RawJson.FromString("hello"), _bench.Actors.Self, "said");
@@ -33,7 +33,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_left_its_key_behind_is_told_once_that_nobody_hears_it()
+    public void Neighbour_that_lost_its_key_is_notified_once_that_its_frames_are_dropped()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         _bench.Link(key.Id);
@@ -49,7 +49,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void What_was_signed_and_forgotten_is_not_delivered_again()
+    public void Signed_frame_is_not_delivered_again_after_its_id_has_expired()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         _bench.Arrive(Said(key, "first", at: 0), _via);
@@ -64,7 +64,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void An_origin_whose_clock_was_ahead_is_heard_again_once_it_is_right()
+    public void Origin_whose_clock_was_ahead_is_accepted_again_once_it_is_corrected()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         _bench.Arrive(Said(key, "ahead", at: 3600), _via);
@@ -76,7 +76,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void An_origin_whose_clock_is_far_behind_is_heard_all_the_time()
+    public void Origin_whose_clock_is_far_behind_is_always_accepted()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         _bench.Arrive(Said(key, "one", at: -7200), _via);
@@ -88,7 +88,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void What_is_said_after_the_clock_was_set_back_does_not_look_older_than_what_was_said_before()
+    public void Timestamps_do_not_decrease_after_the_clock_is_set_back()
     {
         _bench.Broadcast("before");
         _bench.Actors.ClockSkew = TimeSpan.FromHours(-1);
@@ -103,7 +103,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_chat_is_delivered_once_and_relayed_to_everybody_but_the_neighbour_that_brought_it()
+    public void Chat_is_delivered_once_and_forwarded_to_all_neighbours_except_its_source()
     {
         _bench.Arrive(Frames.Json(_origin), _via);
 
@@ -124,7 +124,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_came_before_is_dropped()
+    public void Duplicate_frame_is_dropped()
     {
         _bench.Arrive(Frames.Json(_origin), _via);
         _bench.Arrive(Frames.Json(_origin), _other);
@@ -135,7 +135,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void What_came_before_the_mesh_left_the_network_does_not_come_again_after_its_return()
+    public void Frame_seen_before_leaving_the_network_is_still_a_duplicate_after_rejoining()
     {
         _bench.Arrive(Frames.Json(_origin), _via);
         _bench.Return();
@@ -156,7 +156,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_on_its_last_hop_is_delivered_and_not_relayed()
+    public void Frame_on_its_last_hop_is_delivered_and_not_forwarded()
     {
         _bench.Arrive(Frames.Json(_origin, ttl: 1), _via);
 
@@ -165,7 +165,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_was_here_before_by_its_path_is_dropped()
+    public void Frame_whose_path_contains_this_peer_is_dropped()
     {
         _bench.Arrive(Frames.Json(_origin, path: $"\"{_origin}\",\"{_bench.Actors.Self}\""), _via);
 
@@ -178,7 +178,7 @@ public sealed class InboundTests : IDisposable
     [InlineData("\"\\n\\u0020\"")]
     [InlineData("\"\u00a0\u2003\"")]
     [InlineData("""{"text":"hello"}""")]
-    public void A_chat_without_text_is_neither_delivered_nor_relayed(string content)
+    public void Chat_without_text_is_neither_delivered_nor_forwarded(string content)
     {
         _bench.Arrive(Frames.Json(_origin, content), _via);
 
@@ -186,7 +186,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void An_unknown_subtype_is_relayed_unchanged_but_for_ttl_and_path()
+    public void Unknown_subtype_is_forwarded_unchanged_except_for_ttl_and_path()
     {
         string json = Frames.Json(_origin, """{ "a" : [1.0, 2e3, "\u0041"], "b":null }""", "from-the-future", more: ",\"extra\":{\"x\":\"ü\"}");
 
@@ -200,7 +200,7 @@ public sealed class InboundTests : IDisposable
     }
 
     [Fact]
-    public void The_beacon_of_a_smaller_id_is_told_and_relayed_and_a_greater_vias_ends_here()
+    public void Beacon_of_a_smaller_id_is_reported_and_forwarded_and_that_of_a_greater_id_is_dropped()
     {
         _bench.Arrive(Frames.Json(Peer(4), "{}", Subtypes.Beacon, id: "one"), _via);
         _bench.Arrive(Frames.Json(Peer(5), "{}", Subtypes.Beacon, id: "two"), _via);
@@ -242,7 +242,7 @@ public sealed class InboundTests : IDisposable
     private string Said(EcdsaPeerKey key, string text, double at) =>
         Frames.Signed(key, Subtypes.Chat, RawJson.FromString(text), _bench.Actors.Self, text, at: at);
 
-    // Two windows pass; a generation ends when something else is heard.
+    // Two windows pass. A generation only ends when another frame arrives.
     private void ForgetAll(string after)
     {
         for (var turn = 0; turn < 2; turn++)

@@ -20,7 +20,7 @@ public sealed class LazyGossipTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void The_neighbour_that_brings_a_frame_again_is_asked_for_ids_of_that_origin()
+    public void Neighbour_that_sends_a_duplicate_is_pruned_for_that_origin()
     {
         Arrive(1, _one);
         Arrive(1, _two);
@@ -30,7 +30,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_shorter_way_takes_the_place_of_the_longer_one()
+    public void Shorter_path_replaces_the_longer_one()
     {
         Arrive(1, _one, ttl: 37);
         Arrive(1, _two, ttl: 39);
@@ -40,7 +40,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Who_asked_for_ids_gets_the_id_and_a_legacy_neighbour_every_frame()
+    public void Pruned_neighbour_gets_only_the_id_and_a_legacy_neighbour_gets_every_frame()
     {
         _bench.Notice(_two, new LinkControl.Prune(_origin));
 
@@ -54,7 +54,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void What_we_say_goes_out_in_full_though_everybody_asked_for_ids()
+    public void Own_broadcasts_are_sent_in_full_even_to_pruned_neighbours()
     {
         _bench.Tell(new NetworkRouterProtocol.DetachLink(_javaScript));
         _bench.Notice(_one, new LinkControl.Prune(_bench.Actors.Self));
@@ -70,7 +70,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Only_what_that_origin_says_goes_by_id()
+    public void Prune_applies_only_to_its_origin()
     {
         _bench.Notice(_two, new LinkControl.Prune(_origin));
 
@@ -80,7 +80,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Who_wants_a_frame_gets_it_and_with_graft_the_next_one_too()
+    public void Want_returns_the_frame_and_with_graft_also_the_next_one()
     {
         _bench.Notice(_two, new LinkControl.Prune(_origin));
         Arrive(1, _one);
@@ -93,7 +93,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_is_named_and_does_not_come_is_asked_for_of_one_after_another()
+    public void Announced_frame_that_does_not_arrive_is_requested_from_each_announcer_in_turn()
     {
         _bench.Notice(_one, Have(1));
         _bench.Notice(_two, Have(1));
@@ -111,7 +111,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_names_what_it_does_not_give_breaks_a_promise()
+    public void Neighbour_that_announces_a_frame_and_does_not_send_it_breaks_a_promise()
     {
         _bench.Notice(_one, Have(1));
 
@@ -136,7 +136,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Who_says_nothing_of_a_frame_is_told_again_a_few_times_and_who_has_it_is_not()
+    public void Id_is_announced_a_few_more_times_to_a_silent_neighbour_but_not_to_one_that_has_the_frame()
     {
         _bench.Broadcast("hello");
         FrameId id = _bench.SentTo(_one)[0].Id;
@@ -149,7 +149,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_was_here_when_it_was_said_hears_of_it_when_a_link_opens()
+    public void Peer_that_was_present_at_publication_is_sent_the_id_when_a_link_opens()
     {
         Arrive(1, _one);
         _bench.Advance(20);
@@ -168,7 +168,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_asks_what_it_missed_so_often_and_no_more()
+    public void Requests_for_missed_frames_are_rate_limited_per_neighbour()
     {
         Arrive(1, _one);
         for (var i = 0; i < 20; i++)
@@ -181,7 +181,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Who_came_later_does_not_get_it_even_by_asking()
+    public void Peer_that_joined_later_does_not_get_the_frame_even_on_request()
     {
         Arrive(1, _one);
         _bench.Advance(20);
@@ -196,7 +196,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Old_news_is_passed_on_by_id_and_age_alone_and_to_nobody_who_came_after_it()
+    public void Old_frame_is_announced_only_by_id_and_age_and_not_to_later_joiners()
     {
         PeerId late = Peer(7);
         _bench.LinkGossip(late);
@@ -216,7 +216,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void What_was_said_before_we_came_or_came_back_is_not_asked_for()
+    public void Frame_published_before_joining_or_rejoining_is_not_requested()
     {
         _bench.Notice(_one, new LinkControl.Have([Frame(1)], [], [11_000]));
         _bench.Tell(new NetworkRouterProtocol.Wake());
@@ -228,7 +228,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_large_frame_is_said_to_be_here_at_once_and_not_sent_to_who_said_so()
+    public void Large_frame_triggers_dont_want_at_once_and_is_not_sent_to_peers_that_have_it()
     {
         string content = $"\"{new string('x', 10_000)}\"";
         _bench.Notice(_two, new LinkControl.DontWant([Frame(2)]));
@@ -241,7 +241,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_pulls_no_more_bytes_in_a_second_than_it_may()
+    public void Bytes_pulled_by_a_neighbour_are_rate_limited()
     {
         string content = $"\"{new string('x', 900)}\"";
         for (var frame = 1; frame <= 4; frame++)
@@ -255,7 +255,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Who_may_pull_no_more_for_now_gets_all_the_same_in_full_what_comes_next()
+    public void Graft_takes_effect_even_when_the_pull_budget_is_exhausted()
     {
         string content = $"\"{new string('x', 900)}\"";
         _bench.Notice(_two, new LinkControl.Prune(_origin));
@@ -271,7 +271,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Where_frames_come_late_it_takes_longer_until_one_is_asked_for()
+    public void Request_delay_grows_when_frames_arrive_late()
     {
         _bench.Notice(_one, Have(1));
         _bench.Advance(0.18);
@@ -287,7 +287,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void Some_seconds_after_the_last_late_frame_a_missing_one_is_asked_for_as_soon_as_ever()
+    public void Request_delay_resets_some_seconds_after_the_last_late_frame()
     {
         _bench.Notice(_one, new LinkControl.Have([Frame(1)], [2], [9_000]));
         Arrive(1, _two);
@@ -301,7 +301,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void An_announcement_that_comes_late_puts_off_no_question_for_a_message()
+    public void Late_announcement_does_not_delay_requests_for_messages()
     {
         _bench.Notice(_two, new LinkControl.Have([Frame(1)], [2], [2_000]));
         Announce(1);
@@ -314,7 +314,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void What_is_kept_is_bounded_and_counted()
+    public void History_is_bounded_and_counted()
     {
         for (var frame = 1; frame <= 20; frame++)
             Arrive(frame, _one);
@@ -335,7 +335,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_notice_of_somebody_who_did_not_say_that_it_gossips_so_is_dropped()
+    public void Notice_from_a_peer_without_the_lazy_gossip_capability_is_dropped()
     {
         _bench.Notice(_javaScript, Have(1));
         _bench.Advance(5);
@@ -353,7 +353,7 @@ public sealed class LazyGossipTests : IDisposable
     private int Wants(PeerId peer) => _bench.ToldTo(peer).OfType<LinkControl.Want>().Count();
 
     [Fact]
-    public void Ids_of_announcements_wait_and_go_to_nobody_who_has_them()
+    public void Announcement_ids_are_delayed_and_not_sent_to_peers_that_have_them()
     {
         _bench.Notice(_two, new LinkControl.Prune(_origin));
         Announce(1);
@@ -386,7 +386,7 @@ public sealed class LazyGossipTests : IDisposable
     }
 
     [Fact]
-    public void A_newcomers_announcement_takes_the_way_of_the_beacon()
+    public void Announcement_of_a_newcomer_follows_the_beacon_tree()
     {
         PeerId leader = Peer(0);
         _bench.Arrive(Frames.Json(leader, "{}", Subtypes.Beacon, Text(9)), _one);

@@ -21,7 +21,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_announced_a_key_gets_what_it_alone_can_read_and_each_copy_too()
+    public void Message_and_its_retries_are_encrypted_for_a_peer_that_announced_a_key()
     {
         _bench.Link(_key.Id, isOurs: true, Capabilities.Hpke);
         Announce();
@@ -37,7 +37,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_whose_key_has_not_come_yet_gets_nothing_in_clear_and_the_message_as_soon_as_it_comes()
+    public void Message_waits_for_the_key_of_a_neighbour_and_is_never_sent_as_plaintext()
     {
         _bench.Link(_key.Id, isOurs: true, Capabilities.Hpke);
         _bench.Direct(_key.Id, "hello");
@@ -50,7 +50,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void Who_showed_a_key_once_gets_no_clear_text_although_its_link_says_nothing_of_it()
+    public void Peer_with_a_known_key_gets_no_plaintext_even_if_its_link_does_not_announce_encryption()
     {
         Announce();
         _bench.Link(_key.Id);
@@ -61,7 +61,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void Who_opens_none_gets_clear_text_unless_encryption_is_required()
+    public void Peer_that_cannot_decrypt_gets_plaintext_unless_encryption_is_required()
     {
         _bench.Link(_other);
         _bench.Direct(_other, "hello");
@@ -74,7 +74,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void Where_no_key_is_announced_in_time_the_answer_says_so_and_not_that_nobody_acknowledged()
+    public void Missing_key_is_reported_as_such_and_not_as_a_missing_acknowledgement()
     {
         _bench.Link(_other);
         _bench.Tell(new LearnRoute(_key.Id, _other, 1, 1));
@@ -89,7 +89,7 @@ public sealed class MessageSecrecyTests : IDisposable
     [Theory]
     [InlineData(250_000, null)]
     [InlineData(262_144, MeshErrors.TooLarge)]
-    public void Encrypted_or_not_a_message_may_have_the_same_length(int length, string? code)
+    public void Length_limit_is_the_same_for_encrypted_and_plaintext_messages(int length, string? code)
     {
         _bench.Link(_key.Id, isOurs: true, Capabilities.Hpke);
         Announce();
@@ -101,7 +101,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void A_message_for_us_is_opened_delivered_once_and_acknowledged()
+    public void Message_for_this_peer_is_decrypted_and_delivered_once_and_acknowledged()
     {
         _bench.Link(_key.Id);
         string frame = Said("one", "hello", Team);
@@ -115,7 +115,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void A_relay_that_says_something_else_under_the_same_id_keeps_no_message_out()
+    public void Forged_message_with_the_same_id_does_not_block_the_original()
     {
         _bench.Link(_other);
         using EcdsaPeerKey relay = EcdsaPeerKey.Create();
@@ -130,7 +130,7 @@ public sealed class MessageSecrecyTests : IDisposable
     }
 
     [Fact]
-    public void What_was_said_elsewhere_or_in_anothers_name_is_neither_delivered_nor_acknowledged()
+    public void Message_from_another_network_or_under_another_name_is_neither_delivered_nor_acknowledged()
     {
         _bench.Link(_key.Id);
         _bench.Link(_other);
@@ -161,7 +161,7 @@ public sealed class MessageSecrecyTests : IDisposable
             : null;
     }
 
-    // What the peer behind the key says to us.
+    // A message to the local peer from the owner of the key.
     private string Said(string id, string text, NetworkName network)
     {
         string ours = _bench.Actors.Mesh.Ports.Cipher!.KeyAt(_bench.Actors.Time.Now).PublicKey;

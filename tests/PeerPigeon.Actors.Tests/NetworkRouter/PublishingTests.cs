@@ -23,7 +23,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void A_broadcast_does_not_come_back()
+    public void Own_broadcast_is_not_delivered_back()
     {
         _bench.Link(Peer(1));
         _bench.Broadcast("hello");
@@ -60,7 +60,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void What_waited_for_too_long_fails()
+    public void Queued_broadcast_fails_when_it_expires()
     {
         Probe asker = _bench.Broadcast("one");
 
@@ -71,7 +71,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void What_has_waited_elsewhere_before_waits_no_longer_for_it()
+    public void Time_already_spent_in_another_outbox_counts_towards_expiry()
     {
         Probe asker = _bench.Tell(new PublishBroadcast(Subtypes.Chat, RawJson.FromString("one"), SendOptions.Default)
         {
@@ -85,7 +85,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void When_the_network_is_left_whoever_waits_is_told()
+    public void Queued_publications_fail_when_the_network_is_left()
     {
         Probe waiting = _bench.Broadcast("one"), direct = _bench.Direct(Peer(1), "two");
 
@@ -96,7 +96,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void When_the_network_is_left_whoever_awaits_an_acknowledgement_is_told()
+    public void Messages_awaiting_acknowledgement_fail_when_the_network_is_left()
     {
         _bench.Link(Peer(1));
         Probe direct = _bench.Direct(Peer(1), "two");
@@ -107,7 +107,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void A_link_that_does_not_keep_up_holds_answers_back_until_it_does()
+    public void Congested_link_delays_publish_results_until_it_clears()
     {
         _bench.Link(Peer(1));
         _bench.Tell(new LinkCongested(Peer(1)));
@@ -120,7 +120,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void Answers_held_back_never_use_up_what_may_be_under_way()
+    public void Delayed_results_never_exhaust_the_in_flight_limit()
     {
         using RouterBench bench = new("publications.in-flight = 4");
         bench.Link(Peer(1));
@@ -131,9 +131,9 @@ public sealed class PublishingTests : IDisposable
         Assert.Equal([0, 0, 1], askers.Select(asker => asker.Messages.Count));
     }
 
-    // The link is clear when the neighbour's handlers have returned, and they may wait for ours.
+    // The link clears when the neighbour's handlers have returned, and they may be waiting for the local ones.
     [Fact]
-    public void Nobody_is_held_back_in_a_handler()
+    public void Publishing_from_a_handler_is_never_delayed()
     {
         _bench.Link(Peer(1));
         _bench.Tell(new LinkCongested(Peer(1)));
@@ -142,7 +142,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void A_congested_link_that_ends_holds_nobody_back()
+    public void Closing_a_congested_link_releases_delayed_results()
     {
         _bench.Link(Peer(1));
         _bench.Tell(new LinkCongested(Peer(1)));
@@ -166,7 +166,7 @@ public sealed class PublishingTests : IDisposable
     }
 
     [Fact]
-    public void The_largest_message_that_is_taken_is_a_frame_until_its_last_hop()
+    public void Largest_accepted_message_fits_in_a_frame_until_its_last_hop()
     {
         _bench.Link(Peer(1));
         int taken = 200_000, refused = 262_144;

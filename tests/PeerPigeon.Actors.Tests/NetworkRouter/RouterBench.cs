@@ -5,14 +5,14 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>One router with its links; what it sends there, delivers and tells its network is kept.</summary>
+/// <summary>A fixture for one router with fake links. It records sent frames, deliveries and messages to the network actor.</summary>
 public sealed class RouterBench : IDisposable, IFrameOwner
 {
     private readonly Dictionary<PeerId, Probe> _links = [];
     private readonly NetworkMemory _memory;
     private int _unreleased;
 
-    /// <summary>What native peers understand.</summary>
+    /// <summary>The capabilities of native peers.</summary>
     public static ImmutableArray<string> Understood { get; } = [Capabilities.Topology, Capabilities.Members, Capabilities.Dht, Capabilities.Routing];
 
     public RouterBench(string settings = "")
@@ -31,12 +31,12 @@ public sealed class RouterBench : IDisposable, IFrameOwner
 
     public Probe Network { get; private set; }
 
-    /// <summary>Frames that came in and whose way has not ended.</summary>
+    /// <summary>The number of received frames that have not been released.</summary>
     public int Unreleased => _unreleased;
 
     public IEnumerable<GossipFrame> Delivered => Application.All<NetworkRouterProtocol.Deliver>().Select(deliver => deliver.Frame);
 
-    /// <summary>The mesh left the network and is back: another router, without links.</summary>
+    /// <summary>Simulates leaving and rejoining the network: starts a new router without links.</summary>
     public void Return()
     {
         _links.Clear();
@@ -45,7 +45,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
 
     public void Link(PeerId peer, bool isOurs = true, params string[] more) => Link(peer, isOurs, isSealed: false, more);
 
-    /// <summary>A link to one of ours that nobody else can write to.</summary>
+    /// <summary>Adds a sealed link to a native peer.</summary>
     public void LinkSealed(PeerId peer, params string[] more) => Link(peer, isOurs: true, isSealed: true, more);
 
     private void Link(PeerId peer, bool isOurs, bool isSealed, string[] more)
@@ -56,7 +56,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
             Tell(new NetworkRouterProtocol.MarkOurs(peer, [.. Understood, .. more]));
     }
 
-    /// <summary>A link to one of ours that takes ids.</summary>
+    /// <summary>Adds a link to a native peer that supports lazy gossip.</summary>
     public void LinkGossip(PeerId peer)
     {
         Link(peer, isOurs: false);
@@ -70,7 +70,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
     public IReadOnlyList<LinkControl> ToldTo(PeerId peer) =>
         [.. DataTo(peer).Where(frame => frame.Control is not null).Select(frame => frame.Control!)];
 
-    /// <summary>What was sent to the peer so far is not looked at again.</summary>
+    /// <summary>Discards the frames recorded for the peer so far.</summary>
     public void Forget(PeerId peer) => _links[peer].Messages.Clear();
 
     public void Notice(PeerId from, LinkControl notice) => Tell(new NetworkRouterProtocol.TakeNotice(from, notice));
@@ -84,7 +84,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
         Tell(new NetworkRouterProtocol.RouteFrame(frame, via, new(frame.Utf8, isBinary: false, this)));
     }
 
-    /// <summary>The neighbour says that it took the frame.</summary>
+    /// <summary>The neighbour confirms that it has accepted the frame.</summary>
     public void Take(PeerId neighbour, GossipFrame frame) => Tell(new NetworkRouterProtocol.FrameTaken(neighbour, frame.Id));
 
     public void TakeAll(PeerId neighbour)

@@ -25,7 +25,7 @@ public sealed class RoutingTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void A_neighbour_gets_what_is_addressed_to_it_and_nobody_else_does()
+    public void Frame_addressed_to_a_neighbour_is_sent_only_to_it()
     {
         Arrive("dm", to: _two);
 
@@ -34,7 +34,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_takes_the_way_by_which_its_addressee_was_heard()
+    public void Frame_follows_the_route_learned_from_its_addressee()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
 
@@ -45,7 +45,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_verified_way_goes_before_a_hint_however_many_frames_teach_the_hint()
+    public void Verified_route_is_preferred_over_any_number_of_hints()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
         for (var i = 0; i < 10; i++)
@@ -58,7 +58,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_to_a_search_that_its_subject_signed_opens_a_verified_way_for_those_whom_it_passes()
+    public void Signed_search_answer_gives_forwarders_a_verified_route()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         _bench.Tell(new LearnRoute(key.Id, _one, 1, 1));
@@ -76,7 +76,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_unsigned_in_the_name_of_a_peer_that_has_shown_its_key_teaches_no_way()
+    public void Unsigned_frame_in_the_name_of_a_peer_with_a_known_key_teaches_no_route()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
         _bench.Tell(new DetachLink(_one));
@@ -89,7 +89,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_goes_back_where_its_message_came_from_whatever_else_was_learned()
+    public void Answer_follows_the_reverse_path_of_its_message_despite_other_routes()
     {
         _bench.Arrive(Frames.Json(_far, "1", Subtypes.DirectMessage, "dm", more: Frames.To(_two) + Message), _one);
         _bench.Arrive(Frames.Json(_far, id: "poison"), _via);
@@ -102,7 +102,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_to_what_a_legacy_neighbour_brought_goes_through_a_native_one()
+    public void Answer_to_a_frame_from_a_legacy_neighbour_goes_through_a_native_one()
     {
         _bench.Arrive(Frames.Json(_far, "1", Subtypes.DirectMessage, "dm", more: Frames.To(_two) + Message), _tab);
 
@@ -113,7 +113,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_to_nobody_known_goes_to_the_nearest_native_neighbour_and_not_to_all()
+    public void Frame_without_a_route_goes_only_to_the_nearest_native_neighbour()
     {
         Arrive("dm", to: _far);
 
@@ -122,7 +122,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_without_a_way_on_is_passed_by_and_after_the_last_one_whoever_brought_the_frame_is_told()
+    public void Neighbours_without_a_route_are_skipped_and_the_previous_hop_is_notified_after_the_last()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         Arrive("dm", to: _far);
@@ -138,7 +138,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_without_a_way_on_is_asked_last_the_next_time()
+    public void Neighbour_without_a_route_is_tried_last_the_next_time()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         _bench.Arrive(Frames.Json(_far, id: "chat"), _two);
@@ -154,7 +154,7 @@ public sealed class RoutingTests : IDisposable
     [Theory]
     [InlineData(24, true)]
     [InlineData(23, false)]
-    public void A_frame_that_has_gone_far_has_one_way_left(int ttl, bool hasAnother)
+    public void Frame_with_a_low_ttl_is_not_rerouted(int ttl, bool hasAnother)
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         _bench.Arrive(Frames.Json(_origin, "1", Subtypes.DirectMessage, "dm", ttl: ttl, more: Frames.To(_far)), _via);
@@ -167,7 +167,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_broadcast_that_a_proven_peer_signed_shows_the_way_to_it_anew()
+    public void Signed_broadcast_of_a_proven_peer_refreshes_its_route()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
         _bench.Tell(new LearnRoute(key.Id, _one, 1, 1));
@@ -180,7 +180,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_comes_while_an_older_one_is_held_is_looked_after_in_time()
+    public void Frame_arriving_while_an_older_one_is_pending_is_retried_in_time()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         Arrive("held", to: _far);
@@ -194,7 +194,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_neighbour_that_says_nothing_gets_a_frame_twice_and_then_another_one_does()
+    public void Frame_is_sent_twice_to_a_silent_neighbour_and_then_to_another()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         Arrive("dm", to: _far);
@@ -210,7 +210,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_its_neighbour_took_goes_nowhere_else()
+    public void Frame_accepted_by_a_neighbour_is_not_rerouted()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         Arrive("dm", to: _far);
@@ -223,7 +223,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void What_a_neighbour_had_not_taken_when_its_link_ended_goes_another_way()
+    public void Unconfirmed_frame_is_rerouted_when_its_link_closes()
     {
         _bench.Arrive(Frames.Json(_far, id: "chat"), _one);
         Arrive("dm", to: _far);
@@ -234,7 +234,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void The_neighbour_that_brings_a_frame_is_told_that_it_was_taken_or_was_here_before()
+    public void Previous_hop_is_notified_that_the_frame_was_accepted_or_is_a_duplicate()
     {
         FrameId frame = FrameId.FromText("dm");
         Arrive("dm", to: _far);
@@ -256,7 +256,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_a_legacy_neighbour_brings_goes_on_and_it_is_told_nothing()
+    public void Frame_from_a_legacy_neighbour_is_forwarded_without_a_confirmation()
     {
         _bench.Arrive(DirectMessage("dm", _far), _tab);
 
@@ -266,7 +266,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_for_a_native_peer_is_looked_for_elsewhere_too_when_the_last_way_tells_nothing()
+    public void Previous_hop_gets_no_way_when_only_a_legacy_neighbour_is_left_for_a_native_target()
     {
         _bench.Tell(new LearnRoute(_far, _one, 1, 1));
         _bench.Tell(new DetachLink(_one));
@@ -279,7 +279,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void Nobody_whom_a_frame_has_passed_gets_it_again()
+    public void Frame_is_not_sent_to_peers_on_its_path()
     {
         _bench.Arrive(Frames.Json(_origin, "1", Subtypes.DirectMessage, "dm", path: $"\"{_origin}\",\"{_two}\"", more: Frames.To(_far)), _via);
 
@@ -288,7 +288,7 @@ public sealed class RoutingTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_neighbour_is_given_a_frame_where_no_native_one_is_left()
+    public void Frame_goes_to_a_legacy_neighbour_when_no_native_one_is_left()
     {
         _bench.Tell(new DetachLink(_one));
         _bench.Tell(new DetachLink(_two));

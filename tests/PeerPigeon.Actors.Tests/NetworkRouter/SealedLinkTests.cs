@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What a neighbour says itself, on a link that nobody else can write to, needs no signature check where it ends.</summary>
+/// <summary>A frame that a neighbour authored and sent over a sealed link needs no signature check unless it is forwarded.</summary>
 public sealed class SealedLinkTests : IDisposable
 {
     private readonly RouterBench _bench = new();
@@ -20,7 +20,7 @@ public sealed class SealedLinkTests : IDisposable
     }
 
     [Fact]
-    public void What_goes_no_further_is_taken_at_its_word_and_checked_now_and_then()
+    public void Frame_that_is_not_forwarded_is_trusted_and_only_spot_checked()
     {
         _bench.LinkSealed(_key.Id);
 
@@ -34,7 +34,7 @@ public sealed class SealedLinkTests : IDisposable
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, true)]
-    public void On_an_open_link_and_where_others_get_it_from_us_each_signature_is_checked(bool isSealed, bool hasOthers)
+    public void Signature_is_always_checked_on_an_unsealed_link_and_before_forwarding(bool isSealed, bool hasOthers)
     {
         Link(_key.Id, isSealed);
         if (hasOthers)
@@ -48,7 +48,7 @@ public sealed class SealedLinkTests : IDisposable
     }
 
     [Fact]
-    public void What_somebody_else_says_is_checked_on_a_sealed_link_too()
+    public void Frame_of_another_author_is_checked_on_a_sealed_link_too()
     {
         _bench.LinkSealed(_other);
 
@@ -81,7 +81,7 @@ public sealed class SealedLinkTests : IDisposable
     }
 
     [Fact]
-    public void Messages_about_records_go_to_the_neighbour_without_a_frame_of_their_own_and_a_repetition_takes_the_long_way()
+    public void Dht_messages_to_a_neighbour_are_sent_without_a_gossip_frame_and_retries_are_routed()
     {
         _bench.LinkSealed(_other, Capabilities.LinkRecords);
 
@@ -97,7 +97,7 @@ public sealed class SealedLinkTests : IDisposable
     [Theory]
     [InlineData(false, Capabilities.LinkRecords)]
     [InlineData(true, Capabilities.DhtBatches)]
-    public void Where_the_link_is_open_or_the_neighbour_does_not_know_it_they_are_signed(bool isSealed, string capability)
+    public void Dht_messages_are_signed_when_the_link_is_unsealed_or_the_neighbour_lacks_support(bool isSealed, string capability)
     {
         Link(_other, isSealed, capability);
 
@@ -107,12 +107,12 @@ public sealed class SealedLinkTests : IDisposable
     }
 
     [Fact]
-    public void What_a_neighbour_says_of_records_goes_to_who_serves_them_unless_the_neighbour_is_graylisted()
+    public void Dht_messages_from_a_neighbour_reach_the_dht_unless_it_is_graylisted()
     {
         Probe server = _bench.Actors.NewProbe();
         _bench.Tell(new Serve(Subtypes.Dht, server.Ref));
 
-        // The link's own actor may be faster than the news that there is a link.
+        // A message from the link's actor may arrive before the notification that the link exists.
         _bench.Tell(new HeardOnLink(_other, Find, new(default, isBinary: false, owner: null)));
         Assert.Equal(_other, server.Only<HeardOnLink>().From);
 

@@ -22,7 +22,7 @@ public sealed class ServingTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void What_is_told_to_every_member_is_served_and_relayed_to_those_who_understand_it()
+    public void Flooded_frame_is_served_and_forwarded_to_peers_that_support_it()
     {
         _bench.Arrive(Frames.Json(_far, "{}", Subtypes.Member), _near);
 
@@ -33,7 +33,7 @@ public sealed class ServingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_addressed_to_us_is_served_and_ends_here()
+    public void Frame_addressed_to_this_peer_is_served_and_not_forwarded()
     {
         _bench.Arrive(Frames.Json(_far, "{}", Subtypes.Dht, more: Frames.To(_bench.Actors.Self)), _near);
 
@@ -43,7 +43,7 @@ public sealed class ServingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_addressed_to_another_goes_on_and_is_not_served()
+    public void Frame_addressed_to_another_peer_is_forwarded_and_not_served()
     {
         _bench.Arrive(Frames.Json(_far, "{}", Subtypes.Dht, more: Frames.To(_other)), _near);
 
@@ -53,7 +53,7 @@ public sealed class ServingTests : IDisposable
     }
 
     [Fact]
-    public void A_request_takes_the_way_that_was_learned_and_a_flood_every_link_to_a_native_peer()
+    public void Request_uses_the_learned_route_and_a_flood_uses_every_native_link()
     {
         _bench.Arrive(Frames.Json(_far, "\"hello\""), _near);
 

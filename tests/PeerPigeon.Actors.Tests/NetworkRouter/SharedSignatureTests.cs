@@ -11,7 +11,7 @@ public sealed class SharedSignatureTests : IDisposable
     public void Dispose() => _bench.Dispose();
 
     [Fact]
-    public void Broadcasts_that_come_together_share_one_signature_and_each_is_verified()
+    public void Batched_broadcasts_share_one_signature_and_each_is_verified()
     {
         Link(Capabilities.SharedSignatures);
 
@@ -23,7 +23,7 @@ public sealed class SharedSignatureTests : IDisposable
     }
 
     [Fact]
-    public void A_frame_that_took_the_signature_of_another_is_forged()
+    public void Frame_that_reuses_the_signature_of_another_is_forged()
     {
         Link(Capabilities.SharedSignatures);
         GossipFrame[] sent = Say(2);
@@ -35,7 +35,7 @@ public sealed class SharedSignatureTests : IDisposable
     }
 
     [Fact]
-    public void A_broadcast_that_comes_alone_has_a_signature_of_its_own()
+    public void Single_broadcast_has_its_own_signature()
     {
         Link(Capabilities.SharedSignatures);
 
@@ -43,7 +43,7 @@ public sealed class SharedSignatureTests : IDisposable
     }
 
     [Fact]
-    public void Next_to_a_native_peer_that_does_not_know_it_no_signature_is_shared()
+    public void Signatures_are_not_shared_while_a_native_neighbour_lacks_support()
     {
         Link();
 
@@ -51,7 +51,7 @@ public sealed class SharedSignatureTests : IDisposable
     }
 
     [Fact]
-    public void While_a_new_link_has_not_said_who_it_is_no_signature_is_shared()
+    public void Signatures_are_not_shared_while_a_new_link_is_unidentified()
     {
         _bench.Link(Peer(1), isOurs: false);
         AssertAlone(Say(3));
@@ -61,7 +61,7 @@ public sealed class SharedSignatureTests : IDisposable
     }
 
     [Fact]
-    public void While_a_member_is_known_that_does_not_know_it_no_signature_is_shared()
+    public void Signatures_are_not_shared_while_a_known_member_lacks_support()
     {
         Link(Capabilities.SharedSignatures);
         _bench.Tell(new SignAlone(_bench.Actors.Time.Now.AddSeconds(60)));
@@ -75,7 +75,7 @@ public sealed class SharedSignatureTests : IDisposable
     }
 
     [Fact]
-    public void What_waits_for_its_signature_when_such_a_member_comes_does_not_share_one()
+    public void Pending_broadcasts_are_signed_separately_when_a_member_without_support_joins()
     {
         Link(Capabilities.SharedSignatures);
         _bench.Forget(Peer(1));
@@ -88,9 +88,9 @@ public sealed class SharedSignatureTests : IDisposable
         AssertAlone([.. _bench.SentTo(Peer(1))]);
     }
 
-    // The messages wait in the mailbox together, and the order to leave behind them.
+    // The messages are queued in the mailbox together, followed by the command to leave.
     [Fact]
-    public void What_was_said_before_the_router_rests_goes_out_before()
+    public void Pending_broadcasts_are_sent_before_the_router_suspends()
     {
         Link(Capabilities.SharedSignatures);
         _bench.Forget(Peer(1));

@@ -24,7 +24,7 @@ public sealed class TrackedBroadcastTests : IDisposable
     }
 
     [Fact]
-    public void The_sender_learns_how_many_confirmed_and_when_once_the_time_is_over()
+    public void Sender_gets_the_count_and_times_of_confirmations_after_the_timeout()
     {
         Probe asker = Track();
         GossipFrame sent = _bench.SentTo(_one)[^1];
@@ -42,7 +42,7 @@ public sealed class TrackedBroadcastTests : IDisposable
     }
 
     [Fact]
-    public void At_the_bound_the_sender_has_its_answer_at_once()
+    public void Sender_gets_its_result_at_once_when_the_confirmation_limit_is_reached()
     {
         Probe asker = Track();
         GossipFrame sent = _bench.SentTo(_one)[^1];
@@ -74,7 +74,7 @@ public sealed class TrackedBroadcastTests : IDisposable
     }
 
     [Fact]
-    public void A_member_confirms_what_asks_for_it_within_a_second_and_nothing_else()
+    public void Member_confirms_only_tracked_broadcasts_and_within_a_second()
     {
         string id = new('a', 32);
         _bench.Arrive(Tracked(_ann, id, _ann.Id), _one);
@@ -82,13 +82,13 @@ public sealed class TrackedBroadcastTests : IDisposable
 
         _bench.Advance(1.1);
 
-        GossipFrame confirmation = Assert.Single(_bench.SentTo(_one).DistinctBy(frame => frame.Id));   // again to a neighbour that says nothing of it
+        GossipFrame confirmation = Assert.Single(_bench.SentTo(_one).DistinctBy(frame => frame.Id));   // retried while the neighbour is silent
         Assert.Equal((Subtypes.Confirm, _ann.Id, FrameId.FromText(id)), (confirmation.Subtype, confirmation.To, confirmation.Message));
         Assert.True(new EcdsaSignatureVerifier().IsVerified(confirmation));
     }
 
     [Fact]
-    public void What_its_origin_did_not_sign_is_not_confirmed()
+    public void Unsigned_broadcast_is_not_confirmed()
     {
         string unsigned = new('a', 32);
         _bench.Arrive(Frames.Json(_ann.Id, id: unsigned, more: $",\"message\":\"{unsigned}\""), _one);

@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Peers that say nothing of themselves, in a mesh that has WebRTC: legacy peers.</summary>
+/// <summary>Links of a mesh with WebRTC to legacy peers, which announce no capabilities.</summary>
 public sealed class LegacyPeerTests : IDisposable
 {
     private static readonly RawJson Offer = FakeTransport.Json("""{"type":"offer","sdp":"v=0\r\no=- 1 2 IN IP4 127.0.0.1"}""");
@@ -48,7 +48,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void An_offer_of_a_smaller_id_is_met_with_our_own()
+    public void Offer_from_a_smaller_id_is_answered_with_a_counter_offer()
     {
         Hear(SignalKind.Offer, Smaller, Offer);
 
@@ -58,7 +58,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void The_same_offer_again_means_nothing_and_a_new_one_begins_anew()
+    public void Repeated_offer_is_ignored_and_a_new_offer_restarts_the_handshake()
     {
         Hear(SignalKind.Offer, Greater, Offer);
         Hear(SignalKind.Offer, Greater, Offer);
@@ -71,7 +71,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void A_full_peer_says_so_in_words_that_a_legacy_peer_understands()
+    public void Full_peer_refuses_in_the_legacy_format()
     {
         Hear(SignalKind.Offer, PeerId.Parse("e" + new string('f', 39)), Offer);
         _actors.Links.Last.Open();
@@ -85,7 +85,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_peer_is_told_of_a_handshake_that_led_nowhere()
+    public void Legacy_peer_is_notified_of_a_failed_handshake()
     {
         Discover(Smaller);
         _actors.Time.Advance(TimeSpan.FromSeconds(10.5));
@@ -97,7 +97,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_peer_that_cannot_have_the_offer_any_more_is_told_nothing()
+    public void Legacy_peer_that_can_no_longer_hold_the_offer_is_not_notified()
     {
         Discover(Smaller);
         Hear(SignalKind.PeerDisconnected, from: null, FakeTransport.Json($$"""{"peerId":"{{Smaller}}"}"""));
@@ -110,7 +110,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void A_refusal_frees_the_place_at_once()
+    public void Refusal_frees_the_link_slot_at_once()
     {
         Discover(Smaller);
         Hear(SignalKind.ConnectionRejected, Smaller, new RejectionData(RejectionData.Full).ToJson());
@@ -120,7 +120,7 @@ public sealed class LegacyPeerTests : IDisposable
     }
 
     [Fact]
-    public void A_legacy_peer_that_refuses_silently_is_tried_again_after_a_pause_that_grows()
+    public void Legacy_peer_that_refuses_silently_is_retried_with_backoff()
     {
         Discover(Smaller);
         _actors.Time.Advance(TimeSpan.FromSeconds(10.5));

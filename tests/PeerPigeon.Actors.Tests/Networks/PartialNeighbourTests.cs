@@ -4,7 +4,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>Native neighbours that declare less than we do, as an older release would.</summary>
+/// <summary>Native neighbours that declare fewer capabilities, as an older release would.</summary>
 public sealed class PartialNeighbourTests : IDisposable
 {
     private readonly MeshBench _bench = new();
@@ -15,7 +15,7 @@ public sealed class PartialNeighbourTests : IDisposable
     [InlineData(new[] { Capabilities.Topology, Capabilities.Probe, Capabilities.Members, Capabilities.Routing }, 0)]
     [InlineData(new[] { Capabilities.Topology, Capabilities.Probe, Capabilities.Members }, 2)]
     [InlineData(new[] { Capabilities.Topology, Capabilities.Probe, Capabilities.Routing }, 2)]
-    public void A_full_mesh_seeks_two_more_if_its_neighbours_pass_on_less_than_it_says(string[] capabilities, int offers)
+    public void Full_mesh_seeks_two_more_links_when_its_neighbours_lack_forwarding_capabilities(string[] capabilities, int offers)
     {
         _bench.Connect();
         foreach (int peer in (int[])[1, 2, 3])

@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>What misbehaviour costs a neighbour.</summary>
+/// <summary>Penalties for neighbours that misbehave.</summary>
 public sealed class ScoringTests : IDisposable
 {
     private readonly MeshBench _bench = new();
@@ -15,7 +15,7 @@ public sealed class ScoringTests : IDisposable
     [Theory]
     [InlineData("no frame", Misbehaviour.Malformed, 11)]
     [InlineData(null, Misbehaviour.WrongNetwork, 6)]
-    public void Whoever_misbehaves_too_often_is_closed_and_refused_for_a_while(string? text, Misbehaviour kind, int times)
+    public void Neighbour_that_misbehaves_too_often_is_disconnected_and_temporarily_banned(string? text, Misbehaviour kind, int times)
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -39,7 +39,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void A_graylisted_neighbour_that_links_anew_is_still_not_heard()
+    public void Graylisted_neighbour_stays_graylisted_after_relinking()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -56,7 +56,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void A_barren_link_is_gone_for_everybody_although_its_peer_offers_before_it_has_ended()
+    public void Idle_link_is_reported_closed_even_if_its_peer_offers_again_before_it_ends()
     {
         using var bench = new MeshBench(
             "topology.reserve-links = 0, scoring { barren-frames = 8, barren-after = 1 s, unproven-links = 9, stranger-share = 1 }");
@@ -83,7 +83,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void Gossip_of_a_graylisted_neighbour_is_dropped_until_its_points_have_faded()
+    public void Gossip_of_a_graylisted_neighbour_is_dropped_until_its_penalty_decays()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -102,7 +102,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_says_nothing_of_itself_may_relay_forgeries_it_cannot_tell()
+    public void Legacy_peer_is_not_penalized_for_forwarding_forgeries()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWithStranger(Peer(1));
@@ -116,7 +116,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void A_native_peer_that_relays_forgeries_loses_its_link_and_nobody_gets_them()
+    public void Native_peer_that_forwards_forgeries_loses_its_link_and_they_are_dropped()
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1)), other = _bench.LinkWith(Peer(2));
@@ -130,7 +130,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void Frames_beyond_the_rate_of_a_link_are_read_later_in_order_and_hold_its_window_up()
+    public void Frames_beyond_the_link_rate_are_read_later_in_order_and_hold_the_receive_window()
     {
         using MeshBench bench = new("scoring { frames-per-second = 1, frame-burst = 10 }");
         bench.Connect();
@@ -149,11 +149,11 @@ public sealed class ScoringTests : IDisposable
         Assert.Null(link.Closed);
     }
 
-    // An honest peer that says much outruns what it keeps for others, and what it may serve in a second.
+    // An honest peer that sends a lot overruns its own history and its per-second serving limit.
     [Theory]
     [InlineData(10, true)]
     [InlineData(300, false)]
-    public void Promises_that_a_neighbour_could_not_keep_since_it_brought_much_are_not_charged(int brought, bool isClosed)
+    public void Promises_broken_because_of_high_traffic_are_not_penalized(int brought, bool isClosed)
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
@@ -170,7 +170,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void What_a_link_brought_before_it_ended_counts_however_fast_it_came()
+    public void Frames_received_before_a_link_closed_are_processed_regardless_of_rate()
     {
         using MeshBench bench = new("scoring { frames-per-second = 1, frame-burst = 10 }");
         bench.Connect();
@@ -185,7 +185,7 @@ public sealed class ScoringTests : IDisposable
     }
 
     [Fact]
-    public void Signatures_beyond_the_budget_are_relayed_unchecked_and_checked_where_they_are_delivered()
+    public void Signatures_beyond_the_budget_are_forwarded_unchecked_and_checked_on_delivery()
     {
         using MeshBench bench = new("scoring { checks-per-second = 1, checks-in-total = 1 }");
         bench.Connect();

@@ -17,7 +17,7 @@ public sealed class StandingOrdersTests
     }
 
     [Fact]
-    public void A_network_that_was_escalated_and_is_suspended_is_told_both_in_that_order() =>
+    public void Escalated_and_suspended_network_gets_both_commands_in_that_order() =>
         Assert.Equal([_escalation, new RestNetwork(Team)], _orders.Of(Team));
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class StandingOrdersTests
     }
 
     [Fact]
-    public void A_network_that_is_left_begins_without_orders()
+    public void Network_that_was_left_restarts_without_commands()
     {
         _orders.Note(new LeaveNetwork(NetworkName.Global));
         Assert.NotEmpty(_orders.Of(Team));

@@ -66,7 +66,7 @@ public sealed class UnreachablePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_can_reach_only_a_full_one_is_told_to_raise_its_limit()
+    public void Peer_that_can_reach_only_a_full_peer_is_advised_to_raise_its_limit()
     {
         _world.AddPeer("team");
         TestPeer[] homes = Separated(7, fallback: false);

@@ -10,7 +10,7 @@ public sealed class LegacyReceiptsTests
     public LegacyReceiptsTests() => _receipts = new(_bench.Mesh, _bench.Remote, _bench.Output, _bench.Router, _bench.Clock);
 
     [Fact]
-    public void An_answer_proves_its_own_message_and_says_nothing_of_older_ones()
+    public void Answer_confirms_only_its_own_message_and_not_older_ones()
     {
         FrameId older = Send("older"), newer = Send("newer");
 
@@ -31,7 +31,7 @@ public sealed class LegacyReceiptsTests
     }
 
     [Fact]
-    public void A_native_peer_is_sent_the_message_alone()
+    public void Native_peer_is_sent_only_the_message()
     {
         _bench.Remote.MarkNative();
         Send("message");

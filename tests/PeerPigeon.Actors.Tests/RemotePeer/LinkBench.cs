@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A link to one neighbour, for the parts that make up its actor: no actor, and no time but the test's.</summary>
+/// <summary>A fixture for the components of the remote peer actor: one fake link and a manual clock, without an actor.</summary>
 internal sealed class LinkBench
 {
     public LinkBench(string settings)
@@ -32,10 +32,10 @@ internal sealed class LinkBench
 
     public FakeLink Link { get; private set; }
 
-    /// <summary>Why the link is to end; it stands all the same.</summary>
+    /// <summary>The reason for which a close was requested. The link stays open.</summary>
     public List<LinkEnding> Ends { get; } = [];
 
-    /// <summary>Another link takes the place of the one that stands.</summary>
+    /// <summary>Replaces the current link with a new one.</summary>
     public FakeLink Open()
     {
         Link = new(new(Mesh.Self, Remote.Id, Remote.Network, Key: null, RequireProof: false, Mesh.Self));

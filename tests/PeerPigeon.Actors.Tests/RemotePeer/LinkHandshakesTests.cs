@@ -14,7 +14,7 @@ public sealed class LinkHandshakesTests
     public LinkHandshakesTests() => _handshakes = new(_bench.Mesh, _bench.Remote, _self, _network, NoLogger.Instance);
 
     [Fact]
-    public void The_same_offer_again_begins_nothing()
+    public void Repeated_offer_starts_no_new_handshake()
     {
         Answer("""{"type":"fake-offer","attempt":"1"}""");
         Answer("""{"type":"fake-offer","attempt":"1"}""");

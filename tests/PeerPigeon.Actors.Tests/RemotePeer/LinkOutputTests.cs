@@ -59,7 +59,7 @@ public sealed class LinkOutputTests
     }
 
     [Fact]
-    public void A_link_that_is_left_ends_after_the_frames_that_wait_for_it()
+    public void Graceful_close_waits_for_queued_frames()
     {
         Link.Room = 0;
         Send("1");
@@ -74,7 +74,7 @@ public sealed class LinkOutputTests
     }
 
     [Fact]
-    public void A_link_that_takes_nothing_is_left_when_the_time_to_leave_is_over()
+    public void Blocked_link_is_closed_when_the_leave_timeout_expires()
     {
         Link.Room = 0;
         Send("1");
@@ -88,7 +88,7 @@ public sealed class LinkOutputTests
     }
 
     [Fact]
-    public void A_link_that_replaces_one_being_left_is_left_in_its_stead()
+    public void Link_that_replaces_a_closing_one_is_closed_instead()
     {
         Link.Room = 0;
         Send("1");

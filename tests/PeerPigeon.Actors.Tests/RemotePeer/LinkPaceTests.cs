@@ -14,12 +14,12 @@ public sealed class LinkPaceTests
     public LinkPaceTests() => _pace = new(_pings.Enqueue, _clock, _told.Add);
 
     [Fact]
-    public void A_neighbour_that_answers_as_fast_as_ever_is_never_behind()
+    public void Neighbour_with_a_steady_round_trip_is_never_behind()
     {
         for (var i = 0; i < 100; i++)
         {
             _pace.OnSent(PingBytes);
-            AnswerAfter(milliseconds: 100);      // a long way, and no queue on it
+            AnswerAfter(milliseconds: 100);      // a long path without queueing
         }
 
         Assert.Empty(_told);
@@ -42,7 +42,7 @@ public sealed class LinkPaceTests
     }
 
     [Fact]
-    public void A_neighbour_that_never_answered_is_not_judged_and_not_asked_without_end()
+    public void Neighbour_that_never_answered_is_not_rated_and_not_probed_forever()
     {
         for (var i = 0; i < 1000; i++)
             _pace.OnSent(PingBytes);
@@ -53,7 +53,7 @@ public sealed class LinkPaceTests
     }
 
     [Fact]
-    public void An_answer_that_never_comes_holds_nobody_up_for_longer_than_a_moment()
+    public void Missing_answer_delays_publishers_only_briefly()
     {
         _pace.OnSent(PingBytes);
         AnswerAfter(milliseconds: 2);
@@ -65,7 +65,7 @@ public sealed class LinkPaceTests
     }
 
     [Fact]
-    public void A_link_that_ends_holds_nobody_up()
+    public void Closed_link_does_not_delay_publishers()
     {
         _pace.OnSent(PingBytes);
         AnswerAfter(milliseconds: 2);
@@ -78,7 +78,7 @@ public sealed class LinkPaceTests
     }
 
     [Fact]
-    public void A_path_that_became_longer_is_not_taken_for_a_queue_for_ever()
+    public void Longer_path_is_not_mistaken_for_queueing_forever()
     {
         _pace.OnSent(PingBytes);
         AnswerAfter(milliseconds: 2);

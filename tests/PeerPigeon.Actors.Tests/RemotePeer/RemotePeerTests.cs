@@ -46,7 +46,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_of_1_1_3_shows_by_a_look_up_that_it_has_the_message_before_it()
+    public void Legacy_peer_confirms_the_preceding_message_by_answering_a_lookup()
     {
         FakeLink link = Open();
         FrameId message = FrameId.FromText("m");
@@ -90,7 +90,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_said_of_records_without_a_signature_counts_on_a_sealed_link_alone()
+    public void Unsigned_dht_message_is_accepted_only_on_a_sealed_link()
     {
         FakeLink link = Open();
         RawJson find = new RecordMessage.Find(1, "team:doc").Encode();
@@ -128,7 +128,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_link_that_says_something_else_is_probed_again_until_it_falls_silent()
+    public void Link_that_sends_other_frames_is_probed_again_until_it_falls_silent()
     {
         FakeLink link = Open();
         _actors.Tell(_peer, new RemotePeerProtocol.Probe());
@@ -157,7 +157,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void What_waited_for_a_replaced_link_holds_nobody_back()
+    public void Frames_queued_for_a_replaced_link_cause_no_backpressure()
     {
         FakeLink old = Open();
         old.IsFull = true;
@@ -194,7 +194,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_is_evicted_is_told_first()
+    public void Evicted_peer_is_notified_first()
     {
         FakeLink link = Open();
         _actors.Tell(_peer, new CloseLink(LinkReasons.Evicted, Notify: true));
@@ -220,7 +220,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void Gossip_makes_room_for_a_word_between_neighbours_while_the_link_is_full()
+    public void Gossip_is_dropped_to_make_room_for_a_control_frame_on_a_full_link()
     {
         FakeLink link = Open();
         link.IsFull = true;
@@ -237,7 +237,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_refusal_ends_the_handshake_and_passes_on_who_has_room()
+    public void Refusal_ends_the_handshake_and_passes_on_the_suggested_peers()
     {
         Offer();
         Answer($$"""{"type":"fake-answer","attempt":"1","accepted":false,"reason":"max_peers_reached","try":["{{VirtualActors.Peer(7)}}"]}""");
@@ -248,7 +248,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_refusal_that_names_nonsense_harms_nobody()
+    public void Refusal_with_invalid_suggestions_is_harmless()
     {
         Offer();
         Answer("""{"type":"fake-answer","attempt":"1","accepted":false,"reason":7,"try":[{"a":1},[2],3,null,"x"]}""");
@@ -279,7 +279,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_announced_signatures_has_to_prove_its_id_on_either_side()
+    public void Peer_that_announced_signatures_must_prove_its_id_as_offerer_and_answerer()
     {
         Offer();
         Assert.True(_actors.Links.Last.Handshake.RequireProof);
@@ -299,7 +299,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void An_actor_that_stops_says_goodbye_on_its_link()
+    public void Stopping_actor_sends_goodbye_on_its_link()
     {
         FakeLink link = Open(Capabilities.Topology);
         _actors.Stop(_peer);
@@ -309,7 +309,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_link_that_is_closed_while_frames_wait_for_it_still_takes_the_goodbye()
+    public void Link_closed_with_queued_frames_still_sends_the_goodbye()
     {
         FakeLink link = Open(Capabilities.Topology);
         link.IsFull = true;
@@ -322,7 +322,7 @@ public sealed class RemotePeerTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_did_not_say_that_it_understands_us_gets_no_goodbye()
+    public void Peer_that_did_not_identify_as_native_gets_no_goodbye()
     {
         FakeLink link = Open();
         _actors.Tell(_peer, new CloseLink(LinkReasons.HandedOver, Notify: false));

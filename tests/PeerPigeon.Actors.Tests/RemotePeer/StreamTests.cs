@@ -26,7 +26,7 @@ public sealed class StreamTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void A_stream_as_a_legacy_peer_sends_it_arrives_whole()
+    public void Stream_in_the_legacy_format_arrives_complete()
     {
         MeshStream stream = Begin(
             """{"streamId":"s","type":"file","filename":"f.txt","mimeType":"text/plain","totalSize":5,"chunkSize":4096,"timestamp":1}""");
@@ -57,7 +57,7 @@ public sealed class StreamTests : IDisposable
     [InlineData("""{"type":"__STREAM_END__","streamId":"s","totalChunks":3}""", "1 of 3 chunks")]
     [InlineData("""{"type":"__STREAM_CHUNK__","streamId":"s","chunkIndex":7,"data":[1]}""", "chunk 7 came where 1 was due")]
     [InlineData("""{"type":"__STREAM_CHUNK__","streamId":"s","chunkIndex":1,"data":[1,2,3,4,5,6,7,8]}""", "stream.max-bytes (10)")]
-    public void A_stream_that_does_not_come_whole_is_an_error(string last, string reason)
+    public void Incomplete_stream_is_an_error(string last, string reason)
     {
         MeshStream stream = Begin();
         Chunk(0, [1, 2, 3]);
@@ -70,7 +70,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_stream_that_says_it_is_too_large_is_refused_at_once()
+    public void Stream_with_a_declared_size_over_the_limit_is_refused_at_once()
     {
         Say("""{"type":"__STREAM_INIT__","streamId":"s","metadata":{"streamId":"s","totalSize":11}}""");
 
@@ -80,7 +80,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void One_stream_more_than_may_come_is_refused()
+    public void Incoming_stream_beyond_the_limit_is_refused()
     {
         foreach (string id in (string[])["a", "b", "c"])
             Say($$"""{"type":"__STREAM_INIT__","streamId":"{{id}}"}""");
@@ -90,7 +90,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_takes_a_stream_and_does_not_read_it_loses_it()
+    public void Accepted_stream_that_is_not_read_is_aborted()
     {
         MeshStream stream = Begin();
         Chunk(0, [1, 2, 3]);
@@ -102,7 +102,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void Streams_that_begin_meanwhile_do_not_save_one_that_nobody_reads()
+    public void New_streams_do_not_extend_the_timeout_of_an_unread_one()
     {
         Begin();
         Chunk(0, [1, 2, 3]);
@@ -117,7 +117,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_stops_reading_a_stream_that_has_come_whole_gives_the_rest_back()
+    public void Abandoning_a_fully_received_stream_releases_its_remaining_chunks()
     {
         MeshStream stream = Begin();
         Chunk(0, [1]);
@@ -137,7 +137,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_stream_that_has_come_whole_and_that_nobody_reads_is_given_up_too()
+    public void Fully_received_stream_that_is_not_read_is_aborted_too()
     {
         MeshStream stream = Begin();
         Chunk(0, [1, 2, 3]);
@@ -150,7 +150,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_reader_that_gives_up_tells_the_sender_and_the_rest_is_dropped()
+    public void Reader_that_aborts_notifies_the_sender_and_the_rest_is_dropped()
     {
         MeshStream stream = Begin();
         stream.Abort("enough");
@@ -175,7 +175,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void A_stream_is_sent_as_a_legacy_peer_reads_it()
+    public void Stream_is_sent_in_the_legacy_format()
     {
         StreamTaken ours = Open();
         Assert.IsType<ChunkTaken>(Tell(new SendChunk(ours.StreamId, 0, new byte[] { 1, 2, 3 })));
@@ -208,7 +208,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public async Task A_receiver_that_refuses_breaks_our_stream_and_its_waiting_chunks()
+    public async Task Refusal_by_the_receiver_fails_the_outgoing_stream_and_its_queued_chunks()
     {
         StreamTaken ours = Open();
         _link.PendingBytes = long.MaxValue;
@@ -222,7 +222,7 @@ public sealed class StreamTests : IDisposable
     }
 
     [Fact]
-    public void One_stream_more_than_may_go_out_is_refused()
+    public void Outgoing_stream_beyond_the_limit_is_refused()
     {
         Open();
 

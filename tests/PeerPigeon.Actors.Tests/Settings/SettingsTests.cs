@@ -39,7 +39,7 @@ public sealed class SettingsTests
     [InlineData("topology.eviction = perhaps", "peerpigeon.topology.eviction", "perhaps", "")]
     [InlineData("fallback = off", "peerpigeon.fallback is a section", "", "")]
     [InlineData("dht.replication = 3", "peerpigeon.dht.replication is a section", "", "set its keys")]
-    public void A_value_that_cannot_be_used_is_named_with_its_path_and_bound(string setting, string path, string value, string bound)
+    public void Invalid_value_is_reported_with_its_path_and_bound(string setting, string path, string value, string bound)
     {
         var error = Assert.Throws<ConfigurationException>(() => Parse(setting));
 
@@ -47,7 +47,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void More_peers_at_least_than_at_most_is_an_error_that_names_both()
+    public void Min_peers_above_max_peers_is_an_error_that_names_both()
     {
         var error = Assert.Throws<ConfigurationException>(() => MeshSettings.Parse(ConfigurationFactory.Empty, new() { MinPeers = 4, MaxPeers = 3 }));
 

@@ -17,7 +17,7 @@ public sealed class SignalingTests : IDisposable
     public void Dispose() => _actors.Dispose();
 
     [Fact]
-    public void A_peer_announces_itself_once_the_hub_said_connected()
+    public void Peer_announces_itself_after_the_connected_message()
     {
         Connect();
         Assert.Empty(_actors.Hub.Last.Sent);
@@ -44,7 +44,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void On_a_hub_of_1_1_3_no_connection_comes_within_half_a_second_of_a_close_also_while_it_moves()
+    public void Peer_does_not_reconnect_to_a_legacy_hub_within_half_a_second_of_a_close_even_when_switching()
     {
         Connect();
         Say(Connected);
@@ -58,7 +58,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_announces_itself_after_half_a_second_to_a_hub_that_says_nothing()
+    public void Peer_announces_itself_to_a_silent_hub_after_half_a_second()
     {
         Connect();
 
@@ -69,7 +69,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void A_hub_that_is_down_is_tried_for_ever_with_pauses_up_to_the_cap_that_differ()
+    public void Unreachable_hub_is_retried_forever_with_capped_jittered_backoff()
     {
         _actors.Hub.IsDown = true;
         Connect();
@@ -84,7 +84,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void A_hub_that_accepts_and_then_closes_is_left_alone_for_longer_and_longer()
+    public void Hub_that_accepts_and_then_closes_is_retried_with_growing_backoff()
     {
         Connect();
         for (var time = 0; time < 12; time++)
@@ -94,7 +94,7 @@ public sealed class SignalingTests : IDisposable
         Assert.All(pauses.Take(3), pause => Assert.InRange(pause, 0, 4));
         Assert.Contains(pauses.Skip(5), pause => pause > 5);
 
-        // One that stood for a while is tried again at once.
+        // A connection that lasted for a while is retried at once.
         Say(Connected);
         Advance(60);
         _actors.Hub.Last.Break(1006, "gone");
@@ -105,7 +105,7 @@ public sealed class SignalingTests : IDisposable
     [Theory]
     [InlineData("Replaced by a newer connection")]
     [InlineData("Peer already connected")]
-    public void Whoever_shares_its_id_with_another_process_gives_way_for_longer_and_longer_and_says_so_once(string reason)
+    public void Peer_that_shares_its_id_with_another_process_backs_off_and_reports_it_once(string reason)
     {
         List<string> warnings = _actors.Warnings();
         Connect();
@@ -113,7 +113,7 @@ public sealed class SignalingTests : IDisposable
             JoinAndLose(reason);
 
         HubLost[] lost = [.. _mesh.All<HubLost>()];
-        Assert.False(lost[0].IsRivalled);       // it may have been our own last connection
+        Assert.False(lost[0].IsRivalled);       // it may have been this peer's own previous connection
         Assert.All(lost.Skip(1), again => Assert.True(again.IsRivalled));
         Assert.All(lost.Skip(3), again => Assert.InRange(again.Pause.TotalSeconds, 8, 70));
         string warning = Assert.Single(warnings);
@@ -147,7 +147,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void A_connection_that_is_lost_is_made_anew_and_announced_again()
+    public void Lost_connection_is_reopened_and_announced_again()
     {
         Connect();
         Say(Connected);
@@ -162,7 +162,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_says_goodbye_with_its_network_before_it_closes()
+    public void Peer_sends_goodbye_with_its_network_before_it_closes()
     {
         Connect();
         Say(Connected);
@@ -181,7 +181,7 @@ public sealed class SignalingTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_peer_comes_back_to_a_hub_of_1_1_3_no_sooner_than_that_has_dealt_with_the_old_socket(bool onPurpose)
+    public void Peer_reconnects_to_a_legacy_hub_only_after_the_old_socket_was_cleaned_up(bool onPurpose)
     {
         Connect();
         Say(Connected);
@@ -213,7 +213,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_malformed_is_counted_and_every_message_is_released()
+    public void Malformed_messages_are_counted_and_every_message_is_released()
     {
         Connect();
         Say("no json");
@@ -225,7 +225,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void What_is_meant_for_another_peer_is_not_heard()
+    public void Message_for_another_peer_is_ignored()
     {
         Connect();
         Say($$"""{"type":"goodbye","fromPeerId":"{{VirtualActors.Peer(1)}}","targetPeerId":"{{VirtualActors.Peer(2)}}"}""");
@@ -234,7 +234,7 @@ public sealed class SignalingTests : IDisposable
     }
 
     [Fact]
-    public void What_cannot_be_sent_without_a_hub_is_counted()
+    public void Signals_that_cannot_be_sent_without_a_hub_are_counted()
     {
         _actors.Tell(_signaling, new SendSignal(VirtualActors.Peer(1), VirtualActors.Team, SignalKind.Offer, FakeTransport.Offer));
 

@@ -16,7 +16,7 @@ public sealed class EncryptionKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void Keys_are_there_again_after_a_restart()
+    public void Keys_are_restored_after_a_restart()
     {
         string first, second;
         using (MessageCipher cipher = Open())
@@ -30,7 +30,7 @@ public sealed class EncryptionKeyFileTests : IDisposable
     }
 
     [Fact]
-    public void Where_nothing_can_be_written_a_key_is_used_all_the_same()
+    public void Key_is_used_even_when_it_cannot_be_saved()
     {
         using MessageCipher cipher = Open();
         Directory.Delete(_directory);

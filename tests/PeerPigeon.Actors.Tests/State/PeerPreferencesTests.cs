@@ -78,7 +78,7 @@ public sealed class PeerPreferencesTests
     [InlineData("""{"version":2,"ids":[],"networks":[],"hubs":["nowhere"]}""")]
     [InlineData("""{"version":2,"ids":[],"networks":[],"hubs":{}}""")]
     [InlineData("""{"version":2,"ids":[],"networks":[],"hubs":[],"allowGlobalFallback":"yes"}""")]
-    public void A_file_that_holds_no_preferences_is_refused_in_words(string text) =>
+    public void File_without_preferences_is_refused_with_an_explanation(string text) =>
         Assert.NotEmpty(Assert.Throws<FormatException>(() => PeerPreferences.Decode(System.Text.Encoding.UTF8.GetBytes(text))).Message);
 
     internal static PeerPreferences Sample() => PeerPreferences.Empty

@@ -61,7 +61,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void A_refused_directory_is_not_held()
+    public void Refused_directory_is_not_locked()
     {
         File.WriteAllText(KeyFile, "damaged");
         Assert.Throws<InvalidDataException>(() => PeerState.Open(_directory));
@@ -71,7 +71,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_of_an_earlier_version_keeps_its_key_and_begins_to_remember()
+    public void Directory_of_an_earlier_version_keeps_its_key_and_starts_storing_preferences()
     {
         PeerId first = Id();
         string key = File.ReadAllText(KeyFile);
@@ -90,7 +90,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void Preferences_that_end_at_any_byte_are_set_aside_and_never_cost_the_key()
+    public void Preferences_truncated_at_any_byte_are_set_aside_and_the_key_is_kept()
     {
         PeerId first = Id();
         byte[] whole = PeerPreferencesTests.Sample().Encode().ToArray();
@@ -111,7 +111,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void A_changed_byte_never_costs_the_key_or_stops_the_start()
+    public void Corrupted_byte_never_loses_the_key_or_prevents_the_start()
     {
         PeerId first = Id();
         byte[] whole = PeerPreferencesTests.Sample().Encode().ToArray();
@@ -129,7 +129,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void A_key_that_ends_at_any_byte_is_refused_and_kept_as_it_is()
+    public void Key_truncated_at_any_byte_is_refused_and_left_unchanged()
     {
         Id();
         byte[] whole = File.ReadAllBytes(KeyFile);
@@ -160,7 +160,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void A_crash_before_the_first_key_was_in_place_begins_with_a_whole_one()
+    public void Crash_before_the_first_key_was_saved_leads_to_a_complete_new_key()
     {
         File.WriteAllText(KeyFile + ".new", """{"version":1,"key":"MIGH""");
 
@@ -168,7 +168,7 @@ public sealed class PeerStateTests : IDisposable
     }
 
     [Fact]
-    public void Former_ids_are_all_of_this_directory_but_the_one_in_use()
+    public void Former_ids_are_all_ids_of_the_directory_except_the_current_one()
     {
         PeerId given = PeerId.Parse(new string('a', PeerId.TextLength));
         using PeerState state = PeerState.Open(_directory);
@@ -188,7 +188,7 @@ public sealed class PeerStateTests : IDisposable
 
     [UnixFact("file modes")]
     [UnsupportedOSPlatform("windows")]
-    public void Everything_in_the_directory_is_for_its_owner_alone()
+    public void Directory_contents_are_accessible_only_to_the_owner()
     {
         string made = Path.Combine(_directory, "made");
         using PeerState state = PeerState.Open(made);

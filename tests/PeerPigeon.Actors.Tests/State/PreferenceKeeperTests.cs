@@ -11,7 +11,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task Everything_told_before_a_flush_is_on_the_disk_after_it()
+    public async Task Flush_writes_all_earlier_changes_to_disk()
     {
         using (PeerState state = PeerState.Open(_directory))
         {
@@ -29,7 +29,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_several_hubs_the_preferred_one_is_remembered_although_another_stands_in()
+    public async Task Preferred_hub_is_remembered_while_a_backup_hub_is_in_use()
     {
         using PeerState state = PeerState.Open(_directory);
         PreferenceKeeper keeper = new(state, TimeProvider.System, [new("ws://first/"), new("ws://hub/")]);
@@ -41,7 +41,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_what_a_hub_accepted_is_remembered()
+    public async Task Only_values_that_a_hub_accepted_are_remembered()
     {
         using PeerState state = PeerState.Open(_directory);
         PreferenceKeeper keeper = new(state, TimeProvider.System, []);
@@ -75,7 +75,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     }
 
     [Fact]
-    public async Task After_the_end_nothing_is_written()
+    public async Task Nothing_is_written_after_shutdown()
     {
         using PeerState state = PeerState.Open(_directory);
         PreferenceKeeper keeper = new(state, TimeProvider.System, []);

@@ -4,9 +4,7 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>
-/// A state directory as each released format was left by the version that wrote it: whoever upgrades is the same peer and has the same records.
-/// </summary>
+/// <summary>Opens a state directory written by each released format. After an upgrade the peer must have the same id and records.</summary>
 public sealed class ReleasedStateTests : IDisposable
 {
     // An hour after it was written; records live for a day.
@@ -18,7 +16,7 @@ public sealed class ReleasedStateTests : IDisposable
 
     [Theory]
     [InlineData("0.1.0")]
-    public async Task What_an_earlier_version_stored_opens_whole(string version)
+    public async Task State_of_an_earlier_version_opens_completely(string version)
     {
         foreach (string file in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "State", "Released", version)))
             File.Copy(file, Path.Combine(_directory, Path.GetFileName(file)));

@@ -29,7 +29,7 @@ public sealed class LocalFirstDispatcherTests
         await all.Task.WaitAsync(HangGuard);
     }
 
-    /// <summary>Passes on what it gets, and adds a word of its own.</summary>
+    /// <summary>Forwards each message, and adds one of its own.</summary>
     private sealed class Link(IActorRef next, int place) : UntypedActor
     {
         private int _round;

@@ -18,7 +18,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     public void Dispose() => _scheduler.Dispose();
 
     [Fact]
-    public void What_is_scheduled_happens_at_its_time_in_order()
+    public void Scheduled_actions_run_on_time_and_in_order()
     {
         Once(30, "c");
         Once(10, "a");
@@ -33,7 +33,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_repeated_happens_until_it_is_cancelled()
+    public void Repeated_action_runs_until_it_is_cancelled()
     {
         using var cancel = new Cancelable(Actions);
         Actions.ScheduleRepeatedly(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(10), () => _done.Add("tick"), cancel);
@@ -46,7 +46,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void It_sleeps_while_nothing_is_due()
+    public void Scheduler_sleeps_while_nothing_is_due()
     {
         Once(3_600_000, "an hour");
         Once(7_200_000, "two hours");
@@ -73,7 +73,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void An_action_that_fails_keeps_nothing_else_from_happening()
+    public void Failing_action_does_not_prevent_other_actions()
     {
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(10), static () => throw new InvalidOperationException("broken"));
         Once(10, "next");
@@ -84,7 +84,7 @@ public sealed class TicklessSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void At_the_end_the_rest_is_done_and_no_more_is_taken()
+    public void Dispose_runs_the_remaining_actions_and_rejects_new_ones()
     {
         Once(10, "a");
         Actions.ScheduleOnce(TimeSpan.FromMilliseconds(20), () => Once(10, "too late"));

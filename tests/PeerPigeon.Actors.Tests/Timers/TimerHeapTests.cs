@@ -6,7 +6,7 @@ public sealed class TimerHeapTests
 {
     private sealed class Work() : ScheduledWork(cancelable: null)
     {
-        /// <summary>How many were added before: what was scheduled first fires first.</summary>
+        /// <summary>The insertion order, which breaks ties.</summary>
         public int Number { get; set; }
 
         public override void Run()
@@ -14,9 +14,9 @@ public sealed class TimerHeapTests
         }
     }
 
-    /// <summary>Against a sorted set, which orders by the same rule and knows nothing of heaps.</summary>
+    /// <summary>Compares the heap with a sorted set that uses the same ordering.</summary>
     [Theory, InlineData(1UL), InlineData(2UL), InlineData(3UL)]
-    public void Whatever_is_added_and_taken_out_the_first_is_the_one_due_first(ulong seed)
+    public void First_is_the_earliest_due_item_after_any_adds_and_removals(ulong seed)
     {
         var random = new SeededRandom(seed);
         var heap = new TimerHeap();

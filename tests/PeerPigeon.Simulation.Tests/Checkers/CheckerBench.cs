@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>A small world in which a fault is planted; a checker that finds nothing proves nothing.</summary>
+/// <summary>A fixture with a small world into which tests inject violations, to prove that the checkers detect them.</summary>
 public abstract class CheckerBench : IDisposable
 {
     private readonly SimulationTrace _trace = new();
@@ -45,22 +45,22 @@ public abstract class CheckerBench : IDisposable
     private protected ReadOnlyMemory<byte> Frame(Participant sender, string network, string text = "hello") => GossipFrame.Create(
         FrameId.FromText($"frame {++_frames}"), Subtypes.Chat, RawJson.FromString(text), sender.Id, to: null, Network(network), timestamp: 0).Utf8;
 
-    /// <summary>As if the frame came out of a link of that network.</summary>
+    /// <summary>Reports a frame to the observers as received on a link of that network.</summary>
     private protected void Arrive(Participant sender, Participant receiver, string network, ReadOnlyMemory<byte> frame) =>
         World.Observers.LinkArrived(new(sender, receiver, Network(network), frame, IsBinary: false));
 
-    /// <summary>As if the sender gave the frame to a link of that network.</summary>
+    /// <summary>Reports a frame to the observers as sent on a link of that network.</summary>
     private protected void Send(Participant sender, Participant receiver, string network, ReadOnlyMemory<byte> frame) =>
         World.Observers.LinkSent(new(sender, receiver, Network(network), frame, IsBinary: false));
 
-    /// <summary>As if the hub told it, or was told.</summary>
+    /// <summary>Reports a message to the observers as sent to or received from the hub.</summary>
     private protected void Tell(Participant peer, SignalMessage message, bool upward = false) =>
         World.Observers.HubMessage(peer.Hub, peer, upward, SignalCodec.Encode(message));
 
     private protected static SignalMessage Discovered(Participant peer, string network) => SignalMessage.Create(
         SignalKind.PeerDiscovered, RawJson.From(new JObject { ["peerId"] = peer.Id.ToString() }), fromSystem: true, network: Network(network));
 
-    /// <summary>As if the mesh said so.</summary>
+    /// <summary>Reports a status change to the observers as if the mesh had raised it.</summary>
     private protected void Say(SimulatedPeer peer, Func<MeshStatus, MeshStatus> change) =>
         World.Observers.StatusChanged(peer, new(MeshStatusChange.Network, "planted", change(peer.Mesh.GetStatus())));
 

@@ -20,7 +20,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Documents_that_are_written_changed_and_deleted_are_no_fault()
+    public void Normal_writes_updates_and_deletions_cause_no_violation()
     {
         Store(_one, "list", DocumentSpace.Shared);
         Store(_two, "list", DocumentSpace.Shared);
@@ -106,7 +106,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         DocumentEntry old = _one.Disk.VersionsOf(KeyOf(document).Stored)[0];
         Delete(_two, "list");
 
-        // An edit by somebody who had not heard of the deletion, and later than that.
+        // A later edit by a member that had not seen the deletion.
         Plant(_one, DocumentEntry.Create(old.Key, RawJson.FromString("late"), _one.Id, old.Time + 60_000).With(signature: null, old.Causality));
         _checks.Deletions.Check([_one, _two]);
 
@@ -114,18 +114,18 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_removal_of_what_no_application_deleted_is_found()
+    public void Removal_that_no_application_requested_is_found()
     {
         Store(_one, "list", DocumentSpace.Shared);
 
-        World.Runtime.Run(() => _one.Mesh.Storage.DeleteAsync("list"), Answer);      // which the checkers do not hear of
+        World.Runtime.Run(() => _one.Mesh.Storage.DeleteAsync("list"), Answer);      // not reported to the checkers
         _checks.Writes.Check([_one]);
 
         AssertFound(nameof(WritesSurvive), "which no write or deletion has seen");
     }
 
     [Fact]
-    public void Members_that_do_not_have_the_same_are_found()
+    public void Diverged_replicas_are_found()
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);
@@ -140,7 +140,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_list_that_is_not_what_is_on_the_disk_is_found()
+    public void Listing_that_differs_from_the_disk_is_found()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
         Story.Pass(TimeSpan.FromMinutes(2));
@@ -152,7 +152,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_member_that_keeps_what_nobody_may_write_is_found()
+    public void Member_that_stores_a_forbidden_entry_is_found()
     {
         DocumentEntry stolen = DocumentEntry.Create(DhtKey.Owned(_one.Home, _one.Id, "list"), RawJson.FromString("planted"), _one.Id, time: 1);
         _checks.Owners.Forbid(stolen, "the owner is another");
@@ -163,7 +163,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_lie_that_is_called_verified_is_found()
+    public void Forged_document_marked_as_verified_is_found()
     {
         Document lie = new("list", "planted 1", DocumentSpace.Shared, _one.Id, 0, "1", _one.Home, Verified: false);
         _checks.Owners.Read(_two, lie);
@@ -187,7 +187,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_reads_a_version_after_the_owner_took_that_back_is_found()
+    public void Read_after_revocation_is_found()
     {
         Document document = Store(_one, "notes", DocumentSpace.Private);
         _checks.Readers.Grant(document.Name, _two.Id);
@@ -203,7 +203,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_change_that_is_no_longer_pending_and_that_nobody_else_has_is_found()
+    public void Change_that_is_no_longer_pending_but_not_replicated_is_found()
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);
@@ -275,7 +275,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     private static void Plant(SimulatedPeer peer, DocumentEntry entry) =>
         peer.Disk.Plant(entry.Key.Stored, new(entry, new(ProofLevel.Verified, entry.Writer)));
 
-    // As if its actors wrote it down.
+    // As if the peer's actors had stored it.
     private void Keep(SimulatedPeer peer, DocumentEntry entry) => World.Observers.DocumentKept(
         peer, peer.Home, new(entry.Slot, new(entry, new(ProofLevel.Verified, entry.Writer)), IsPending: false));
 }

@@ -14,7 +14,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_leaves_too_early_is_found()
+    public void Early_fallback_is_found()
     {
         SimulatedPeer one = Alone();
 
@@ -24,7 +24,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Whose_delay_runs_on_without_a_hub_is_found()
+    public void Delay_that_keeps_running_without_a_hub_is_found()
     {
         SimulatedPeer one = Alone();
         World.Hub.Crash();
@@ -39,7 +39,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_speaks_in_global_although_home_filled_again_is_found()
+    public void Switch_to_global_after_home_filled_again_is_found()
     {
         SimulatedPeer one = Peer("gaming");
         Peer("gaming");
@@ -51,7 +51,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_leaves_as_fast_the_second_time_is_found()
+    public void Undamped_second_fallback_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Story.Pass(TimeSpan.FromSeconds(10));
@@ -70,7 +70,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_leaves_while_linked_is_found()
+    public void Fallback_while_linked_at_home_is_found()
     {
         SimulatedPeer one = Peer("gaming");
         Peer("gaming");
@@ -82,7 +82,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_leaves_while_the_hub_is_down_is_found()
+    public void Fallback_while_the_hub_is_down_is_found()
     {
         SimulatedPeer one = Alone();
         World.Hub.Crash();
@@ -95,7 +95,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_takes_a_young_hub_for_an_empty_home_is_found()
+    public void Fallback_during_hub_warmup_is_found()
     {
         LeaveSoonAfterTheHubIsBack(together: 10, other => other.Crash(), hubIsDown: 20);
 
@@ -103,7 +103,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Company_that_a_slow_hub_may_not_have_told_of_keeps_nobody_waiting()
+    public void Member_that_a_slow_hub_may_not_have_reported_does_not_require_warmup()
     {
         LeaveSoonAfterTheHubIsBack(together: 3, other => other.Crash(), hubIsDown: 20);
 
@@ -111,7 +111,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_was_seen_again_and_left_keeps_nobody_waiting()
+    public void Member_that_was_seen_again_and_then_left_does_not_require_warmup()
     {
         LeaveSoonAfterTheHubIsBack(together: 10, other => other.Leave(), hubIsDown: 1);
 
@@ -119,9 +119,9 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_stays_alone_for_ever_is_found()
+    public void Peer_that_never_falls_back_is_found()
     {
-        // With a hundred times the delay of the law that the checker goes by, the peer stays.
+        // The peer's delay is a hundred times the one that the checker expects, so the peer stays.
         using var trace = new SimulationTrace();
         using var story = new Story(
             new(Nodes: 1, Seed: 1), trace, HoconConfig.Parse("peerpigeon.fallback { delay = 10 minutes, max-delay = 11 minutes }"));
@@ -134,7 +134,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_returns_without_the_dwell_is_found()
+    public void Return_without_the_dwell_is_found()
     {
         SimulatedPeer one = Alone();
         Assert.True(Story.PassUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
@@ -151,7 +151,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_never_returns_is_found()
+    public void Peer_that_never_returns_is_found()
     {
         using var trace = new SimulationTrace();
         using var story = new Story(new(Nodes: 2, Seed: 1), trace, HoconConfig.Parse("peerpigeon.fallback { return-threshold = 5 }"));
@@ -163,9 +163,9 @@ public sealed class FallbackCheckerTests : CheckerBench
         Assert.Contains(story.Findings.All, found => found.Violation.Checker == nameof(FallbackReturned));
     }
 
-    // Its hub takes it for somebody who is away like oneself, and tells strangers in the global network of it, until a keep-alive is missed.
+    // Until a keep-alive is missed, the hub counts it as away and introduces it to peers in the global network.
     [Fact]
-    public void Who_vanished_while_away_is_company_until_the_hub_misses_it()
+    public void Peer_that_vanished_while_away_counts_as_a_member_until_the_hub_notices()
     {
         SimulatedPeer stays = Peer("gaming"), vanishes = Peer("gaming");
         Peer("global");

@@ -44,7 +44,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_visit_shorter_than_a_second_is_a_visit()
+    public void Membership_shorter_than_a_second_is_recognized()
     {
         SimulatedPeer visitor = Peer("gaming"), host = Peer("global");
         Story.Pass(TimeSpan.FromSeconds(5));
@@ -57,7 +57,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Who_believed_in_a_crowd_is_not_called_a_member_for_longer()
+    public void Inflated_size_estimate_does_not_extend_the_accepted_lease()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Plant(other, new(one.Home, [], Estimate: 1_000_000));
@@ -72,7 +72,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_member_of_another_network_and_oneself_are_found()
+    public void Member_of_another_network_and_self_in_the_member_list_are_found()
     {
         SimulatedPeer one = Peer("gaming"), stranger = Peer("work");
         Story.Pass(TimeSpan.FromSeconds(5));
@@ -88,7 +88,7 @@ public sealed class MemberCheckerTests : CheckerBench
     [InlineData("""{"type":"pigeon","kind":"goodbye","reason":"left network"}""")]
     [InlineData("""{"type":"pigeon","kind":"members"}""")]
     [InlineData("""{"id":"0123456789abcdef0123456789abcdef","type":"gossip","subtype":"pigeon-member","content":{}}""")]
-    public void What_a_peer_of_1_1_3_does_not_understand_is_found(string frame)
+    public void Native_only_frame_sent_to_a_legacy_peer_is_found(string frame)
     {
         SimulatedPeer one = Peer("gaming");
         LegacyPeer tab = Story.Tab("gaming", TimeSpan.Zero);
@@ -99,7 +99,7 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void What_a_peer_of_1_1_3_understands_is_clean_whatever_it_says()
+    public void Legacy_compatible_frame_is_clean_whatever_its_content()
     {
         SimulatedPeer one = Peer("gaming");
         LegacyPeer tab = Story.Tab("gaming", TimeSpan.Zero);

@@ -21,7 +21,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_message_that_comes_back_is_found()
+    public void Message_delivered_to_its_sender_is_found()
     {
         SimulatedPeer one = Peer("gaming");
         Utterance said = Story.Ledger.Say(one);
@@ -56,7 +56,7 @@ public sealed class MessageCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_message_in_another_network_than_it_was_said_in_is_found_unless_it_may_be_carried()
+    public void Message_in_another_network_than_it_was_sent_in_is_found_unless_it_may_be_carried()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Utterance carried = Story.Ledger.Say(one, carry: true), bound = Story.Ledger.Say(one);

@@ -69,7 +69,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
     }
 
     [Fact]
-    public void An_announcement_in_the_global_network_by_who_is_at_home_is_found()
+    public void Announcement_in_the_global_network_by_a_peer_at_home_is_found()
     {
         SimulatedPeer one = Peer("gaming");
 

@@ -20,7 +20,7 @@ public sealed class NothingComesBackTests : CheckerBench
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_is_written_and_read_in_order_is_no_fault(bool deletes)
+    public void Ordered_writes_and_reads_cause_no_violation(bool deletes)
     {
         Change(deletes);
         _records.IsTogether = true;
@@ -62,11 +62,11 @@ public sealed class NothingComesBackTests : CheckerBench
     }
 
     [Fact]
-    public void Who_is_cut_off_and_finds_nothing_has_not_read_a_deletion_on_the_other_side()
+    public void Empty_read_of_a_partitioned_peer_does_not_count_as_seeing_a_remote_deletion()
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);
-        _one.Crash();       // with all that it held
+        _one.Crash();       // loses all its records
         using (World.Partition([_one]))
         {
             _one.Join();
@@ -85,7 +85,7 @@ public sealed class NothingComesBackTests : CheckerBench
         Assert.Empty(Found(nameof(NothingComesBack)));
     }
 
-    // As if somebody renewed the first value and called that a write.
+    // As if a peer renewed the first value and presented that as a new write.
     private void BringBack()
     {
         _records.IsTogether = true;

@@ -29,7 +29,7 @@ public sealed class PrivateCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_stranger_that_is_linked_and_hears_something_is_found()
+    public void Peer_without_the_key_that_links_and_receives_a_message_is_found()
     {
         SimulatedPeer one = Peer("family"), other = Peer("family"), stranger = Peer("family");
         _readers.Admit(one);

@@ -19,7 +19,7 @@ public sealed class RecordsSurviveTests : CheckerBench
     }
 
     [Fact]
-    public void What_is_written_is_found_by_the_other_and_nothing_is_reported()
+    public void Record_that_another_member_reads_correctly_causes_no_violation()
     {
         KeptRecord record = Written();
         _ledger.Read(record, _two);
@@ -34,7 +34,7 @@ public sealed class RecordsSurviveTests : CheckerBench
     public void A_record_that_is_lost_is_noticed()
     {
         KeptRecord record = Written();
-        // Both lose what they held, as nobody ever should at once.
+        // Both lose their records at the same time.
         _one.Crash();
         _two.Crash();
         _one.Join();
@@ -48,7 +48,7 @@ public sealed class RecordsSurviveTests : CheckerBench
     }
 
     [Fact]
-    public void A_record_that_a_liar_got_in_is_noticed()
+    public void Forged_record_that_is_read_is_noticed()
     {
         KeptRecord record = Written();
         DhtKey key = DhtKey.Plain(_one.Home, record.Key);

@@ -3,11 +3,11 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>Checkers judge by the links that the taps know, so a tap has to see every end of one.</summary>
+/// <summary>Checkers rely on the links that the taps know, so a tap must see every way in which a link closes.</summary>
 public sealed class TappedTransportTests : CheckerBench
 {
     [Fact]
-    public void A_link_that_opens_as_its_handshake_is_given_up_is_no_link()
+    public void Link_that_opens_as_its_handshake_is_abandoned_is_not_counted()
     {
         SimulatedPeer one = Peer("gaming", strict: true), other = Peer("work", strict: true);
         Story.Pass(TimeSpan.FromSeconds(1));

@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class TruthCheckerTests : CheckerBench
 {
     [Fact]
-    public void A_world_in_calm_is_clean()
+    public void World_without_faults_is_clean()
     {
         for (var i = 0; i < 6; i++)
             Peer("gaming");
@@ -85,7 +85,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void Peers_without_links_are_found_isolated_and_in_pieces()
+    public void Peers_without_links_are_found_as_isolated_and_disconnected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Story.Pass(TimeSpan.FromSeconds(10));
@@ -100,7 +100,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void A_story_without_travel_is_found() 
+    public void Scenario_without_fallbacks_and_returns_is_found() 
     {
         Story.ExpectTravel(1);
 
@@ -108,7 +108,7 @@ public sealed class TruthCheckerTests : CheckerBench
     }
 
     [Fact]
-    public void An_actor_that_throws_by_itself_is_found_and_one_that_was_made_to_is_not()
+    public void Unexpected_actor_exception_is_found_and_an_injected_one_is_not()
     {
         Peer("gaming").Fail("/signaling");
         Story.Pass(TimeSpan.FromSeconds(2));

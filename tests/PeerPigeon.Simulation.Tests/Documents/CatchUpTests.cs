@@ -24,7 +24,7 @@ public sealed class CatchUpTests : DocumentBench
     }
 
     [Fact]
-    public void A_peer_that_reaches_nobody_times_out_and_compares_later()
+    public void Isolated_peer_times_out_and_synchronizes_later()
     {
         SimulatedPeer peer = Members(2)[0];
         RestartOffline(peer);
@@ -38,7 +38,7 @@ public sealed class CatchUpTests : DocumentBench
     }
 
     [Fact]
-    public void Defaults_that_are_created_before_a_comparison_lose_and_stay_readable()
+    public void Defaults_created_before_synchronizing_lose_and_stay_readable()
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], "config", "real");

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>How long members know what was deleted: removals for ever, and the tombstones of version 0.2.0 until their room is needed.</summary>
+/// <summary>How long members remember deletions: removals forever, and the tombstones of version 0.2.0 until their space is needed.</summary>
 public sealed class DeletionTests : DocumentBench
 {
     public DeletionTests() : base("peerpigeon.storage.bytes = 1 MiB")
@@ -11,7 +11,7 @@ public sealed class DeletionTests : DocumentBench
     }
 
     [Fact]
-    public void A_member_that_was_off_for_years_brings_back_nothing_that_was_deleted()
+    public void Member_that_was_offline_for_years_resurrects_no_deleted_document()
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], "kept", new string('x', 600_000));
@@ -50,7 +50,7 @@ public sealed class DeletionTests : DocumentBench
     [Theory]
     [InlineData(1)]
     [InlineData(20)]
-    public void What_a_newcomer_writes_before_it_hears_of_a_deletion_stays(int writes)
+    public void Write_of_a_newcomer_that_has_not_seen_a_deletion_survives(int writes)
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], "status", "old");

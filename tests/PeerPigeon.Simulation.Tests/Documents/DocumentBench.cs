@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Members of one network with documents, in virtual time. Their disks outlive them.</summary>
+/// <summary>A fixture with the members of one network, in virtual time. Their disks survive restarts.</summary>
 public abstract class DocumentBench : IDisposable
 {
     protected static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1), Day = TimeSpan.FromDays(1);

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Members with room for little.</summary>
+/// <summary>Members with small storage limits.</summary>
 public sealed class DocumentBoundsTests : DocumentBench
 {
     public DocumentBoundsTests() : base("peerpigeon.storage.bytes = 1 MiB")

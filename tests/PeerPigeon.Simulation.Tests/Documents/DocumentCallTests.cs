@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Every call about documents ends, and every acknowledged write is there, whatever happens meanwhile.</summary>
+/// <summary>Every document call completes, and every acknowledged write is stored, whatever happens meanwhile.</summary>
 public sealed class DocumentCallTests : DocumentBench
 {
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(20);
@@ -39,7 +39,7 @@ public sealed class DocumentCallTests : DocumentBench
     [InlineData("")]
     [InlineData("/storage")]
     [InlineData("/networks")]
-    public void After_a_fault_calls_have_ended_and_subscriptions_go_on(string part)
+    public void Calls_complete_and_subscriptions_continue_after_a_fault(string part)
     {
         SimulatedPeer[] peers = Members(2);
         List<string> heard = [];
@@ -129,7 +129,7 @@ public sealed class DocumentCallTests : DocumentBench
     }
 
     [Fact]
-    public void What_was_written_while_the_clock_was_ahead_can_be_changed_and_deleted()
+    public void Document_written_while_the_clock_was_ahead_can_be_changed_and_deleted()
     {
         SimulatedPeer[] peers = Members(2);
         peers[0].Crash();
@@ -184,7 +184,7 @@ public sealed class DocumentCallTests : DocumentBench
     }
 
     [Fact]
-    public void A_value_that_no_tab_can_read_disturbs_nobody()
+    public void Value_that_legacy_peers_cannot_read_is_harmless()
     {
         SimulatedPeer[] peers = Members(2);
         LegacyPeer tab = World.AddLegacyPeer(peers[0].Home, TimeSpan.Zero);
@@ -203,7 +203,7 @@ public sealed class DocumentCallTests : DocumentBench
     }
 
     [Fact]
-    public void A_sum_that_came_back_after_a_lost_disk_is_not_gone_on_with()
+    public void Counter_sum_recovered_after_a_disk_loss_is_not_continued()
     {
         SimulatedPeer[] peers = Members(3);
         Add(peers[0], 5);
@@ -228,7 +228,7 @@ public sealed class DocumentCallTests : DocumentBench
     }
 
     [Fact]
-    public void A_counter_whose_key_is_gone_says_so_and_goes_on_once_it_is_cleared()
+    public void Counter_whose_key_is_gone_fails_and_works_again_after_clearing()
     {
         NetworkKey key = NetworkKey.Create(new Random(1));
         SimulatedPeer peer = Members(1, key)[0];

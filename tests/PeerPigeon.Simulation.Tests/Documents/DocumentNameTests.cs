@@ -3,11 +3,11 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Which document a name means, where a peer and everybody have one of that name.</summary>
+/// <summary>How a name is resolved when both an owned and a shared document have it.</summary>
 public sealed class DocumentNameTests : DocumentBench
 {
     [Fact]
-    public void What_is_written_without_a_space_never_goes_into_a_shared_document_unread()
+    public void Write_without_a_space_never_overwrites_an_unread_shared_document()
     {
         SimulatedPeer[] peers = Members(2);
         Document shared = Store(peers[1], "diary", "of all");

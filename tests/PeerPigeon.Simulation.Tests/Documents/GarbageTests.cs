@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>A store grows with what is in it and with its writers, not with what was done to it.</summary>
+/// <summary>The size of a store depends on its contents and its number of writers, not on its history.</summary>
 public sealed class GarbageTests : DocumentBench
 {
     private static readonly StoreOptions Brief = new() { Space = DocumentSpace.Shared, TimeToLive = TimeSpan.FromMinutes(10) };
@@ -59,7 +59,7 @@ public sealed class GarbageTests : DocumentBench
     }
 
     [Fact]
-    public void A_document_expires_unless_it_is_written_again_also_by_a_member_that_its_writer_has_not_heard()
+    public void Document_expires_unless_it_is_rewritten_even_by_a_member_unknown_to_its_writer()
     {
         SimulatedPeer[] peers = Members(2);
         foreach (string name in (string[])["lapsed", "renewed"])

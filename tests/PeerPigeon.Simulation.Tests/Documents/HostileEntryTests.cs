@@ -22,7 +22,7 @@ public sealed class HostileEntryTests : DocumentBench
     }
 
     [Fact]
-    public void A_large_document_with_a_malformed_checksum_disturbs_nobody()
+    public void Large_document_with_a_malformed_checksum_is_harmless()
     {
         SimulatedPeer[] peers = Members(2);
         (DhtKey key, PeerId liar) = (DhtKey.Plain(peers[0].Home, "large"), peers[1].Id);

@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Large documents whose writer goes before anybody else has all of them.</summary>
+/// <summary>Large documents whose writer leaves before any other member has all their parts.</summary>
 public sealed class InterruptedDocumentTests : DocumentBench
 {
     private const string Book = "book";
@@ -12,7 +12,7 @@ public sealed class InterruptedDocumentTests : DocumentBench
     [Theory]
     [InlineData(5)]
     [InlineData(70)]
-    public void A_newcomer_gets_what_is_whole_however_often_it_was_saved_since(int saves)
+    public void Newcomer_gets_the_last_complete_version_however_many_incomplete_ones_followed(int saves)
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], Book, Text('a'));
@@ -34,7 +34,7 @@ public sealed class InterruptedDocumentTests : DocumentBench
     }
 
     [Fact]
-    public void A_version_that_stopped_coming_keeps_nobody_from_writing()
+    public void Stalled_incomplete_version_does_not_block_writes()
     {
         SimulatedPeer[] peers = Interrupted();
         Assert.True(Append(peers[1]).IsConflict);      // it may still come
@@ -48,7 +48,7 @@ public sealed class InterruptedDocumentTests : DocumentBench
     }
 
     [Fact]
-    public void Of_two_versions_of_the_same_time_the_one_that_is_whole_stays_readable()
+    public void Complete_version_stays_readable_when_another_has_the_same_timestamp()
     {
         SimulatedPeer[] peers = Members(3);
         peers[2].ClockSkew = 4 * Minute;      // so that both others write one millisecond after it

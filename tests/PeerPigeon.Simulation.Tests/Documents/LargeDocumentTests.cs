@@ -12,7 +12,7 @@ public sealed class LargeDocumentTests : DocumentBench
     }
 
     [Fact]
-    public void What_is_here_stays_readable_until_the_next_version_is_whole()
+    public void Current_version_stays_readable_until_the_next_is_complete()
     {
         SimulatedPeer[] peers = Members(3);
         Store(peers[0], Book, Text('a'));
@@ -37,7 +37,7 @@ public sealed class LargeDocumentTests : DocumentBench
     }
 
     [Fact]
-    public void A_document_that_begins_to_arrive_is_listed_with_how_much_is_here()
+    public void Partly_received_document_is_listed_with_its_progress()
     {
         SimulatedPeer[] peers = Members(2);
         Store(peers[0], Book, new string('a', 3_000_000));
@@ -54,7 +54,7 @@ public sealed class LargeDocumentTests : DocumentBench
     }
 
     [Fact]
-    public void A_private_document_of_several_megabytes_can_be_read_by_those_who_may()
+    public void Private_document_of_several_megabytes_is_readable_by_its_granted_readers()
     {
         SimulatedPeer[] peers = Members(2);
         Document document = Store(peers[0], Book, new string('a', 2_900_000), DocumentSpace.Private);
@@ -66,7 +66,7 @@ public sealed class LargeDocumentTests : DocumentBench
     }
 
     [Fact]
-    public void An_owner_that_lost_its_disk_writes_over_nobodys_right_to_read()
+    public void Owner_that_lost_its_disk_does_not_overwrite_existing_grants()
     {
         SimulatedPeer[] peers = Members(2);
         Document document = Store(peers[0], Book, new string('a', 2_000_000), DocumentSpace.Private);

@@ -136,7 +136,7 @@ public sealed class RestoreTests : DocumentBench
     }
 
     [Fact]
-    public void A_watch_begins_with_what_is_there_and_follows_each_field()
+    public void Watch_starts_with_the_current_state_and_follows_each_field()
     {
         SimulatedPeer peer = Members(1)[0];
         ISharedMap map = peer.Mesh.Storage.Map("stock");

@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Simulation.Tests.Documents;
 
-/// <summary>Members behind a line on which one message of a comparison takes longer than its first timeout.</summary>
+/// <summary>Members on a link so slow that one synchronization message takes longer than its first timeout.</summary>
 public sealed class SlowLineTests : DocumentBench
 {
     private const long BytesPerSecond = 8_000;

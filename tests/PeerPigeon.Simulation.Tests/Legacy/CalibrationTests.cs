@@ -3,20 +3,20 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>Two tabs of unmodified 1.1.3 at its own server were recorded; the models of both say the same, in the same order.</summary>
+/// <summary>Compares the simulated legacy peer and hub with a recording of two unmodified 1.1.3 tabs at their own server.</summary>
 public sealed class CalibrationTests
 {
     private static readonly PeerId A = PeerId.Parse("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa1");
     private static readonly PeerId B = PeerId.Parse("bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb2");
 
     [Fact]
-    public void Simulated_tabs_say_and_hear_what_recorded_tabs_said_and_heard()
+    public void Simulated_legacy_peers_exchange_the_same_messages_as_the_recorded_ones()
     {
         List<string> played = Play();
 
         foreach (string tab in (string[])["A", "B"])
         {
-            // Both directions keep their order; how they mingle is a matter of milliseconds.
+            // Each direction keeps its order; their interleaving depends on timing.
             Assert.Equal(Recorded(tab, "send"), played.Where(line => line.StartsWith($"{tab} send", StringComparison.Ordinal)));
             Assert.Equal(
                 Recorded(tab, "recv").Order(StringComparer.Ordinal),
@@ -25,7 +25,7 @@ public sealed class CalibrationTests
     }
 
     [Fact]
-    public void The_tabs_are_linked_by_the_offer_of_the_greater_id_alone()
+    public void Legacy_peers_link_only_through_the_offer_of_the_greater_id()
     {
         using var trace = new SimulationTrace();
         using var world = new SimulatedWorld(1, trace);
@@ -64,7 +64,7 @@ public sealed class CalibrationTests
             tab, direction, (string)line["type"]!, (string?)line["fromPeerId"], (string?)line["targetPeerId"], (string?)line["networkName"]);
 
     private static string Describe(string tab, string direction, string type, string? from, string? target, string? network) =>
-        // The record cuts descriptions short, and with them what follows.
+        // The recording truncates session descriptions, and everything after them.
         type is "offer" or "answer"
             ? $"{tab} {direction} {type}"
             : $"{tab} {direction} {type} from {from ?? "-"} to {target ?? "-"} in {network ?? "-"}";

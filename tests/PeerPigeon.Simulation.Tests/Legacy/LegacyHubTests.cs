@@ -3,7 +3,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Simulation.Tests;
 
-/// <summary>What native peers must live with, each defect in the model (docs/wire-protocol.md, "Defects of 1.1.3's hub").</summary>
+/// <summary>
+/// The simulated legacy hub reproduces each defect that native peers must tolerate (docs/wire-protocol.md, "Defects of 1.1.3's hub").
+/// </summary>
 public sealed class LegacyHubTests : IDisposable
 {
     private static readonly NetworkName Home = NetworkName.Parse("sim.home");
@@ -34,7 +36,7 @@ public sealed class LegacyHubTests : IDisposable
     }
 
     [Fact]
-    public void Who_comes_back_while_its_old_socket_is_closing_is_unreachable()
+    public void Peer_that_reconnects_while_its_old_socket_is_closing_is_unreachable()
     {
         Client other = Connect('b', Home), first = Connect('a', Home);
         first.Send(SignalKind.Goodbye, Home);
@@ -51,7 +53,7 @@ public sealed class LegacyHubTests : IDisposable
     }
 
     [Fact]
-    public void Who_waits_until_the_close_is_through_is_reached()
+    public void Peer_that_waits_for_the_close_to_complete_is_reachable()
     {
         Client other = Connect('b', Home), first = Connect('a', Home);
         first.Send(SignalKind.Goodbye, Home);
@@ -66,7 +68,7 @@ public sealed class LegacyHubTests : IDisposable
     }
 
     [Fact]
-    public void Who_announces_a_second_network_stays_in_the_first()
+    public void Peer_that_announces_a_second_network_stays_in_the_first()
     {
         Client mover = Connect('a', Home);
         mover.Send(SignalKind.Announce, NetworkName.Global);
@@ -78,7 +80,7 @@ public sealed class LegacyHubTests : IDisposable
     }
 
     [Fact]
-    public void The_end_of_a_socket_is_told_to_every_network()
+    public void Socket_close_is_reported_to_every_network()
     {
         Client stranger = Connect('b', NetworkName.Global), leaver = Connect('a', Home);
 

@@ -6,7 +6,7 @@ public sealed class ShardTests
 {
     [Fact]
     [Trait("Category", "Long")]
-    public void Peers_in_shards_keep_every_promise_whichever_threads_run_them()
+    public void Sharded_peers_keep_all_invariants_with_any_thread_count()
     {
         ScenarioResult[] results = [.. Enumerable.Range(1, 3).Select(threads => Play(nodes: 30, shards: 4, threads))];
 
@@ -16,7 +16,7 @@ public sealed class ShardTests
     }
 
     [Fact]
-    public void A_few_peers_in_shards_play_the_same_on_one_thread_and_on_two()
+    public void Sharded_run_is_identical_on_one_thread_and_on_two()
     {
         ScenarioResult one = Play(nodes: 6, shards: 2, threads: 1), two = Play(nodes: 6, shards: 2, threads: 2);
 
@@ -25,7 +25,7 @@ public sealed class ShardTests
     }
 
     [Fact]
-    public void What_fails_in_a_shard_fails_the_world()
+    public void Exception_in_a_shard_fails_the_world()
     {
         using var trace = new SimulationTrace();
         using var world = new SimulatedWorld(1, trace, shards: 2, threads: 2);
@@ -37,7 +37,7 @@ public sealed class ShardTests
     }
 
     [Fact]
-    public void A_world_with_shards_refuses_to_run_peers_among_its_hubs()
+    public void Sharded_world_refuses_to_run_peer_calls_in_its_own_system()
     {
         using var trace = new SimulationTrace();
         using var world = new SimulatedWorld(1, trace, shards: 2, threads: 1);

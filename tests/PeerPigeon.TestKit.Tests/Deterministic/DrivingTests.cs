@@ -22,7 +22,7 @@ public sealed class DrivingTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_happens_until_somebody_drives_and_a_step_handles_one_message()
+    public void Nothing_runs_until_driven_and_a_step_handles_one_message()
     {
         var heard = 0;
         var actor = _world.Actor(a => a.On<string>(_ => heard++));
@@ -90,7 +90,7 @@ public sealed class DrivingTests : IDisposable
             log.Add("opened");
         }));
 
-        // An actor's handler returns nothing, so what it starts has nobody to wait for it.
+        // An actor's handler returns void, so nothing awaits the task that it starts.
         async void Wait()
         {
             await gate.Task;
@@ -161,7 +161,7 @@ public sealed class DrivingTests : IDisposable
     [Fact]
     public void A_timer_of_another_thread_ends_the_run_and_not_the_process()
     {
-        // Akka.NET's own dispatchers set one on the thread pool when their last actor has gone. They survive this kind of exception alone.
+        // Akka.NET's own dispatchers set a timer on the thread pool when their last actor has stopped. They catch only this exception type.
         Exception? refused = null;
         var actor = _world.Actor(a => a.On<string>(_ =>
         {
@@ -208,7 +208,7 @@ public sealed class DrivingTests : IDisposable
     }
 
     [Fact]
-    public void A_failing_timer_reaches_whoever_drives_and_driving_can_go_on()
+    public void Timer_exception_reaches_the_driver_and_driving_can_continue()
     {
         _world.System.Scheduler.Advanced.ScheduleOnce(1, () => throw new InvalidOperationException("boom"));
         Assert.Equal("boom", Assert.Throws<InvalidOperationException>(() => Runtime.Advance(Second)).Message);
@@ -229,7 +229,7 @@ public sealed class DrivingTests : IDisposable
     }
 
     [Fact]
-    public void A_seed_that_is_no_number_is_refused_by_name() =>
+    public void Non_numeric_seed_is_refused_by_name() =>
         Assert.Contains(
             "akka.actor.deterministic.seed (-1) must be a whole number from 0 to 18446744073709551615",
             Assert.ThrowsAny<Exception>(() => ActorSystem.Create(

@@ -7,7 +7,7 @@ public sealed class SeedTests
 {
     private sealed record Rumour(int Hops);
 
-    /// <summary>Actors that pass rumours on, restart, stop, watch, set timers and await; every step is written down.</summary>
+    /// <summary>Actors that forward messages, restart, stop, watch, set timers and await. Every step is recorded.</summary>
     private static string Trace(ulong seed)
     {
         using var world = new VirtualSystem(seed);

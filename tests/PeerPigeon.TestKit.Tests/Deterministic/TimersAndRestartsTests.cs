@@ -83,7 +83,7 @@ public sealed class TimersAndRestartsTests : IDisposable
     }
 
     [Fact]
-    public void What_was_stashed_comes_back_to_the_next_instance_in_order_before_what_waits()
+    public void Stashed_messages_reach_the_next_instance_in_order_before_queued_ones()
     {
         var incarnation = 0;
         var actor = _world.Actor(a =>

@@ -29,7 +29,7 @@ public sealed class VirtualClockTests : IDisposable
     }
 
     [Fact]
-    public void A_timer_set_while_another_fires_is_due_on_the_way()
+    public void Timer_set_by_a_firing_timer_fires_in_the_same_advance()
     {
         var scheduler = _world.System.Scheduler.Advanced;
         scheduler.ScheduleOnce(10, () =>
@@ -78,7 +78,7 @@ public sealed class VirtualClockTests : IDisposable
     }
 
     [Fact]
-    public void RunUntilIdle_fires_what_is_due_now_and_does_not_move_time()
+    public void RunUntilIdle_fires_due_timers_and_does_not_move_time()
     {
         var scheduler = _world.System.Scheduler.Advanced;
         scheduler.ScheduleOnce(0, () => Log("now"));

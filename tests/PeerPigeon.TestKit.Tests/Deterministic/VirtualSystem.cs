@@ -4,7 +4,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.TestKit.Tests.Deterministic;
 
-/// <summary>A deterministic system and what drives it.</summary>
+/// <summary>A fixture with a deterministic actor system and its runtime.</summary>
 internal sealed class VirtualSystem : IDisposable
 {
     internal VirtualSystem(ulong seed = 1)
@@ -35,7 +35,7 @@ public sealed class Script : ReceiveActor, IWithTimers, IWithUnboundedStash
 
     public IActorRef Me => Self;
 
-    /// <summary>Null while the actor is made.</summary>
+    /// <summary>Null while the actor is being constructed.</summary>
     public IActorRef? From => Sender;
 
     public IActorContext Ctx { get; } = Context;

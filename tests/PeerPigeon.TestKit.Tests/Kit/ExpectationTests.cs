@@ -26,28 +26,28 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void Silence_names_what_was_expected_the_time_and_the_hint() =>
+    public void Timeout_failure_names_the_expectation_and_the_time_and_the_hint() =>
         Says(Failure(() => ExpectMsg("hello", Moment, "after joining")), "\"hello\"", "00:00:00.04", "after joining", "nothing");
 
     [Fact]
-    public void Silence_names_the_type_that_was_expected() => Says(Failure(() => ExpectMsg<Terminated>(Moment)), "Terminated", "nothing");
+    public void Timeout_failure_names_the_expected_type() => Says(Failure(() => ExpectMsg<Terminated>(Moment)), "Terminated", "nothing");
 
     [Fact]
-    public void Another_type_names_both_and_the_sender()
+    public void Type_mismatch_names_both_types_and_the_sender()
     {
         TestActor.Tell(42);
         Says(Failure(() => ExpectMsg<string>(Moment)), "String", "42", TestActor.Path.Name);
     }
 
     [Fact]
-    public void Another_value_names_both()
+    public void Value_mismatch_names_both_values()
     {
         TestActor.Tell("world");
         Says(Failure(() => ExpectMsg("hello", Moment)), "hello", "world");
     }
 
     [Fact]
-    public void A_condition_that_does_not_hold_names_what_came()
+    public void Failed_predicate_names_the_received_message()
     {
         TestActor.Tell(42);
         Says(Failure(() => ExpectMsg<int>(number => number < 0, Moment, "a negative one")), "42", "a negative one");
@@ -159,7 +159,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void The_end_of_an_actor_is_expected()
+    public void Termination_of_an_actor_can_be_expected()
     {
         var actor = Sys.ActorOf(Akka.TestKit.TestActors.BlackHoleActor.Props);
         Watch(actor);
@@ -171,7 +171,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void An_end_is_not_told_after_unwatching()
+    public void Termination_is_not_reported_after_unwatching()
     {
         var actor = Unwatch(Watch(Sys.ActorOf(Akka.TestKit.TestActors.BlackHoleActor.Props)));
         Sys.Stop(actor);
@@ -190,7 +190,7 @@ public sealed class ExpectationTests : KitTest
     }
 
     [Fact]
-    public void Whether_messages_wait_can_be_seen()
+    public void HasMessages_shows_whether_messages_are_queued()
     {
         Assert.False(HasMessages);
         TestActor.Tell("x");

@@ -3,13 +3,13 @@ using Xunit.Sdk;
 
 namespace PeerPigeon.TestKit.Tests;
 
-/// <summary>A test of the kit.</summary>
+/// <summary>Base class of the tests of the test kit.</summary>
 public abstract class KitTest(string config = "") : DeterministicTestKit(
     "akka { loglevel = DEBUG, stdout-loglevel = OFF, actor.deterministic { enabled = on, seed = 7 } }\n" + config)
 {
     protected static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(40);
 
-    /// <summary>The message of the failure that the expectation must end with.</summary>
+    /// <summary>Asserts that an expectation fails, and returns the failure message.</summary>
     protected static string Failure(Action expectation) => Assert.ThrowsAny<XunitException>(expectation).Message;
 
     protected static void Says(string message, params string[] parts) =>

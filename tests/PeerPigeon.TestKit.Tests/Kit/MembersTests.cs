@@ -3,10 +3,10 @@ using Akka.TestKit;
 
 namespace PeerPigeon.TestKit.Tests;
 
-/// <summary>A member of Akka.TestKit that waits, and that ours do not hide, would wait by the wall clock while nobody runs the system.</summary>
+/// <summary>Every waiting member of Akka.TestKit must be hidden, or it would wait in real time while nothing drives the system.</summary>
 public sealed class MembersTests
 {
-    // What does not wait, or waits for the test actor alone, which answers before Tell returns.
+    // Members that do not wait, or wait only for the test actor, which replies before Tell returns.
     private static readonly string[] Prompt =
     [
         "ActorOf", "ActorOfAsTestActorRef", "ActorOfAsTestFSMRef", "ActorSelection", "ChildActorOf", "ChildActorOfAsync", "CreateTestActor",

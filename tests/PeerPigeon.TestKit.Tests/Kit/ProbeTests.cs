@@ -46,7 +46,7 @@ public sealed class ProbeTests : KitTest
     }
 
     [Fact]
-    public void A_test_is_the_sender_of_what_it_tells_and_a_probe_does_not_change_that()
+    public void Test_actor_is_the_implicit_sender_even_after_a_probe_is_created()
     {
         CreateTestProbe();
         var echo = Sys.ActorOf(EchoActor.Props(this, echoBackToSenderAsWell: false));
@@ -116,7 +116,7 @@ public sealed class ProbeTests : KitTest
 public sealed class NoImplicitSenderTests : KitTest, INoImplicitSender
 {
     [Fact]
-    public void A_test_that_wants_no_sender_has_none()
+    public void Test_with_INoImplicitSender_has_no_sender()
     {
         var probe = CreateTestProbe();
         probe.Ref.Tell("x");

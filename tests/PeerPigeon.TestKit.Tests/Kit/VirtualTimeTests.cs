@@ -7,7 +7,7 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.TestKit.Tests;
 
-/// <summary>What only virtual time can do.</summary>
+/// <summary>Behaviour of the test kit that is specific to virtual time.</summary>
 public sealed class VirtualTimeTests : KitTest
 {
     [Fact]
@@ -46,7 +46,7 @@ public sealed class VirtualTimeTests : KitTest
     }
 
     [Fact]
-    public void A_wait_of_no_time_runs_what_is_ready()
+    public void Zero_timeout_runs_ready_work()
     {
         var probe = CreateTestProbe();
         Sys.ActorOf(Props.Create(() => new Akka.TestKit.TestActors.ForwardActor(probe.Ref))).Tell("x");
@@ -72,7 +72,7 @@ public sealed class VirtualTimeTests : KitTest
     }
 
     [Fact]
-    public async Task Work_that_was_begun_goes_on_while_a_condition_is_awaited()
+    public async Task Background_work_continues_while_a_condition_is_awaited()
     {
         var echo = Sys.ActorOf(Props.Create(() => new EchoActor(this, true)));
         var work = Runtime.Begin(async () =>
@@ -85,7 +85,7 @@ public sealed class VirtualTimeTests : KitTest
     }
 
     [Fact]
-    public void Expectations_of_log_events_may_stand_in_one_another()
+    public void Log_event_expectations_can_be_nested()
     {
         EventFilter.Warning().ExpectOne(() => EventFilter.Error().ExpectOne(() =>
         {
@@ -126,7 +126,7 @@ public sealed class ShutdownTests
         kit.Sys.ActorOf(Props.Create(() => new Waiter(gate.Task)), "stuck").Tell("wait");
         kit.Runtime.RunUntilIdle();
 
-        // Whoever waits for another thread is never woken: the runtime refuses that.
+        // An actor that awaits another thread is never resumed, because the runtime rejects that.
         kit.Sys.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () =>
         {
             var stranger = new Thread(gate.SetResult);
@@ -147,7 +147,7 @@ public sealed class ShutdownTests
     [InlineData("akka.actor.deterministic.enabled = off", "Akka.TestKit.Xunit2.TestKit")]
     [InlineData("akka.loggers = [\"Akka.Event.DefaultLogger, Akka\"]", "akka.loggers names Akka.Event.DefaultLogger, Akka")]
     [InlineData("akka {", "line 1, column 7")]
-    public void Settings_that_virtual_time_cannot_have_are_named(string config, string named) =>
+    public void Settings_unsupported_in_virtual_time_are_named(string config, string named) =>
         Assert.Contains(named, Assert.ThrowsAny<ConfigurationException>(() => new DeterministicTestKit(config)).Message, StringComparison.Ordinal);
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class ShutdownTests
 public sealed class RestlessTests() : KitTest("akka.actor.deterministic.steps-at-once = 1000")
 {
     [Fact]
-    public void Actors_that_answer_each_other_for_ever_end_the_test()
+    public void Endless_message_exchange_between_actors_fails_the_test()
     {
         var one = Sys.ActorOf(Props.Create(() => new Polite()), "one");
         one.Tell("after you", Sys.ActorOf(Props.Create(() => new Polite()), "other"));

@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
-/// <summary>Peers that join through a member, whose address they know, while no hub is there.</summary>
+/// <summary>Peers that join through the known address of a member while no hub is available.</summary>
 public sealed class NewcomerTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Minute = TimeSpan.FromMinutes(1);
@@ -49,7 +49,7 @@ public sealed class NewcomerTests : IDisposable
         Assert.Equal(17, HeardFrom(members[5], [.. members[..5], .. newcomers]));
     }
 
-    // Whoever leads its part of the network keeps links beyond its limit, and in two of five such networks has no place left.
+    // The leader of a part of the network keeps links beyond its limit, and in two of five such networks has no free slot.
     [Theory]
     [InlineData(6)]
     [InlineData(20)]
@@ -68,7 +68,7 @@ public sealed class NewcomerTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_is_away_comes_home_when_somebody_joins_although_no_hub_is_there()
+    public void Member_in_fallback_returns_home_when_a_newcomer_joins_without_a_hub()
     {
         TestPeer member = Join(1)[0], stranger = _world.AddPeer("global");
         _world.WaitUntil(() => member.Mesh.IsUsingGlobalFallback && member.Mesh.GetStatus().ConnectedCount == 1);
@@ -84,7 +84,7 @@ public sealed class NewcomerTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_is_away_comes_home_when_it_is_told_of_a_member()
+    public void Peer_in_fallback_returns_home_when_it_is_given_the_address_of_a_member()
     {
         TestHub other = _world.AddHub("other");
         TestPeer member = Join(1, allowFallback: false)[0], peer = JoinAt(other);
@@ -132,7 +132,7 @@ public sealed class NewcomerTests : IDisposable
     }
 
     [Fact]
-    public void Members_that_meet_at_one_of_them_while_their_hub_is_gone_keep_their_links_and_go_back()
+    public void Members_that_use_a_member_hub_during_a_hub_outage_keep_their_links_and_switch_back()
     {
         TestPeer first = Join(1, allowFallback: false)[0];
         TestHub entrance = _world.AddHubOf(first, "member");
@@ -177,7 +177,7 @@ public sealed class NewcomerTests : IDisposable
         mesh.SignalingUrls = [.. others.Select(other => other.Address)];
     });
 
-    // How many of these hear it.
+    // How many of these peers receive it.
     private int HeardFrom(TestPeer speaker, params IReadOnlyCollection<TestPeer> listeners)
     {
         HashSet<TestPeer> heard = [];

@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
-/// <summary>What an application sees of a private network: the same as of an open one, but for who else is there.</summary>
+/// <summary>A private network as an application sees it: it behaves like an open one, except for who can join.</summary>
 public sealed class PrivateNetworkTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -16,7 +16,7 @@ public sealed class PrivateNetworkTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void Members_hear_each_other_by_the_name_that_they_chose_and_who_has_no_key_hears_nothing()
+    public void Members_communicate_under_the_chosen_name_and_a_peer_without_the_key_receives_nothing()
     {
         (TestPeer anna, TestPeer ben) = Pair();
         TestPeer eve = _world.AddPeer("family"), mallory = _world.AddPeer(anna.Mesh.OriginalNetworkName.WireName);
@@ -30,7 +30,7 @@ public sealed class PrivateNetworkTests : IDisposable
         _world.Run(() => anna.Mesh.SendDirectMessageAsync(ben.Id, "to you"));
         _world.Advance(Second);
 
-        // Every member can read what is said to all.
+        // Every member can read broadcasts.
         Assert.Equal(
             [("to all", "family", false, true), ("to you", "family", true, true)],
             heard.Select(message => ((string)message.Content!, message.NetworkName.Value, message.Encrypted, message.Verified)));
@@ -83,7 +83,7 @@ public sealed class PrivateNetworkTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_record_for_some_readers_is_read_by_them_alone(bool isPrivate)
+    public void Record_with_a_reader_list_is_readable_only_by_those_readers(bool isPrivate)
     {
         TestPeer[] peers = [.. Enumerable.Range(0, 3).Select(_ => isPrivate ? Member(_key) : _world.AddPeer("family"))];
         _world.WaitUntil(() => peers.All(peer => peer.Mesh.GetMembers().Members.Length == 2));
@@ -99,7 +99,7 @@ public sealed class PrivateNetworkTests : IDisposable
         Assert.Equal("surprise", (string?)_world.Run(() => writer.Mesh.Dht.GetAsync("plan"))!.Value);
         Assert.Equal(MeshErrors.NotReadable, Assert.Throws<MeshException>(() => _world.Run(() => other.Mesh.Dht.GetAsync("plan"))).Code);
         Assert.Equal([$"{reader.Id} surprise"], changes);
-        // What only looks like it is a value like any other.
+        // A value that only resembles such a record is an ordinary value.
         JObject plain = new() { ["readers"] = new JObject { ["anna"] = true }, ["value"] = "550e8400-e29b-41d4-a716-446655440000" };
         _world.Run(() => writer.Mesh.Dht.PutAsync("poll", plain));
         Assert.Equal(plain.ToString(), _world.Run(() => other.Mesh.Dht.GetAsync("poll"))!.Value.ToString());
@@ -140,7 +140,7 @@ public sealed class PrivateNetworkTests : IDisposable
     }
 
     [Fact]
-    public void Members_link_while_some_have_the_file_of_before()
+    public void Members_link_while_some_still_have_the_previous_key_file()
     {
         NetworkKey both = _key.Rotate(_world.Runtime.Now, new Random(2));
         NetworkKey[] files = [_key, both, both.WithoutOld(_world.Runtime.Now)];
@@ -154,7 +154,7 @@ public sealed class PrivateNetworkTests : IDisposable
     }
 
     [Fact]
-    public void A_member_that_is_alone_stays_home_unless_it_may_leave_and_then_says_nothing_elsewhere()
+    public void Lone_member_stays_home_unless_fallback_is_allowed_and_then_sends_nothing_in_global()
     {
         TestPeer strict = Member(_key), free = Member(NetworkKey.Create(new Random(3)), mesh => mesh.AllowGlobalFallback = true);
         TestPeer stranger = _world.AddPeer("global");
@@ -183,7 +183,7 @@ public sealed class PrivateNetworkTests : IDisposable
     }
 
     [Fact]
-    public void A_subscription_goes_along_to_another_network_of_the_same_key()
+    public void Subscription_follows_to_another_network_with_the_same_key()
     {
         (TestPeer anna, TestPeer ben) = Pair();
         List<string> changes = [];

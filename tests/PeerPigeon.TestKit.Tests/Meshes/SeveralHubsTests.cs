@@ -56,7 +56,7 @@ public sealed class SeveralHubsTests : IDisposable
     }
 
     [Fact]
-    public void Whoever_names_a_hub_stays_with_it()
+    public void Peer_connected_to_an_explicit_hub_stays_with_it()
     {
         TestHub other = _world.AddHub("other");
         TestPeer peer = Add(_world.Hub);
@@ -72,7 +72,7 @@ public sealed class SeveralHubsTests : IDisposable
     }
 
     [Fact]
-    public void What_is_told_of_a_hub_leaves_out_the_token_in_its_address()
+    public void Reported_hub_address_omits_its_token()
     {
         TestPeer peer = _world.AddPeer(mesh => mesh.AutoConnect = false);
         List<string> told = [];
@@ -102,7 +102,7 @@ public sealed class SeveralHubsTests : IDisposable
         _world.Hub.Crash();
         _world.Advance(Minute);
 
-        // Never one without whom the others fall into two parts: these could not find each other again.
+        // Never remove a peer whose loss would partition the others, because the parts could not find each other again.
         List<TestPeer> left = [.. peers];
         while (left.Count > 6)
         {
@@ -138,7 +138,7 @@ public sealed class SeveralHubsTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_alone_has_lost_its_hub_makes_new_links_too()
+    public void Peer_that_is_the_only_one_to_lose_its_hub_makes_new_links_too()
     {
         TestHub first = _world.Hub, second = _world.AddHub("second");
         TestPeer lone = Add(first);
@@ -157,7 +157,7 @@ public sealed class SeveralHubsTests : IDisposable
     }
 
     [Fact]
-    public void A_better_hub_that_lets_everybody_go_at_once_is_tried_less_and_less()
+    public void Preferred_hub_that_closes_every_connection_at_once_is_retried_with_backoff()
     {
         TestHub first = _world.Hub, second = _world.AddHub("second");
         TestPeer peer = Add(first, second);
@@ -198,12 +198,12 @@ public sealed class SeveralHubsTests : IDisposable
 
         public void OnActivity()
         {
-            // Nobody stays.
+            // Connections are closed at once.
         }
 
         public void OnClosed(int? code, string reason)
         {
-            // Nobody stays.
+            // Connections are closed at once.
         }
     }
 }

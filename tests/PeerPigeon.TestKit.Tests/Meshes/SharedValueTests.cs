@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
-/// <summary>Maps, sets and counters that several members change while they do not hear each other.</summary>
+/// <summary>Maps, sets and counters that several members change while they are partitioned.</summary>
 public sealed class SharedValueTests : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
@@ -15,7 +15,7 @@ public sealed class SharedValueTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_two_halves_change_is_there_once_when_they_meet(bool isPrivate)
+    public void Changes_of_two_partitions_are_merged_exactly_once(bool isPrivate)
     {
         TestPeer[] peers = Peers(4, isPrivate ? NetworkKey.Create(new Random(1)) : null);
         IMeshStorage[] all = [.. peers.Select(peer => peer.Mesh.Storage)];
@@ -47,7 +47,7 @@ public sealed class SharedValueTests : IDisposable
     }
 
     [Fact]
-    public void What_was_cleared_begins_anew_and_subscribers_hear_of_it()
+    public void Cleared_values_start_empty_and_subscribers_are_notified()
     {
         TestPeer[] peers = Peers(2);
         ISharedCounter here = peers[0].Mesh.Storage.Counter("n"), there = peers[1].Mesh.Storage.Counter("n");

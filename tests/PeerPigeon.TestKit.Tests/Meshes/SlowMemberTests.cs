@@ -35,7 +35,7 @@ public sealed class SlowMemberTests : IDisposable
     }
 
     [Fact]
-    public void A_member_behind_a_relay_is_told_of_every_message_that_it_skips()
+    public void Member_behind_a_forwarder_is_notified_of_every_message_that_it_skips()
     {
         TestPeer[] peers = Start(3, SmallBacklog, isChain: true);
         _world.Links.LimitBandwidth(peers[2].Id, SlowRate, SlowRate);
@@ -77,7 +77,7 @@ public sealed class SlowMemberTests : IDisposable
     }
 
     [Fact]
-    public void A_stranger_does_not_pace_a_peer_in_fallback()
+    public void Peer_of_the_global_network_does_not_pace_a_peer_in_fallback()
     {
         _world = new(seed: 48, "peerpigeon.link.backlog-bytes = 64 KiB");
         TestPeer alone = _world.AddPeer("team"), stranger = _world.AddPeer("global");

@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.TestKit.Tests.Meshes;
 
-/// <summary>Documents, as an application sees them: who reads, who writes, and what is there after somebody was away.</summary>
+/// <summary>Documents as an application sees them: read and write permissions, and synchronization after a member was offline.</summary>
 public sealed class StorageTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Week = TimeSpan.FromDays(7);
@@ -16,7 +16,7 @@ public sealed class StorageTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Each_space_says_who_reads_and_who_writes(bool isPrivate)
+    public void Each_space_determines_who_reads_and_who_writes(bool isPrivate)
     {
         NetworkKey? key = isPrivate ? NetworkKey.Create(new Random(1)) : null;
         (TestPeer anna, TestPeer ben) = Pair(key);
@@ -46,7 +46,7 @@ public sealed class StorageTests : IDisposable
     }
 
     [Fact]
-    public void Who_was_away_for_a_week_brings_its_changes_and_nothing_that_was_deleted()
+    public void Member_offline_for_a_week_syncs_its_changes_and_resurrects_no_deleted_document()
     {
         (TestPeer anna, TestPeer ben) = Pair();
         Store(anna, "list/milk", "1 l", DocumentSpace.Shared);
@@ -71,7 +71,7 @@ public sealed class StorageTests : IDisposable
     }
 
     [Fact]
-    public void An_update_that_somebody_was_faster_than_is_a_conflict_and_a_name_is_free_again_after_a_deletion()
+    public void Concurrent_update_is_a_conflict_and_a_name_is_free_again_after_a_deletion()
     {
         (TestPeer anna, _) = Pair();
         IMeshStorage storage = anna.Mesh.Storage;
@@ -96,7 +96,7 @@ public sealed class StorageTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Whom_its_owner_grants_a_private_document_reads_it_until_that_is_revoked(bool isPrivate)
+    public void Granted_reader_reads_a_private_document_until_the_grant_is_revoked(bool isPrivate)
     {
         (TestPeer anna, TestPeer ben) = Pair(isPrivate ? NetworkKey.Create(new Random(1)) : null);
         Document diary = Store(anna, "diary", "day 1", DocumentSpace.Private);
@@ -173,7 +173,7 @@ public sealed class StorageTests : IDisposable
     }
 
     [Fact]
-    public void Who_missed_a_large_document_gets_it_and_everything_else()
+    public void Member_that_missed_a_large_document_catches_up_completely()
     {
         (TestPeer anna, TestPeer ben) = Pair();
         _world.Run(() => ben.Mesh.DisconnectAsync());
@@ -194,7 +194,7 @@ public sealed class StorageTests : IDisposable
     }
 
     [Fact]
-    public void A_subscriber_hears_the_last_change_of_each_document()
+    public void Subscriber_receives_the_last_change_of_each_document()
     {
         (TestPeer anna, TestPeer ben) = Pair();
         List<string> heard = [];

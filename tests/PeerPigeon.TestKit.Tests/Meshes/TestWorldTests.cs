@@ -15,7 +15,7 @@ public sealed class TestWorldTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void Peers_of_one_network_find_each_other_and_others_hear_nothing()
+    public void Peers_of_one_network_find_each_other_and_others_receive_nothing()
     {
         TestPeer anna = _world.AddPeer("gaming"), ben = _world.AddPeer("gaming"), eve = _world.AddPeer("work");
         List<string> heard = Heard(ben), overheard = Heard(eve);
@@ -89,7 +89,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public void A_crash_from_within_an_event_is_refused_and_nothing_has_happened()
+    public void Crash_from_an_event_handler_is_refused_without_side_effects()
     {
         TestPeer anna = _world.AddPeer("gaming"), ben = _world.AddPeer("gaming");
         Exception? refused = null;
@@ -161,7 +161,7 @@ public sealed class TestWorldTests : IDisposable
     }
 
     [Fact]
-    public void What_a_service_begins_goes_on_while_time_passes()
+    public void Background_work_continues_while_time_passes()
     {
         TestPeer anna = _world.AddPeer("gaming"), ben = _world.AddPeer("gaming");
         List<string> heard = Heard(ben);
@@ -209,7 +209,7 @@ public sealed class TestWorldTests : IDisposable
     [Theory]
     [InlineData("a:b", null, "NetworkName")]
     [InlineData("team", "ws://elsewhere:3000", "no hub of this test is at ws://elsewhere:3000/; there are ws://hub.test:3000/")]
-    public void An_option_that_cannot_be_used_is_named(string network, string? hub, string named) => Assert.Contains(
+    public void Invalid_option_is_named_in_the_error(string network, string? hub, string named) => Assert.Contains(
         named,
         Assert.Throws<ValidationException>(() => _world.AddPeer(mesh =>
         {
@@ -219,7 +219,7 @@ public sealed class TestWorldTests : IDisposable
         StringComparison.Ordinal);
 
     [Fact]
-    public void A_wait_in_vain_tells_where_every_peer_stands()
+    public void Wait_timeout_reports_the_state_of_every_peer()
     {
         TestPeer anna = _world.AddPeer("gaming");
 

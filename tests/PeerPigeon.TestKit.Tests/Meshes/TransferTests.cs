@@ -18,7 +18,7 @@ public sealed class TransferTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public void A_stream_reaches_a_member_that_is_no_neighbour_over_a_link_that_nobody_counts()
+    public void Stream_reaches_a_non_neighbour_over_a_link_that_is_not_counted()
     {
         TestPeer[] peers = Start(10);
         TestPeer sender = peers[0], receiver = peers.First(peer => AreApart(sender, peer));
@@ -34,7 +34,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public void Links_for_streams_are_limited_on_both_sides_and_an_idle_one_makes_way()
+    public void Stream_links_are_limited_on_both_sides_and_an_idle_one_is_evicted()
     {
         TestPeer[] peers = Start(10);
         TestPeer sender = peers[0];
@@ -114,7 +114,7 @@ public sealed class TransferTests : IDisposable
     }
 
     [Fact]
-    public void The_sender_hears_that_the_receiver_did_not_keep_what_it_read()
+    public void Sender_is_notified_when_the_receiver_did_not_keep_the_data()
     {
         TestPeer[] peers = Start(2);
         peers[1].Mesh.StreamReceived += (_, stream) => stream.ConfirmsManually = true;
