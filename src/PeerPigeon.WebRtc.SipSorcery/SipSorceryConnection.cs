@@ -5,7 +5,9 @@ using SIPSorcery.Net;
 
 namespace PeerPigeon.WebRtc.SipSorcery;
 
-/// <summary>One peer connection of SIPSorcery. Its events come from many threads; here they are told one at a time.</summary>
+/// <summary>
+/// Adapts a SIPSorcery peer connection to <see cref="IRtcConnection"/>. It serializes the events that SIPSorcery raises on many threads.
+/// </summary>
 internal sealed class SipSorceryConnection : IRtcConnection
 {
     // The largest message that SIPSorcery sends.

@@ -5,7 +5,7 @@ using SIPSorcery.Net;
 
 namespace PeerPigeon.WebRtc.SipSorcery;
 
-/// <summary>The package SIPSorcery behind the port of WebRTC links. It has a socket, and threads, for each connection.</summary>
+/// <summary>An <see cref="IRtcStack"/> based on the SIPSorcery package. It uses a socket and threads for each connection.</summary>
 /// <remarks><see cref="RtcStackOptions.Port"/> cannot be honoured for more than one connection, so a fixed port is refused.</remarks>
 public sealed class SipSorceryStack : IRtcStack
 {

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Times of the state machines: microseconds on a clock that only goes forward, as the caller passes them in.</summary>
+/// <summary>Helpers for the state machines' time unit: microseconds on a monotonic clock that the caller supplies.</summary>
 internal static class Deadline
 {
     /// <summary>Nothing is due.</summary>

@@ -1,5 +1,5 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Fills a span with bytes nobody can guess; in a simulation, from its seed.</summary>
-/// <remarks>Called on the engine's thread alone.</remarks>
+/// <summary>Fills a span with cryptographically secure random bytes, or with seeded ones in a simulation.</summary>
+/// <remarks>Called only on the endpoint's thread.</remarks>
 public delegate void RandomFill(Span<byte> bytes);

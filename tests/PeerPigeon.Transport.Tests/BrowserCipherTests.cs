@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Against what PeerPigeon 1.1.3 made.</summary>
+/// <summary>Checks compatibility with messages that PeerPigeon 1.1.3 encrypted.</summary>
 public sealed class BrowserCipherTests
 {
     private const string Public = "HkWDdjBvHnuZAMg7mPvn3cxnN5JhAU6fy5yxX98HwfY.NQNpc8jy9-k0RqoCIPIkahIwNNiYOdRRwTofbAXaEE8";
@@ -18,7 +18,7 @@ public sealed class BrowserCipherTests
     private static readonly DateTimeOffset Now = new(2026, 12, 21, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void A_message_of_1_1_3_opens_with_the_key_that_it_was_made_for()
+    public void Legacy_message_decrypts_with_its_recipient_key()
     {
         using MessageCipher keys = Keys(), others = new([]);
         others.KeyAt(Now);
@@ -31,7 +31,7 @@ public sealed class BrowserCipherTests
     }
 
     [Fact]
-    public void What_is_sealed_has_the_form_of_1_1_3_and_opens_at_the_other_end()
+    public void Encrypted_message_has_the_legacy_format_and_decrypts_at_the_recipient()
     {
         using MessageCipher ours = new([]), theirs = Keys();
         RawJson message = RawJson.From(new JObject { ["a"] = 1 });
@@ -51,7 +51,7 @@ public sealed class BrowserCipherTests
     [InlineData("a.b")]
     [InlineData("HkWDdjBvHnuZAMg7mPvn3cxnN5JhAU6fy5yxX98HwfY")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA")]
-    public void Nothing_is_sealed_for_what_is_no_key(string key)
+    public void Seal_returns_null_for_an_invalid_key(string key)
     {
         using MessageCipher ours = new([]);
 
@@ -64,7 +64,7 @@ public sealed class BrowserCipherTests
     [InlineData("""{"encrypted":true,"data":"x"}""")]
     [InlineData("""{"encrypted":true,"data":{"ciphertext":"AA","iv":"AA","sender":"AA.AA"}}""")]
     [InlineData("\"text\"")]
-    public void What_has_another_form_does_not_open(string content)
+    public void Content_in_another_format_does_not_decrypt(string content)
     {
         using MessageCipher keys = Keys();
 

@@ -10,7 +10,7 @@ public sealed class CoalescingStreamTests
     [Theory]
     [InlineData(0x8A)]      // pongs
     [InlineData(0x00)]      // empty fragments
-    public async Task A_remote_that_sends_frames_without_end_does_not_keep_the_thread(byte opcode)
+    public async Task Reader_yields_its_thread_when_the_remote_floods_it_with_frames(byte opcode)
     {
         using Flood flood = new(opcode);
         using CoalescingStream stream = new(flood, abort: null);

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>What a caller may do wrong. Each fault is refused and counted by its reason, and the true peer still gets its link.</summary>
+/// <summary>Invalid direct handshakes. Each is refused and counted by reason, and the legitimate peer still gets its link.</summary>
 public sealed class DirectHandshakeTests
 {
     [Theory]
@@ -24,7 +24,7 @@ public sealed class DirectHandshakeTests
     [InlineData("oversize", DirectRefusal.HelloTooLarge)]
     [InlineData("silence", DirectRefusal.HelloTimeout)]
     [InlineData("hang up", DirectRefusal.HungUp)]
-    public async Task A_bad_hello_is_refused_by_reason_and_the_true_caller_still_links(string fault, DirectRefusal reason)
+    public async Task Invalid_hello_is_refused_with_its_reason_and_the_legitimate_caller_still_links(string fault, DirectRefusal reason)
     {
         ManualTime time = new();
         await using var pair = new DirectPair(timeOfB: time);
@@ -53,7 +53,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task A_token_serves_once_and_a_forgotten_handshake_is_unknown()
+    public async Task Token_is_single_use_and_a_withdrawn_handshake_is_unknown()
     {
         await using var pair = new DirectPair();
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
@@ -80,7 +80,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task Too_many_silent_callers_of_one_handshake_are_turned_away_and_leave_others_alone()
+    public async Task Half_open_limit_of_one_handshake_does_not_affect_others()
     {
         await using var pair = new DirectPair();
         (DirectOffer offer, _, _) = await pair.WaitForCallerAsync();
@@ -94,7 +94,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task A_listener_that_is_not_who_the_offer_named_is_refused_by_the_caller()
+    public async Task Caller_refuses_a_listener_with_the_wrong_identity()
     {
         await using var pair = new DirectPair();
         using var forger = EcdsaPeerKey.Create();
@@ -105,7 +105,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task An_offer_taken_up_for_another_network_gives_no_link()
+    public async Task Offer_answered_for_another_network_opens_no_link()
     {
         var quick = new DirectLinkOptions { HandshakeTimeout = TimeSpan.FromSeconds(5) };
         await using var pair = new DirectPair(quick, quick);
@@ -116,7 +116,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task A_malformed_offer_fails_and_a_url_that_may_not_be_called_is_not()
+    public async Task Malformed_offer_fails_and_a_forbidden_url_is_not_dialed()
     {
         await using var pair = new DirectPair(ofA: new() { MayCall = _ => false, Listen = null });
         var malformed = new DirectSide();
@@ -128,7 +128,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task An_attempt_abandoned_while_connecting_says_nothing_and_leaves_nothing()
+    public async Task Attempt_abandoned_while_connecting_raises_no_events_and_leaks_nothing()
     {
         await using var pair = new DirectPair();
         (DirectOffer offer, DirectSide side, ILinkAttempt attempt) = await pair.WaitForCallerAsync();
@@ -171,7 +171,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task A_fault_of_the_applications_code_ends_the_attempt_and_is_told()
+    public async Task Exception_in_application_code_fails_the_attempt_and_is_reported()
     {
         await using var pair = new DirectPair(ofA: new()
         {
@@ -188,7 +188,7 @@ public sealed class DirectHandshakeTests
     }
 
     [Fact]
-    public async Task A_transport_that_ends_while_it_begins_to_listen_keeps_no_port()
+    public async Task Transport_disposed_while_its_listener_starts_releases_the_port()
     {
         var transport = new DirectLinkTransport(new(), new EcdsaSignatureVerifier());
         Task<DirectListener?> starting = transport.ListenerAsync();

@@ -168,7 +168,7 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task Close_flushes_and_both_sides_hear_the_reason_once()
+    public async Task Close_flushes_and_both_sides_receive_the_reason_once()
     {
         await using var pair = new DirectPair();
         (ILink a, ILink b) = await pair.OpenAsync();
@@ -280,7 +280,7 @@ public sealed class DirectLinkTests
     }
 
     [Fact]
-    public async Task A_taken_port_is_named_at_start()
+    public async Task Start_reports_a_port_that_is_in_use()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();

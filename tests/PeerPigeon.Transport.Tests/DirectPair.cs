@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Something to await for at most half a minute, so that a fault is a failure and not a hang.</summary>
+/// <summary>Awaits with a timeout of half a minute, so that a bug fails the test instead of hanging it.</summary>
 internal static class Guard
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
@@ -14,7 +14,7 @@ internal static class Guard
 
     public static Task InTime(this Task task) => task.WaitAsync(Limit);
 
-    /// <summary>Asks again until it holds: for counters that another thread moves, and that tell nobody.</summary>
+    /// <summary>Polls until a condition is true; for counters that another thread changes without notification.</summary>
     public static Task Until(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string condition = "") =>
         Until(() => Task.FromResult(holds()), condition);
 
@@ -30,7 +30,7 @@ internal static class Guard
     }
 }
 
-/// <summary>Collects what a link delivers; releases only when told to, if so made.</summary>
+/// <summary>Collects a link's frames. It can be created to release them only on request.</summary>
 internal sealed class Inbox(bool release = true) : ILinkReceiver
 {
     private readonly Channel<InboundFrame> _frames = Channel.CreateUnbounded<InboundFrame>();
@@ -126,7 +126,7 @@ internal sealed class DirectPair : IAsyncDisposable
         return (a, b);
     }
 
-    /// <summary>An offer of B that waits for whoever calls.</summary>
+    /// <summary>Creates an offer from B that waits for an inbound connection.</summary>
     public async Task<(DirectOffer Offer, DirectSide Side, ILinkAttempt Attempt)> WaitForCallerAsync(LinkHandshake? ofB = null)
     {
         var side = new DirectSide();

@@ -18,7 +18,7 @@ public sealed class HpkeContextTests
     [InlineData(4, "8787491ee8df99bc99a246c4b3216d3d57ab5076e18fa27133f520703bc70ec999dd36ce042e44f0c3169a6a8f")]
     [InlineData(255, "2ad71c85bf3f45c6eca301426289854b31448bcf8a8ccb1deef3ebd87f60848aa53c538c30a4dac71d619ee2cd")]
     [InlineData(256, "10f179686aa2caec1758c8e554513f16472bd0a11e2a907dde0b212cbe87d74f367f8ffe5e41cd3e9962a6afb2")]
-    public void The_vectors_of_the_standard_hold_both_ways(ulong number, string encrypted)
+    public void Seal_and_open_match_the_RFC_test_vectors(ulong number, string encrypted)
     {
         byte[] bound = Encoding.ASCII.GetBytes($"Count-{number}");
         using ECDiffieHellman recipient = Key("f3ce7fdae57e1a310d87f1ebbde6f328be0a99cdbcadf4d6589cf29de4b8ffd2");
@@ -35,7 +35,7 @@ public sealed class HpkeContextTests
     }
 
     [Fact]
-    public void Nothing_opens_with_another_key_number_info_or_circumstance_or_when_it_was_changed()
+    public void Open_fails_with_another_key_sequence_number_info_or_associated_data_or_after_tampering()
     {
         using ECDiffieHellman recipient = Key(), other = Key();
         Assert.True(HpkeContext.TrySend(CurvePoint.Of(recipient), Info, out byte[]? encapsulated, out HpkeContext? sender));
@@ -54,7 +54,7 @@ public sealed class HpkeContextTests
     }
 
     [Fact]
-    public void What_is_no_public_key_is_refused()
+    public void Invalid_public_key_is_refused()
     {
         using ECDiffieHellman recipient = Key();
 

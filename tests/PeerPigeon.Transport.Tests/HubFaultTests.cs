@@ -8,23 +8,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Whoever cannot join a hub, or read its list, is told the same cause.</summary>
+/// <summary>Connecting to a hub and listing its networks report the same cause for a failure.</summary>
 public sealed class HubFaultTests
 {
     private static readonly PeerId Self = PeerId.Parse(new string('a', PeerId.TextLength));
 
     [Fact]
-    public async Task A_certificate_that_is_not_trusted_is_named() =>
+    public async Task Error_reports_an_untrusted_certificate() =>
         await AssertBothAsync("wss", "does not trust its certificate", OperatingSystem.IsLinux() ? "SSL_CERT_FILE" : "its authority");
 
     [Fact]
-    public async Task A_server_that_speaks_no_TLS_is_named() => await AssertBothAsync("wss", tls: false, "if it speaks no TLS, use ws://");
+    public async Task Error_reports_a_server_without_TLS() => await AssertBothAsync("wss", tls: false, "if it speaks no TLS, use ws://");
 
     [Fact]
-    public async Task A_server_that_speaks_nothing_but_TLS_is_named() => await AssertBothAsync("ws", tls: true, "if it speaks TLS, use wss://");
+    public async Task Error_reports_a_server_that_requires_TLS() => await AssertBothAsync("ws", tls: true, "if it speaks TLS, use wss://");
 
     [Fact]
-    public async Task A_port_where_nobody_listens_is_named()
+    public async Task Error_reports_a_closed_port()
     {
         using TcpListener gone = new(IPAddress.Loopback, 0);
         gone.Start();
@@ -42,7 +42,7 @@ public sealed class HubFaultTests
         301, "https://hub.example/p2p/",
         "answered 301 instead of opening a WebSocket; it sends callers to https://hub.example/p2p/, use that address")]
     [InlineData(502, null, "answered 502 instead of opening a WebSocket; the server behind a proxy may be down")]
-    public async Task An_answer_that_is_no_hubs_says_what_to_look_at(int status, string? location, string said)
+    public async Task Error_gives_a_hint_when_the_response_is_not_from_a_hub(int status, string? location, string said)
     {
         await using WebApplication other = await StartAsync(tls: false, status, location);
         using var connector = new WebSocketSignalingConnector();

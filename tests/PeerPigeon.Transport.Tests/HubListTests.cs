@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>The list of networks as a hub gives it over HTTP, and as other servers do not.</summary>
+/// <summary>Reading a hub's network list over HTTP, including responses of servers that are not hubs.</summary>
 public sealed class HubListTests
 {
     [Theory]
@@ -17,13 +17,13 @@ public sealed class HubListTests
     public void The_list_is_under_the_hubs_path_or_at_the_root(string hub, string expected) =>
         Assert.Equal(expected.Split(' '), HubAddress.PagesOf(new(hub), "networks").Select(page => page.AbsoluteUri));
 
-    // Behind a proxy the root is somebody else's; a hub by itself takes WebSockets on any path and lists at the root.
+    // Behind a proxy the root belongs to another service; a standalone hub accepts WebSockets on any path and lists at the root.
     [Theory]
     [InlineData("/p2p/networks", 404, "text/html")]
     [InlineData("/networks", 404, "text/html")]
     [InlineData("/networks", 200, "text/plain")]
     [InlineData("/networks", 302, null)]
-    public async Task A_hub_that_is_joined_under_a_path_is_asked_there_and_at_the_root(string path, int elsewhere, string? type)
+    public async Task List_is_requested_under_the_hub_path_and_then_at_the_root(string path, int elsewhere, string? type)
     {
         await using WebApplication host = await ServeAsync(http =>
         {
@@ -36,7 +36,7 @@ public sealed class HubListTests
     }
 
     [Fact]
-    public async Task Where_neither_lists_the_address_that_was_typed_is_named()
+    public async Task Error_names_the_original_address_when_neither_url_has_a_list()
     {
         await using WebApplication host = await AnswerAsync("not here", "text/html", 404);
         using var connector = new WebSocketSignalingConnector();
@@ -48,7 +48,7 @@ public sealed class HubListTests
     }
 
     [Fact]
-    public async Task Networks_are_read_with_their_counts_and_unknown_members_are_ignored()
+    public async Task Networks_are_read_with_their_counts_and_unknown_fields_are_ignored()
     {
         await using WebApplication hub = await AnswerAsync("""[{"name":"gaming","peers":3,"active":2,"fallback":1,"new":{}},{"name":"work"}]""");
         using var connector = new WebSocketSignalingConnector();
@@ -65,7 +65,7 @@ public sealed class HubListTests
     [InlineData("""[{"name":"a:b"}]""", "application/json", 200, "is it a hub?")]
     [InlineData("""[{"name":"a","peers":-0.5}]""", "application/json", 200, "is it a hub?")]
     [InlineData("[7]", "application/json", 200, "is it a hub?")]
-    public async Task An_answer_that_is_no_list_is_explained(string body, string type, int status, string explanation)
+    public async Task Response_that_is_not_a_list_gives_a_descriptive_error(string body, string type, int status, string explanation)
     {
         await using WebApplication hub = await AnswerAsync(body, type, status);
         using var connector = new WebSocketSignalingConnector();
@@ -86,7 +86,7 @@ public sealed class HubListTests
     }
 
     [Fact]
-    public async Task A_host_that_answers_nothing_is_given_up()
+    public async Task Request_times_out_when_the_host_does_not_respond()
     {
         using var connector = new WebSocketSignalingConnector(new() { ListTimeout = TimeSpan.FromMilliseconds(200) });
         using System.Net.Sockets.TcpListener silent = new(IPAddress.Loopback, 0);

@@ -39,7 +39,7 @@ public sealed class HubTokenTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_is_read_for_each_connection_and_the_reason_of_a_refusal_is_told()
+    public async Task Token_is_read_for_each_connection_and_a_refusal_reports_its_reason()
     {
         var given = 0;
         ISignalingConnector with = _connector.WithToken([Hub], _ => new($"token-{++given}"));
@@ -51,10 +51,10 @@ public sealed class HubTokenTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("wss://127.0.0.1:PORT")]       // in clear everybody on the way would read it
+    [InlineData("wss://127.0.0.1:PORT")]       // without TLS an eavesdropper could read it
     [InlineData("ws://localhost:PORT")]
     [InlineData("ws://127.0.0.1:1")]
-    public async Task Another_hub_gets_none(string owner)
+    public async Task Token_is_not_sent_to_another_hub(string owner)
     {
         ISignalingConnector with = _connector.WithToken(
             [new(owner.Replace("PORT", $"{Hub.Port}", StringComparison.Ordinal))], _ => throw new InvalidOperationException("nobody may ask for it"));
@@ -65,7 +65,7 @@ public sealed class HubTokenTests : IAsyncLifetime
     [Theory]
     [InlineData("")]
     [InlineData("secret\r\nX-Other: header")]
-    public async Task What_is_no_token_is_not_sent_and_not_repeated(string token)
+    public async Task Invalid_token_is_neither_sent_nor_quoted_in_the_error(string token)
     {
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(
             () => _connector.WithToken([], _ => new(token)).ConnectAsync(Hub, Self, default).InTime());
@@ -75,7 +75,7 @@ public sealed class HubTokenTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_token_in_the_url_is_in_no_error()
+    public async Task Token_in_the_url_is_redacted_in_errors()
     {
         Uri hub = new(Hub, "/p2p?room=7&access_token=secret");
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(() => _connector.ConnectAsync(hub, Self, default).InTime());
@@ -86,7 +86,7 @@ public sealed class HubTokenTests : IAsyncLifetime
     [Theory]
     [InlineData("hub.example", "hub.example")]
     [InlineData("htp://hub.example/?access_token=secret", "htp://hub.example/?access_token=…")]
-    public async Task An_address_that_is_none_is_named_without_its_token(string address, string shown)
+    public async Task Error_for_an_invalid_url_omits_its_token(string address, string shown)
     {
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(
             () => _connector.ConnectAsync(new(address, UriKind.RelativeOrAbsolute), Self, default).InTime());

@@ -59,7 +59,7 @@ public sealed class InMemoryNetworkTests
     [InlineData("loss")]
     [InlineData("duplication")]
     [InlineData("reordering")]
-    public void Each_fault_is_worked_and_counted(string fault)
+    public void Each_fault_is_injected_and_counted(string fault)
     {
         var pair = new MemoryPair();
         (ILink a, ILink b) = pair.Open();
@@ -88,7 +88,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public void A_partition_swallows_frames_and_one_that_lasts_ends_both_ends()
+    public void Partition_drops_frames_and_closes_both_ends_when_it_lasts()
     {
         var pair = new MemoryPair();
         (ILink a, ILink b) = pair.Open();
@@ -176,7 +176,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public void An_offer_taken_up_in_another_network_or_by_another_peer_is_refused()
+    public void Offer_answered_in_another_network_or_by_another_peer_is_refused()
     {
         var pair = new MemoryPair();
         pair.Shake(ofA: new(MemoryPair.A, MemoryPair.B, NetworkName.Parse("orchard")));
@@ -228,7 +228,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public void Close_delivers_what_was_accepted_before_then_tells_both_ends_once()
+    public void Close_delivers_accepted_frames_then_notifies_both_ends_once()
     {
         var pair = new MemoryPair();
         (ILink a, ILink b) = pair.Open();
@@ -248,7 +248,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public void An_unreleased_window_stops_delivery_then_the_sender_and_release_starts_both()
+    public void Full_receive_window_blocks_delivery_and_sender_until_release()
     {
         var pair = new MemoryPair(options: new() { ReceiveWindow = 10_000, SendLimit = 10_000 });
         (ILink a, ILink b) = pair.Open();
@@ -274,7 +274,7 @@ public sealed class InMemoryNetworkTests
     }
 
     [Fact]
-    public void An_abandoned_attempt_hears_nothing_and_its_other_side_sees_the_link_end()
+    public void Abandoned_attempt_gets_no_events_and_the_remote_link_closes()
     {
         var pair = new MemoryPair();
         ILinkAttempt? offering = null;

@@ -18,7 +18,7 @@ public sealed class InMemorySignalingTests
     }
 
     [Fact]
-    public async Task A_hub_lists_its_networks_and_an_empty_address_says_so()
+    public async Task Hub_lists_its_networks_and_an_unknown_address_fails()
     {
         Task<ImmutableArray<NetworkListing>> listed = _signaling.ListNetworksAsync(Address, default);
         Task<ImmutableArray<NetworkListing>> nobody = _signaling.ListNetworksAsync(new("ws://elsewhere"), default);
@@ -139,7 +139,7 @@ public sealed class InMemorySignalingTests
     }
 
     [Fact]
-    public void A_connect_that_is_given_up_is_cancelled_at_once()
+    public void Cancelled_connect_completes_immediately()
     {
         using var stop = new CancellationTokenSource();
         Task<ISignalingConnection> connecting = _signaling.ConnectAsync(Address, MemoryPair.A, stop.Token);

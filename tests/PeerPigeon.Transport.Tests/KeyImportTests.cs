@@ -4,11 +4,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Keys come from strangers. Whatever they hold, an import answers false and does not throw.</summary>
+/// <summary>Public keys are untrusted input: an import of an invalid one returns false and never throws.</summary>
 public sealed class KeyImportTests
 {
     [Fact]
-    public void No_key_with_one_bit_changed_is_taken()
+    public void Key_with_one_flipped_bit_is_rejected()
     {
         using EcdsaPeerKey ours = EcdsaPeerKey.Create(), theirs = EcdsaPeerKey.Create();
         EcdsaSignatureVerifier verifier = new();
@@ -28,7 +28,7 @@ public sealed class KeyImportTests
     }
 
     [Fact]
-    public void A_key_of_another_curve_is_not_taken()
+    public void Key_on_another_curve_is_rejected()
     {
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP384);
 
@@ -46,7 +46,7 @@ public sealed class KeyImportTests
     }
 
     [Fact, Trait("Category", Fuzz.Category)]
-    public void No_share_or_key_for_messages_throws()
+    public void Invalid_key_shares_and_encryption_keys_never_throw()
     {
         Random random = new(2);
         using MessageCipher cipher = new([], random: random);

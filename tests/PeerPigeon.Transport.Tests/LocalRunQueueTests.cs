@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Which thread does what another piece of work set going.</summary>
+/// <summary>Checks on which thread, and in which order, queued work runs.</summary>
 public sealed class LocalRunQueueTests
 {
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
@@ -15,7 +15,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public void A_thread_does_what_it_set_going_right_after_in_order()
+    public void Added_work_runs_in_order_on_the_same_thread()
     {
         List<string> done = [];
 
@@ -36,7 +36,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public void What_is_in_no_hurry_waits_also_for_work_that_is_added_later()
+    public void AddLast_work_runs_after_work_that_is_added_later()
     {
         List<string> done = [];
 
@@ -56,7 +56,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public async Task What_is_in_no_hurry_goes_to_the_pool_when_the_time_is_up_or_nobody_runs()
+    public async Task AddLast_work_goes_to_the_pool_after_the_time_slice_or_outside_Run()
     {
         Work late = new(), elsewhere = new();
 
@@ -77,7 +77,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public async Task Work_that_is_added_elsewhere_goes_to_the_pool()
+    public async Task Work_added_outside_Run_goes_to_the_pool()
     {
         Work work = new();
 
@@ -88,7 +88,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public async Task Others_take_over_what_is_left_when_the_time_is_up()
+    public async Task Remaining_work_goes_to_the_pool_when_the_time_slice_expires()
     {
         Work first = new(() => _time.Advance(LocalRunQueue.MostTime)), second = new(), third = new();
 
@@ -107,7 +107,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public async Task Who_takes_long_hands_over_what_it_set_going_before()
+    public async Task Long_running_work_moves_earlier_added_work_to_the_pool()
     {
         Work early = new(), late = new();
 
@@ -126,7 +126,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public async Task While_there_is_much_to_do_all_of_it_goes_to_the_pool()
+    public async Task All_work_goes_to_the_pool_under_high_load()
     {
         Work alone = new(), soon = new(), later = new();
 
@@ -145,7 +145,7 @@ public sealed class LocalRunQueueTests
     }
 
     [Fact]
-    public async Task What_was_set_going_is_done_even_if_the_rest_fails()
+    public async Task Added_work_runs_even_if_the_action_throws()
     {
         Work work = new();
 
@@ -182,7 +182,7 @@ public sealed class LocalRunQueueTests
     {
         private readonly TaskCompletionSource<bool> _onPool = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>Completes when it was done, with whether that was on a thread of the pool.</summary>
+        /// <summary>Completes when the work has run, with whether it ran on a pool thread.</summary>
         public Task<bool> OnPool => _onPool.Task;
 
         public void Execute()

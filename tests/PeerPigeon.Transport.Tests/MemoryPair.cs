@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>Writes down what a link delivers.</summary>
+/// <summary>Records what a link delivers.</summary>
 internal sealed class Recorder(TimeProvider? time = null, bool release = true) : ILinkReceiver
 {
     private readonly long _origin = time?.GetTimestamp() ?? 0;
@@ -104,7 +104,7 @@ internal sealed class MemoryPair
         offering = TransportB.Offer(ofB ?? new(B, A, Garden), SideB);
     }
 
-    /// <summary>Shakes hands and lets the time pass until both ends stand.</summary>
+    /// <summary>Runs the handshake and advances time until both ends are open.</summary>
     public (ILink A, ILink B) Open()
     {
         Shake();

@@ -10,7 +10,7 @@ public sealed class MessageCipherTests
     private static readonly DateTimeOffset Now = new(2026, 12, 21, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Each_message_opens_by_itself_in_any_order_and_with_its_own_circumstances_alone()
+    public void Messages_decrypt_independently_in_any_order_and_only_with_their_own_context()
     {
         using MessageCipher sender = new([]), recipient = new([]);
         string key = recipient.KeyAt(Now).PublicKey;
@@ -64,7 +64,7 @@ public sealed class MessageCipherTests
     }
 
     [Fact]
-    public void A_new_share_is_drawn_every_hour()
+    public void Ephemeral_key_is_rotated_every_hour()
     {
         using MessageCipher sender = new([]), recipient = new([]);
         string key = recipient.KeyAt(Now).PublicKey;
@@ -76,7 +76,7 @@ public sealed class MessageCipherTests
     }
 
     [Fact]
-    public void Large_text_takes_no_more_room_than_before()
+    public void Large_text_is_compressed_so_that_encryption_does_not_enlarge_it()
     {
         using MessageCipher sender = new([]), recipient = new([]);
         byte[] random = new byte[180_000];
@@ -95,7 +95,7 @@ public sealed class MessageCipherTests
     [InlineData("no key")]
     [InlineData("BAAA")]
     [InlineData("BAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAE")]
-    public void Nothing_is_encrypted_for_what_is_no_key(string text)
+    public void Seal_returns_null_for_an_invalid_key(string text)
     {
         using MessageCipher cipher = new([]);
 

@@ -13,7 +13,7 @@ public sealed class NetworkCipherTests : IDisposable
     public void Dispose() => _ciphers.ForEach(cipher => cipher.Dispose());
 
     [Fact]
-    public void Every_member_opens_what_another_says_in_any_order()
+    public void Members_decrypt_each_others_messages_in_any_order()
     {
         NetworkCipher one = Cipher(_key), other = Cipher(_key);
         byte[][] messages = [.. Enumerable.Range(0, 5).Select(i => one.Seal([(byte)i], "said"))];
@@ -25,7 +25,7 @@ public sealed class NetworkCipherTests : IDisposable
     }
 
     [Fact]
-    public void No_two_members_and_no_two_starts_use_a_key_and_a_number_twice()
+    public void Key_and_nonce_are_not_reused_across_members_or_restarts()
     {
         byte[][] firsts = [.. Enumerable.Range(0, 20).Select(_ => Cipher(_key).Seal("the same"u8, "said"))];
 
@@ -35,7 +35,7 @@ public sealed class NetworkCipherTests : IDisposable
     }
 
     [Fact]
-    public void A_message_that_was_changed_or_moved_does_not_open()
+    public void Tampered_message_or_other_associated_data_does_not_decrypt()
     {
         byte[] message = Cipher(_key).Seal("hello"u8, "said");
         NetworkCipher other = Cipher(_key);
@@ -55,7 +55,7 @@ public sealed class NetworkCipherTests : IDisposable
     }
 
     [Fact]
-    public void The_first_message_key_whose_time_has_come_speaks_and_all_are_understood()
+    public void First_active_message_key_encrypts_and_all_keys_decrypt()
     {
         NetworkKey rotated = _key.Rotate(Now + TimeSpan.FromHours(1));
         NetworkCipher before = Cipher(_key), both = Cipher(rotated), after = Cipher(rotated.WithoutOld(Now + TimeSpan.FromHours(2)));

@@ -9,7 +9,7 @@ public sealed class NetworkKeyTests
     private readonly NetworkKey _key = NetworkKey.Create(new Random(1)).Rotate(Now, new Random(2));
 
     [Fact]
-    public void A_key_is_read_as_it_was_written_and_as_editors_save_it()
+    public void Key_text_round_trips_also_after_editors_reformat_it()
     {
         string text = _key.ToText();
 
@@ -25,7 +25,7 @@ public sealed class NetworkKeyTests
     [InlineData("", "make one with `pigeon key new`")]
     [InlineData("correct horse battery staple", "whoever guesses it reads everything")]
     [InlineData("meeting abc", "copy the whole file again")]
-    public void What_is_no_key_is_refused_and_not_quoted(string? text, string why)
+    public void Invalid_key_text_is_refused_and_not_quoted(string? text, string why)
     {
         Assert.False(NetworkKey.TryParse(text, out _, out string? error));
         Assert.Contains(why, error, StringComparison.Ordinal);
@@ -33,7 +33,7 @@ public sealed class NetworkKeyTests
     }
 
     [Fact]
-    public void A_key_that_was_not_copied_whole_is_refused()
+    public void Truncated_key_is_refused()
     {
         string[] lines = _key.ToText().Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
@@ -44,7 +44,7 @@ public sealed class NetworkKeyTests
     }
 
     [Fact]
-    public void Nothing_of_a_key_is_in_what_a_log_would_show()
+    public void ToString_contains_no_key_material()
     {
         string[] secrets = [.. _key.ToText().Split([' ', '\n']).Where(word => word.Length > 20)];
 

@@ -27,7 +27,7 @@ public sealed class PeerKeyTests
     }
 
     [Fact]
-    public void A_signature_holds_for_its_key_and_data_alone()
+    public void Signature_is_valid_only_for_its_key_and_data()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create(), other = EcdsaPeerKey.Create();
         var verifier = new EcdsaSignatureVerifier();
@@ -46,7 +46,7 @@ public sealed class PeerKeyTests
     [InlineData("")]
     [InlineData("!!!!")]
     [InlineData("AAAA")]
-    public void What_is_no_key_verifies_nothing_and_has_no_id(string? text)
+    public void Invalid_key_verifies_nothing_and_has_no_id(string? text)
     {
         var verifier = new EcdsaSignatureVerifier();
         Assert.False(verifier.TryGetId(text, out _));
@@ -64,7 +64,7 @@ public sealed class PeerKeyTests
     }
 
     [Fact]
-    public void More_strangers_than_the_verifier_remembers_do_not_make_it_forget_how_to_verify()
+    public void Verifier_still_works_after_its_key_cache_overflows()
     {
         var verifier = new EcdsaSignatureVerifier(maxKeys: 2);
         for (var i = 0; i < 10; i++)

@@ -6,7 +6,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>A key that keeps its contexts signs and judges as .NET does.</summary>
+/// <summary>A key with cached OpenSSL contexts signs and verifies exactly as .NET does.</summary>
 public sealed class PreparedEcdsaTests
 {
     private const string Order = "ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551";
@@ -17,7 +17,7 @@ public sealed class PreparedEcdsaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Each_takes_the_signatures_of_the_other_and_none_of_other_data(bool withContexts)
+    public void Signatures_interoperate_with_dotnet_and_fail_for_other_data(bool withContexts)
     {
         using var dotnet = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using PreparedEcdsa ours = Import(dotnet, withContexts);
@@ -33,7 +33,7 @@ public sealed class PreparedEcdsaTests
     }
 
     [Fact]
-    public void Numbers_at_and_beyond_the_bounds_are_no_signature_and_spoil_no_later_one()
+    public void Out_of_range_signatures_are_rejected_without_affecting_later_ones()
     {
         using var dotnet = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using PreparedEcdsa ours = Import(dotnet);

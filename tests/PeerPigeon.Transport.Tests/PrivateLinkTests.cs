@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>A direct link in a private network opens between members alone, whatever else the others know.</summary>
+/// <summary>A direct link in a private network opens only between holders of the network key.</summary>
 public sealed class PrivateLinkTests
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
@@ -25,7 +25,7 @@ public sealed class PrivateLinkTests
     [InlineData("no key", false)]
     [InlineData("another key", true)]
     [InlineData("another key", false)]
-    public async Task Who_knows_ids_name_and_token_but_not_the_key_gets_no_link(string has, bool isCaller)
+    public async Task Peer_with_ids_name_and_token_but_without_the_key_gets_no_link(string has, bool isCaller)
     {
         await using var pair = new DirectPair();
         using NetworkCipher ours = Cipher(Key), foreign = Cipher(NetworkKey.Create(new Random(3)));

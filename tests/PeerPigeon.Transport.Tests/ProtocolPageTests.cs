@@ -6,13 +6,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>The proofs in docs/protocol.md hold, so that others can check their own code against them.</summary>
+/// <summary>Verifies the examples in docs/protocol.md, which other implementations use as test vectors.</summary>
 public sealed class ProtocolPageTests
 {
     private static readonly EcdsaSignatureVerifier Verifier = new();
 
     [Fact]
-    public void The_hello_of_the_page_is_read_whole_and_proves_its_sender()
+    public void Documented_hello_parses_and_authenticates_its_sender()
     {
         string json = ProtocolPage.Under("pigeon-hello");
 
@@ -23,7 +23,7 @@ public sealed class ProtocolPageTests
     }
 
     [Fact]
-    public void The_sealed_message_of_the_page_opens_with_the_keys_that_its_text_describes()
+    public void Documented_sealed_message_decrypts_with_the_documented_keys()
     {
         Assert.True(DirectHello.TryRead(Encoding.UTF8.GetBytes(ProtocolPage.Under("pigeon-hello")), out DirectHello? caller));
         Assert.True(caller.HasCallersShare(Verifier));
@@ -41,7 +41,7 @@ public sealed class ProtocolPageTests
     }
 
     [Fact]
-    public void The_encrypted_message_of_the_page_opens_with_the_key_that_its_text_names()
+    public void Documented_encrypted_message_decrypts_with_the_documented_key()
     {
         Assert.True(DataFrameCodec.TryDecode(
             Encoding.UTF8.GetBytes(ProtocolPage.Under("Encrypted message")), ProtocolLimits.Default, out DataFrame? frame, out _));
@@ -56,7 +56,7 @@ public sealed class ProtocolPageTests
     }
 
     [Fact]
-    public void The_descriptions_of_the_page_prove_their_senders()
+    public void Documented_descriptions_authenticate_their_senders()
     {
         SignalMessage offer = Signal("offer"), answer = Signal("answer");
         Assert.True(SessionDescription.TryRead(offer.Data, out SessionDescription? offered, out _));
@@ -71,7 +71,7 @@ public sealed class ProtocolPageTests
     }
 
     [Fact]
-    public void The_proof_of_the_page_answers_its_challenge()
+    public void Documented_proof_answers_its_challenge()
     {
         Assert.True(ChallengeData.TryRead(Signal("challenge").Data, out ChallengeData? challenge, out _));
         Assert.True(KeyProof.TryRead(Signal("proof").Data, out KeyProof? proof, out _));

@@ -8,7 +8,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>What <c>http_proxy</c> names. Hosts that are called through it end in <c>.invalid</c>: without it nobody finds them.</summary>
+/// <summary>Connections through an HTTP proxy. The target hosts end in <c>.invalid</c>, so they are unreachable without it.</summary>
 public sealed class ProxyTests
 {
     private static readonly PeerId Self = PeerId.Parse(new string('a', PeerId.TextLength));
@@ -46,7 +46,7 @@ public sealed class ProxyTests
     }
 
     [Fact]
-    public async Task A_proxy_that_refuses_is_named_with_the_way_around_it()
+    public async Task Error_names_a_refusing_proxy_and_how_to_bypass_it()
     {
         await using Proxy proxy = new(target: null);
         using var connector = new WebSocketSignalingConnector(new() { Proxy = proxy.Address });

@@ -43,7 +43,7 @@ public class RecordSignaturesTests
     }
 
     [Fact]
-    public void A_signature_that_is_none_is_forged_and_no_fault()
+    public void Malformed_signature_counts_as_forged_and_does_not_throw()
     {
         using var key = EcdsaPeerKey.Create();
         using var other = EcdsaPeerKey.Create();

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>What two proven peers say on a direct link is theirs alone, whoever carries it.</summary>
+/// <summary>A direct link between two authenticated peers is encrypted and tamper-proof against on-path attackers.</summary>
 public sealed class SealedLinkTests
 {
     private const string Nonce = DirectHello.SharingNonce + "0123456789", OpenNonce = "0123456789abcdef";
@@ -35,7 +35,7 @@ public sealed class SealedLinkTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_link_with_a_peer_without_a_key_is_open_and_works(bool isCallerKeyless)
+    public async Task Link_with_a_keyless_peer_is_unencrypted_and_works(bool isCallerKeyless)
     {
         await using var pair = new DirectPair();
         (ILink a, ILink b) = await pair.OpenAsync(
@@ -50,7 +50,7 @@ public sealed class SealedLinkTests
     }
 
     [Fact]
-    public async Task A_caller_that_does_not_know_seals_gets_an_open_link()
+    public async Task Caller_without_encryption_support_gets_an_unencrypted_link()
     {
         await using var pair = new DirectPair();
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
@@ -74,7 +74,7 @@ public sealed class SealedLinkTests
     [InlineData("left out")]
     [InlineData("open")]
     [InlineData("short")]
-    public async Task A_message_that_is_not_the_next_one_of_the_other_end_ends_the_link(string fault)
+    public async Task Out_of_sequence_or_tampered_message_closes_the_link(string fault)
     {
         await using var pair = new DirectPair();
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
@@ -113,7 +113,7 @@ public sealed class SealedLinkTests
     [InlineData("share taken out")]
     [InlineData("another share")]
     [InlineData("proof taken out")]
-    public async Task Nobody_on_the_way_gets_a_listener_to_answer_without_a_share(string fault)
+    public async Task On_path_attacker_cannot_make_the_listener_answer_without_a_key_share(string fault)
     {
         await using var pair = new DirectPair();
         // The listener takes peers without a key, too.
@@ -138,7 +138,7 @@ public sealed class SealedLinkTests
     }
 
     [Fact]
-    public void A_listeners_hello_proves_nothing_without_its_share_or_with_another_callers()
+    public void Listener_hello_is_invalid_without_its_share_or_with_another_callers_share()
     {
         using EcdsaPeerKey a = EcdsaPeerKey.Create(), b = EcdsaPeerKey.Create();
         using SealShare ours = new(), theirs = new(), stranger = new();
@@ -160,7 +160,7 @@ public sealed class SealedLinkTests
     [InlineData("")]
     [InlineData("not base64url!")]
     [InlineData("BAAA")]
-    public void A_share_that_is_no_point_makes_no_keys(string theirs)
+    public void Key_agreement_fails_for_a_share_that_is_not_on_the_curve(string theirs)
     {
         using var share = new SealShare();
         string offCurve = System.Buffers.Text.Base64Url.EncodeToString([4, .. new byte[63], 1]);

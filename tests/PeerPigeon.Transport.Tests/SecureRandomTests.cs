@@ -7,7 +7,7 @@ public sealed class SecureRandomTests
     private readonly SecureRandom _random = new();
 
     [Fact]
-    public async Task No_number_is_given_twice_on_any_thread()
+    public async Task Numbers_do_not_repeat_across_threads()
     {
         long[][] drawn = await Task.WhenAll(
             Enumerable.Range(0, 4).Select(_ => Task.Run(() => Enumerable.Range(0, Draws).Select(_ => _random.NextInt64()).ToArray())));
@@ -20,11 +20,11 @@ public sealed class SecureRandomTests
     [InlineData(-3, 4)]
     [InlineData(int.MinValue, int.MinValue + 2)]
     [InlineData(int.MaxValue - 5, int.MaxValue)]
-    public void Every_number_within_the_bounds_comes_and_no_other(int least, int beyond) => Assert.Equal(
+    public void Numbers_cover_exactly_the_requested_range(int least, int beyond) => Assert.Equal(
         Enumerable.Range(least, beyond - least), Enumerable.Range(0, Draws).Select(_ => _random.Next(least, beyond)).Distinct().Order());
 
     [Fact]
-    public void Bounds_are_those_of_any_random()
+    public void Bounds_behave_as_in_System_Random()
     {
         Assert.Equal(0, _random.Next(0));
         Assert.Equal(7, _random.Next(7, 7));

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>A clock that stands still until told; an advance fires every timer that falls due on the way, in order.</summary>
+/// <summary>A manually advanced clock. An advance fires every timer that becomes due, in order.</summary>
 internal sealed class VirtualTime : TimeProvider
 {
     private readonly PriorityQueue<(VirtualTimer Timer, int Version), (long Due, long Order)> _due = new();

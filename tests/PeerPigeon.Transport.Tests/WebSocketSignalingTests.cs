@@ -24,7 +24,7 @@ public sealed class WebSocketSignalingTests
             string.Format(System.Globalization.CultureInfo.InvariantCulture, expected, Self), HubAddress.WithPeer(new(hub), Self).AbsoluteUri);
 
     [Fact]
-    public async Task Messages_go_as_text_come_back_either_way_and_closing_says_client_disconnect()
+    public async Task Messages_are_sent_as_text_received_as_text_or_binary_and_close_sends_client_disconnect()
     {
         await using Hub hub = await Hub.StartAsync();
         using var connector = new WebSocketSignalingConnector();
@@ -69,7 +69,7 @@ public sealed class WebSocketSignalingTests
     }
 
     [Fact]
-    public async Task A_hub_that_is_down_one_that_never_answers_and_one_that_is_no_hub_each_say_so()
+    public async Task Errors_distinguish_a_down_hub_a_timeout_and_a_server_that_is_not_a_hub()
     {
         using WebSocketSignalingConnector connector = new(), hasty = new(new() { ConnectTimeout = TimeSpan.FromMilliseconds(300) });
         using var deaf = new TcpListener(IPAddress.Loopback, 0);

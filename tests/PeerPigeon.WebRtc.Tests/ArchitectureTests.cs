@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class ArchitectureTests
 {
     [Fact]
-    public void The_stack_knows_nothing_of_meshes_and_actors() =>
+    public void Stack_does_not_reference_mesh_or_actor_assemblies() =>
         Assert.DoesNotContain(
             typeof(RtcEndpoint).Assembly.GetReferencedAssemblies(),
             reference => !reference.Name!.StartsWith("System.", StringComparison.Ordinal)

@@ -3,6 +3,7 @@ namespace PeerPigeon.Transport;
 /// <summary>A message or control frame in flight between a client and an in-memory hub.</summary>
 internal readonly record struct MemoryHubItem(MemoryHubItemKind Kind, ReadOnlyMemory<byte> Payload = default, int? Code = null, string Reason = "");
 
+/// <summary>The kind of a <see cref="MemoryHubItem"/>.</summary>
 internal enum MemoryHubItemKind
 {
     Message,

@@ -4,6 +4,7 @@ using System.Net.WebSockets;
 
 namespace PeerPigeon.Transport;
 
+/// <summary>The result of reading one WebSocket message.</summary>
 internal enum MessageKind
 {
     Text,

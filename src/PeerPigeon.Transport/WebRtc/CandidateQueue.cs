@@ -2,7 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The remote's candidates: kept until its description is known, and passed on from then; those of another description never.</summary>
+/// <summary>
+/// Buffers remote ICE candidates until the remote description is known, then forwards them. Drops candidates of other descriptions.
+/// </summary>
 internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
 {
     private readonly Lock _gate = new();

@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>One side of one WebRTC handshake; when the channel opens, what it hears goes to the link.</summary>
-/// <remarks>The stack, the time-out and a fault found at once may all end it; the gate keeps the observer's calls apart.</remarks>
+/// <summary>One side of a WebRTC link handshake. Once the data channel is open, it forwards the connection's events to the link.</summary>
+/// <remarks>The stack, the timeout or an immediate error can each end it; the lock keeps observer calls from overlapping.</remarks>
 internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObserver
 {
     private const string ChannelLabel = "messages";
@@ -130,7 +130,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
 
     void IRtcObserver.OnCandidate(RtcCandidate candidate)
     {
-        // The end of candidates is not sent, as 1.1.3 has it; and 1.1.3 never applies what comes before the description.
+        // Like 1.1.3, send no end-of-candidates indication. 1.1.3 also ignores candidates that arrive before the description.
         if (candidate.Candidate.Length > 0 && _isDescribed)
             Emit(SignalKind.IceCandidate, new IceCandidateData(candidate.Candidate, candidate.Mid, candidate.MLineIndex, candidate.Ufrag));
     }
@@ -195,7 +195,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
             return;
         }
 
-        // A native peer repeats the name, a legacy one does not.
+        // A native peer echoes the attempt id; a legacy peer does not.
         if (_candidates.IsOpen || (answer.Attempt is { } attempt && attempt != _attempt))
         {
             _transport.Counters.Refuse(WebRtcRefusal.StaleAnswer);

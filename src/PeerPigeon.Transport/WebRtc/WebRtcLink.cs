@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The data channel of one peer connection, once it is open and the remote has proved what it must.</summary>
+/// <summary>A link over the open data channel of one authenticated peer connection.</summary>
 internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoamingLink, IFrameOwner
 {
     private const int MaxRenegotiations = 8;
@@ -15,7 +15,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _gate = new();
 
-    // What came before the receiver: null once that was handed over, and for good.
+    // Frames that arrived before Start; permanently null once they have been delivered.
     private Queue<InboundFrame>? _backlog = new();
     private ILinkReceiver? _receiver;
     private string? _reason;
@@ -131,7 +131,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         {
             if (_renegotiations.Count >= MaxRenegotiations)
                 return $"{MaxRenegotiations} renegotiations wait already";
-            // Before the offer is given away: its answer may be there before that call returns.
+            // Register first, because the answer may arrive before Answer returns.
             _renegotiations.Add(answered);
         }
 
@@ -203,7 +203,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         }
     }
 
-    // Until the backlog is empty the stack's thread keeps adding to it, so that nothing overtakes.
+    // The stack's thread keeps appending until the backlog is empty, which preserves the order.
     private void HandOver()
     {
         while (true)

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>What WebRTC links did in this process. Read at any time; values only grow, but for those that say "now".</summary>
+/// <summary>Counters of this process's WebRTC links. Thread-safe; cumulative unless described as a current value.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WebRtcLinkCounters : LinkCounters
 {

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>The bounds of WebRTC links. What belongs to the stack itself (sockets, ICE servers, send and receive windows) is its own.</summary>
+/// <summary>Timeouts and limits of WebRTC links. Sockets, ICE servers and windows are configured on the stack.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebRtcLinkOptions
 {

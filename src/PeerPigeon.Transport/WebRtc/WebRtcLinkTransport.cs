@@ -6,8 +6,8 @@ namespace PeerPigeon.Transport;
 
 /// <summary>WebRTC data channels as links: between native peers, and with legacy peers (docs/wire-protocol.md, "Making a link").</summary>
 /// <remarks>
-/// The offer and the answer are what a browser sends, with members beside the SDP that a browser does not read: the
-/// attempt's name, and each side's signature over the fingerprint of its DTLS certificate
+/// The offer and the answer have the format that a browser sends, plus fields that a browser ignores: the attempt id, and each side's signature over
+/// the fingerprint of its DTLS certificate
 /// (<see cref="DescriptionProof"/>). A legacy peer signs nothing and its link is unproven.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -22,7 +22,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     private readonly Action<Span<byte>> _random;
     private int _disposed;
 
-    /// <summary>Links over a stack, which is disposed with this.</summary>
+    /// <summary>Creates the transport. It takes ownership of the stack.</summary>
     /// <param name="stack">Where connections come from.</param>
     /// <param name="options">Bounds.</param>
     /// <param name="verifier">Checks the remotes' proofs.</param>
@@ -46,7 +46,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     /// <inheritdoc />
     public string Kind => KindName;
 
-    /// <summary>What happened so far, refusals by reason.</summary>
+    /// <summary>Counters of this transport, including refusals by reason.</summary>
     public WebRtcLinkCounters Counters { get; } = new();
 
     /// <summary>The open links, for status pages; each also counts frames (<see cref="ILinkStatistics"/>).</summary>

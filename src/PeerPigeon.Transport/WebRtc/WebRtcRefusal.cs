@@ -1,10 +1,10 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>Why a WebRTC handshake came to nothing, or a part of it was ignored.</summary>
+/// <summary>Why a WebRTC handshake failed, or why a part of it was ignored.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum WebRtcRefusal
 {
-    /// <summary>The offer or answer is not one, or the stack cannot use its SDP.</summary>
+    /// <summary>The offer or answer is malformed, or the stack cannot use its SDP.</summary>
     BadDescription,
 
     /// <summary>The remote does not want the link.</summary>
@@ -13,7 +13,7 @@ public enum WebRtcRefusal
     /// <summary>A proof was required and none was given.</summary>
     MissingProof,
 
-    /// <summary>The signature does not hold, or its key is not the id's.</summary>
+    /// <summary>The signature is invalid, or its key does not match the id.</summary>
     WrongProof,
 
     /// <summary>The certificate of the connection is not the one that was signed for.</summary>

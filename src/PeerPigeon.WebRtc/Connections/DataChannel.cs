@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>One channel of a connection (RFC 8831). Members may be called from any thread.</summary>
+/// <summary>A WebRTC data channel (RFC 8831). Thread-safe.</summary>
 public sealed class DataChannel
 {
     private readonly PeerConnection _connection;
@@ -14,10 +14,10 @@ public sealed class DataChannel
         Protocol = protocol;
     }
 
-    /// <summary>As its maker named it.</summary>
+    /// <summary>The label that the opening side chose.</summary>
     public string Label { get; }
 
-    /// <summary>The sub-protocol that its maker named; empty for none.</summary>
+    /// <summary>The subprotocol that the opening side chose; empty for none.</summary>
     public string Protocol { get; }
 
     /// <summary>The connection that it belongs to.</summary>
@@ -26,13 +26,13 @@ public sealed class DataChannel
     /// <summary>Whether messages can be sent.</summary>
     public bool IsOpen => _isOpen && !_isClosing;
 
-    /// <summary>The largest message that the other side takes, in bytes.</summary>
+    /// <summary>The largest message that the remote peer accepts, in bytes.</summary>
     public int MaxMessageBytes { get; private set; }
 
     internal ChannelEnd? End { get; set; }
 
     /// <summary>Queues a message; never blocks. The order of calls is the order on the wire.</summary>
-    /// <param name="message">Nobody writes to these bytes after they were given away.</param>
+    /// <param name="message">The payload, which must not be modified afterwards.</param>
     /// <param name="isBinary">False for UTF-8 text.</param>
     public DataSend TrySend(ReadOnlyMemory<byte> message, bool isBinary)
     {
@@ -41,7 +41,7 @@ public sealed class DataChannel
         return message.Length > MaxMessageBytes ? DataSend.TooLarge : _connection.TrySend(this, message, isBinary);
     }
 
-    /// <summary>Queues a message, waiting for room where there is none; no thread is blocked.</summary>
+    /// <summary>Queues a message, waiting asynchronously while the send buffer is full.</summary>
     /// <exception cref="ArgumentException">The message is longer than <see cref="MaxMessageBytes"/>.</exception>
     /// <exception cref="IOException">The channel is closed.</exception>
     public async ValueTask SendAsync(ReadOnlyMemory<byte> message, bool isBinary, CancellationToken cancellation = default)
@@ -60,7 +60,7 @@ public sealed class DataChannel
                 case DataSend.Closed:
                     throw new IOException($"channel \"{Label}\" is closed");
                 default:
-                    // A wait that is over already does not look at it.
+                    // WaitAsync ignores the token if the task has already completed.
                     cancellation.ThrowIfCancellationRequested();
                     await room.WaitAsync(cancellation);
                     break;
@@ -68,7 +68,9 @@ public sealed class DataChannel
         }
     }
 
-    /// <summary>Closes the channel on both sides, after what was accepted; the connection stands. One that is not open yet never opens.</summary>
+    /// <summary>
+    /// Closes the channel on both sides after the queued messages; the connection stays open. A channel that is not open yet never opens.
+    /// </summary>
     public void Close()
     {
         _isClosing = true;

@@ -1,19 +1,19 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What became of a message given to a channel.</summary>
+/// <summary>The result of sending a message on a data channel.</summary>
 public enum DataSend
 {
-    /// <summary>Taken: it goes out in order, unless the connection ends.</summary>
+    /// <summary>Accepted: it is sent in order, unless the connection closes.</summary>
     Sent,
 
     /// <summary>
-    /// Not taken: more than <see cref="RtcOptions.SendLimit"/> would wait. <see cref="IPeerConnectionObserver.OnBufferedLow"/> tells when to go on.
+    /// Rejected: it would exceed <see cref="RtcOptions.SendLimit"/>. Retry after <see cref="IPeerConnectionObserver.OnBufferedLow"/>.
     /// </summary>
     Full,
 
-    /// <summary>Not taken: the channel is closed or not open yet.</summary>
+    /// <summary>Rejected: the channel is closed or not open yet.</summary>
     Closed,
 
-    /// <summary>Not taken: longer than the other side takes (<see cref="DataChannel.MaxMessageBytes"/>).</summary>
+    /// <summary>Rejected: larger than the remote peer accepts (<see cref="DataChannel.MaxMessageBytes"/>).</summary>
     TooLarge,
 }

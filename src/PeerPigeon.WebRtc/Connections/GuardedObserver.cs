@@ -1,17 +1,19 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The observer of a connection. It is somebody else's code: what it throws ends this connection, and never the engine.</summary>
-/// <param name="observer">Whom to tell.</param>
-/// <param name="blame">Takes what it threw.</param>
+/// <summary>
+/// Wraps the application's connection observer, so that an exception from it closes only that connection and never stops the engine.
+/// </summary>
+/// <param name="observer">The application's observer.</param>
+/// <param name="blame">Receives its exceptions.</param>
 internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<Exception> blame)
 {
     private int _isMuted;
 
-    /// <summary>Tells it nothing more. From any thread.</summary>
-    /// <returns>False if it was so already.</returns>
+    /// <summary>Suppresses all further callbacks. Thread-safe.</summary>
+    /// <returns>False if it was already muted.</returns>
     public bool TryMute() => Interlocked.Exchange(ref _isMuted, 1) == 0;
 
-    /// <summary>Tells it something.</summary>
+    /// <summary>Invokes a callback on the observer, unless muted.</summary>
     public void Tell(Action<IPeerConnectionObserver> news)
     {
         if (Volatile.Read(ref _isMuted) != 0)
@@ -26,7 +28,7 @@ internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<E
         }
     }
 
-    /// <summary>Gives it a message. There are many of these: each would cost <see cref="Tell"/> an object.</summary>
+    /// <summary>Delivers a message without the closure allocation of <see cref="Tell"/>.</summary>
     public void OnMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
     {
         if (Volatile.Read(ref _isMuted) != 0)

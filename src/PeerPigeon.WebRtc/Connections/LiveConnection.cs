@@ -3,7 +3,7 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>A <see cref="PeerConnection"/> on the endpoint's thread: its session, and what is told of it.</summary>
+/// <summary>The engine-thread half of a <see cref="PeerConnection"/>: it drives the session and forwards its events to the observer.</summary>
 /// <remarks>
 /// Other threads use nothing but <see cref="IsOver"/>, <see cref="Path"/>, <see cref="Release"/> and <see cref="GuardedObserver.TryMute"/>.
 /// </remarks>
@@ -25,10 +25,10 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
     private volatile bool _isOver;
 
     /// <summary>Nothing happens before <see cref="Describe"/>.</summary>
-    /// <param name="engine">Whose thread it is.</param>
-    /// <param name="connection">What the observer knows it by.</param>
-    /// <param name="observer">Hears of it.</param>
-    /// <param name="budget">Learns what is acknowledged.</param>
+    /// <param name="engine">The engine whose thread runs it.</param>
+    /// <param name="connection">The public object that is passed to the observer.</param>
+    /// <param name="observer">Receives the events.</param>
+    /// <param name="budget">Is updated with the acknowledged bytes.</param>
     /// <param name="roaming">Null if the connection is not to roam.</param>
     public LiveConnection(RtcEngine engine, PeerConnection connection, IPeerConnectionObserver observer, SendBudget budget, Roaming? roaming)
     {
@@ -41,16 +41,16 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
 
     public bool IsOver => _isOver;
 
-    /// <summary>Whether the engine will look what it has to send.</summary>
+    /// <summary>Whether it is queued for the engine to poll its outgoing datagrams.</summary>
     public bool IsDirty { get; set; }
 
     /// <summary>The paths that lead to it, for <see cref="RouteTable"/>.</summary>
     public HashSet<IcePath> Routes { get; } = [];
 
-    /// <summary>The names that it goes by, for <see cref="ConnectionTable"/>.</summary>
+    /// <summary>Its local ICE username fragments, for <see cref="ConnectionTable"/>.</summary>
     public Queue<string> Ufrags { get; } = new();
 
-    /// <summary>Where it sends.</summary>
+    /// <summary>The selected ICE path.</summary>
     public IcePath? Selected => _session?.Ice.Selected;
 
     /// <summary>The path in use; null before one works.</summary>
@@ -65,7 +65,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
 
     int ITimed.Place { get; set; }
 
-    /// <summary>Our description is made: the connection begins, or ICE begins anew.</summary>
+    /// <summary>Applies a local description, which starts the connection or restarts ICE.</summary>
     public void Describe(long now, IceCredentials local, (string Mid, int MLineIndex) section, bool isOffer, string sdp, RemoteTerms? remote)
     {
         if (_isOver)
@@ -82,7 +82,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
             Accept(now, remote);
     }
 
-    /// <summary>Takes the other side's description.</summary>
+    /// <summary>Applies the remote description.</summary>
     public void Accept(long now, RemoteTerms remote)
     {
         if (_session is { Ice: { Remote: null } ice } && remote.IsRoaming && _roaming?.Relay is { } relay)
@@ -104,7 +104,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
 
     public void OnRelayReady(long now) => _session?.Ice.OnPacketRelayReady(now);
 
-    /// <summary>A name of a candidate of the other side is known.</summary>
+    /// <summary>A remote candidate's mDNS name has been resolved.</summary>
     public void Resolved(long now, string name, IPAddress address)
     {
         _session?.Ice.OnResolved(now, name, address);
@@ -141,7 +141,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
             Observer.Tell(observer => observer.OnChannelClosed(channel));
     }
 
-    /// <summary>Closes a channel, or never opens it.</summary>
+    /// <summary>Closes a channel, or cancels it if it is not open yet.</summary>
     public void CloseChannel(DataChannel channel)
     {
         if (_waiting.Remove(channel))
@@ -156,7 +156,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         _session?.Send(now, channel, message, isBinary);
     }
 
-    /// <summary>Gives bytes of the receive window back. From any thread; what comes together is given back in one step.</summary>
+    /// <summary>Returns bytes to the receive window. Thread-safe; concurrent releases are batched.</summary>
     public void Release(int bytes)
     {
         if (Interlocked.Add(ref _released, bytes) == bytes)
@@ -175,7 +175,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         return _session?.Poll(now, datagram, out to) ?? 0;
     }
 
-    /// <summary>Makes known how much is acknowledged, once per turn of the engine.</summary>
+    /// <summary>Publishes the acknowledged byte count to the send budget, once per engine loop iteration.</summary>
     public void Publish()
     {
         _budget.SentBytes = _session?.SentBytes ?? 0;
@@ -184,7 +184,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
             Observer.Tell(observer => observer.OnBufferedLow(_connection));
     }
 
-    /// <summary>Acts on what ICE found out about the path, once per turn of the engine.</summary>
+    /// <summary>Publishes the ICE path status and any pending candidate announcement, once per engine loop iteration.</summary>
     public void PublishPath(long now)
     {
         if (_session is not { Ice: { Selected: not null } ice } || _isOver)
@@ -196,7 +196,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
             _roaming!.Announce(ice.Local.Ufrag, [.. ice.LocalCandidates.Select(candidate => candidate.ToString())]);
     }
 
-    /// <summary>Ends the connection after what was accepted.</summary>
+    /// <summary>Closes the connection after the queued messages.</summary>
     public void Close(long now)
     {
         if (_session is null)
@@ -212,7 +212,7 @@ internal sealed class LiveConnection : ITimed, IPeerSessionObserver
         _session?.Abort(reason);
     }
 
-    /// <summary>After the last words: nothing is held any more.</summary>
+    /// <summary>Releases all resources after the final datagrams have been sent.</summary>
     public void Bury()
     {
         _session?.Dispose();

@@ -4,8 +4,8 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>One WebRTC connection with data channels and no media. Members may be called from any thread and never block.</summary>
 /// <remarks>
-/// One side calls <see cref="TryOffer"/>, the other <see cref="TryAnswer"/> with what the observer of the first was given,
-/// and so on. All connections of an endpoint share its socket and its thread; none has a thread of its own.
+/// One side calls <see cref="TryOffer"/> and signals the offer that its observer receives. The other side passes it to <see cref="TryAnswer"/>, and
+/// the answer goes back to <see cref="TryAccept"/>. All connections of an endpoint share its socket and its thread.
 /// </remarks>
 public sealed class PeerConnection : IDisposable
 {
@@ -24,15 +24,15 @@ public sealed class PeerConnection : IDisposable
         Live = new(engine, this, observer, _budget, roaming);
     }
 
-    /// <summary>SHA-256 of our certificate, 32 bytes; the same for all connections of an endpoint.</summary>
+    /// <summary>The SHA-256 fingerprint of the local certificate, 32 bytes; the same for all connections of an endpoint.</summary>
     public ReadOnlyMemory<byte> LocalFingerprint => _engine.Fingerprint.Hash.ToArray();
 
     /// <summary>
-    /// The hash of the certificate that the other side promised, and proved once a channel is open. Empty before its description came.
+    /// The certificate fingerprint from the remote description; empty before that is applied. It is verified once a channel is open.
     /// </summary>
     public ReadOnlyMemory<byte> RemoteFingerprint { get; private set; }
 
-    /// <summary>Bytes accepted and not yet acknowledged by the other side, <c>64</c> a message included.</summary>
+    /// <summary>Bytes accepted and not yet acknowledged by the remote peer, including <c>64</c> bytes of overhead per message.</summary>
     public long BufferedBytes => _budget.Waiting;
 
     /// <inheritdoc cref="SendBudget.SentBytes" />
@@ -44,10 +44,10 @@ public sealed class PeerConnection : IDisposable
     /// <inheritdoc cref="LiveConnection.Path" />
     internal PathStatus? Path => Live.Path;
 
-    /// <summary>What the endpoint's thread has of it.</summary>
+    /// <summary>The state of this connection on the endpoint's thread.</summary>
     internal LiveConnection Live { get; }
 
-    /// <summary>Begins as the side that offers, or restarts ICE on an open connection; the observer gets the offer.</summary>
+    /// <summary>Creates an offer, or restarts ICE on an open connection. The observer receives the offer.</summary>
     public bool TryOffer([NotNullWhen(false)] out string? fault)
     {
         lock (_negotiating)
@@ -60,9 +60,9 @@ public sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <summary>Takes an offer, the first or a later one; the observer gets the answer.</summary>
+    /// <summary>Applies an initial or subsequent remote offer. The observer receives the answer.</summary>
     /// <param name="offer">A session description.</param>
-    /// <param name="fault">What is wrong with it; nothing changed then.</param>
+    /// <param name="fault">On failure, what is wrong with the offer; the connection is unchanged.</param>
     public bool TryAnswer(string offer, [NotNullWhen(false)] out string? fault)
     {
         ArgumentNullException.ThrowIfNull(offer);
@@ -77,9 +77,9 @@ public sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <summary>Takes the answer to our offer.</summary>
+    /// <summary>Applies the remote answer to the local offer.</summary>
     /// <param name="answer">A session description.</param>
-    /// <param name="fault">What is wrong with it; nothing changed then.</param>
+    /// <param name="fault">On failure, what is wrong with the answer; the connection is unchanged.</param>
     public bool TryAccept(string answer, [NotNullWhen(false)] out string? fault)
     {
         ArgumentNullException.ThrowIfNull(answer);
@@ -93,16 +93,16 @@ public sealed class PeerConnection : IDisposable
         }
     }
 
-    /// <summary>Takes a candidate of the other side; one that cannot be used is ignored.</summary>
+    /// <summary>Adds a remote ICE candidate; an unusable one is ignored.</summary>
     /// <param name="candidate">As in a description, <c>candidate:…</c>.</param>
-    /// <param name="ufrag">Whose it is, where the other side says so; one of another description is ignored.</param>
+    /// <param name="ufrag">The candidate's ICE username fragment, if known. A candidate of another description is ignored.</param>
     public void AddCandidate(string candidate, string? ufrag)
     {
         ArgumentNullException.ThrowIfNull(candidate);
         _engine.Post(Live, now => Live.AddCandidate(now, candidate, ufrag));
     }
 
-    /// <summary>Makes a channel, ordered and reliable; the observer hears when it is open. Before the connection is open it waits for that.</summary>
+    /// <summary>Creates an ordered, reliable channel. It opens once the connection is established, and the observer is notified.</summary>
     /// <exception cref="ArgumentException">The label or the protocol has more than 65,535 bytes of UTF-8.</exception>
     public DataChannel CreateChannel(string label, string protocol = "")
     {
@@ -115,15 +115,16 @@ public sealed class PeerConnection : IDisposable
         return channel;
     }
 
-    /// <summary>Gives bytes of the receive window back: a message of this length was dealt with.</summary>
+    /// <summary>Returns bytes to the receive window after a message of this length has been processed.</summary>
     public void Release(int bytes) => Live.Release(bytes);
 
     /// <summary>
-    /// Ends the connection. What was accepted goes out first, within <see cref="RtcOptions.CloseTimeout"/>; the other side learns of it at once.
+    /// Closes the connection gracefully. Queued messages are sent first, within <see cref="RtcOptions.CloseTimeout"/>, and the remote peer is
+    /// notified.
     /// </summary>
     public void Close() => _engine.Post(Live, Live.Close);
 
-    /// <summary>Cuts the connection: the observer hears nothing more.</summary>
+    /// <summary>Aborts the connection; the observer gets no more calls.</summary>
     public void Dispose()
     {
         if (Live.Observer.TryMute())
@@ -147,7 +148,7 @@ public sealed class PeerConnection : IDisposable
         return DataSend.Sent;
     }
 
-    /// <summary>Done when there is room again. Ask before trying to send.</summary>
+    /// <summary>Completes when the send buffer has space again. Call it before trying to send.</summary>
     internal Task RoomAsync() => _budget.RoomAsync();
 
     internal void CloseChannel(DataChannel channel) => _engine.Post(Live, _ => Live.CloseChannel(channel));

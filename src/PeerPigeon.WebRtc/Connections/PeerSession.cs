@@ -1,12 +1,12 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// One connection without threads, sockets or clock: ICE finds the way, the record layer keeps it secret, SCTP keeps it
-/// reliable. The caller gives datagrams and microseconds in, and fetches datagrams with <see cref="Poll"/>.
+/// The sans-I/O protocol stack of one connection: ICE, DTLS and SCTP, without threads, sockets or a clock. The caller passes in datagrams and the
+/// time in microseconds, and fetches outgoing datagrams with <see cref="Poll"/>.
 /// </summary>
 internal sealed class PeerSession : IRecordSink, IDisposable
 {
-    /// <summary>DTLS datagrams that came before we knew who sends them: the other side's first flight can overtake its answer.</summary>
+    /// <summary>The number of DTLS datagrams buffered before DTLS starts: the remote peer's first flight can overtake its answer.</summary>
     private const int MaxEarly = 8;
 
     private readonly RtcOptions _options;
@@ -31,7 +31,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <param name="ice">The agent, owned by the session from now on.</param>
     /// <param name="newRecords">Makes the record layer that accepts one certificate only.</param>
     /// <param name="random">For SCTP.</param>
-    /// <param name="observer">Hears of it, inside the calls.</param>
+    /// <param name="observer">Receives the events, synchronously.</param>
     public PeerSession(
         RtcOptions options, IceAgent ice, Func<DtlsFingerprint, IRecordLayer> newRecords, RandomFill random, IPeerSessionObserver observer)
     {
@@ -43,10 +43,10 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _plain = new byte[new SctpOptions { MaxPacketBytes = options.MaxPacketBytes }.BufferBytes];
     }
 
-    /// <summary>Finds the way.</summary>
+    /// <summary>The ICE agent.</summary>
     public IceAgent Ice { get; }
 
-    /// <summary>Datagrams that were neither STUN nor DTLS, or came before there was anybody to take them.</summary>
+    /// <summary>Datagrams that were neither STUN nor DTLS, or could not be processed.</summary>
     public long Ignored { get; private set; }
 
     /// <summary>Bytes of payload queued or not yet acknowledged.</summary>
@@ -66,9 +66,9 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         Math.Min(Ice.Deadline, _records?.Deadline ?? WebRtc.Deadline.None),
         Math.Min(_channels?.Association.Deadline ?? WebRtc.Deadline.None, Math.Min(_connectBy, _closeBy)));
 
-    /// <summary>Takes what the other side's description says; the connection begins, or, on a restart, ICE begins anew.</summary>
+    /// <summary>Applies the remote description, which starts the connection or completes an ICE restart.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="remote">The other side's terms.</param>
+    /// <param name="remote">The parameters from the remote description.</param>
     /// <param name="hasPacketRelay">Whether the caller carries datagrams for <see cref="IcePath.PacketRelay"/>.</param>
     public void Accept(long now, RemoteTerms remote, bool hasPacketRelay = false)
     {
@@ -95,7 +95,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     }
 
     /// <summary>Takes a datagram that came over <paramref name="path"/>.</summary>
-    /// <returns>False if it is nothing of this session.</returns>
+    /// <returns>False if the datagram does not belong to this session.</returns>
     public bool Receive(long now, IcePath path, Span<byte> datagram)
     {
         if (_isOver || datagram.IsEmpty)
@@ -134,7 +134,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>A batch of datagrams is over: time to acknowledge.</summary>
     public void EndReceive(long now) => _channels?.Association.EndReceive(now);
 
-    /// <summary>Something is due.</summary>
+    /// <summary>Handles expired timers.</summary>
     public void OnDeadline(long now)
     {
         if (_isOver)
@@ -158,7 +158,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         Advance(now);
     }
 
-    /// <summary>Writes the next datagram to be sent now. After the end these are the last words.</summary>
+    /// <summary>Writes the next outgoing datagram. After the session has closed, these are the SCTP ABORT and the DTLS close_notify.</summary>
     /// <returns>Its length; 0 if there is none.</returns>
     public int Poll(long now, Span<byte> datagram, out IcePath to)
     {
@@ -191,14 +191,14 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         Advance(now);
     }
 
-    /// <summary>Ends the session now, for whatever reason; the last words still go out through <see cref="Poll"/>.</summary>
+    /// <summary>Closes the session immediately; <see cref="Poll"/> still returns the closing datagrams.</summary>
     public void Abort(string reason)
     {
         if (_isOver)
             return;
         _isOver = true;
         _connectBy = _closeBy = WebRtc.Deadline.None;
-        _channels?.Association.Abort(reason);   // the channels are told first: after the end nothing follows
+        _channels?.Association.Abort(reason);   // channels are notified first, because OnClosed must be the last callback
         _observer.OnClosed(reason);
     }
 
@@ -217,7 +217,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     void IRecordSink.OnPacket(ReadOnlySpan<byte> packet)
     {
         _packets++;
-        // The other side may be established, and speak, a moment before us.
+        // The remote peer may finish the handshake and send data slightly before we do.
         if (_channels is null && _records!.State == RecordState.Established)
             Associate(_now);
         _channels?.Association.Receive(_now, packet);

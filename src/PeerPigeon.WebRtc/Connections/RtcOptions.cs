@@ -3,7 +3,7 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Where an endpoint listens, how it is found, and its bounds.</summary>
+/// <summary>Options of a WebRTC endpoint: its socket, ICE servers, limits and timeouts.</summary>
 public sealed record RtcOptions
 {
     /// <summary>Address of the one UDP socket. Default: every interface, IPv4 and IPv6.</summary>
@@ -19,17 +19,18 @@ public sealed record RtcOptions
     public ImmutableArray<IceServer> IceServers { get; init; } = [];
 
     /// <summary>
-    /// Told, once for each text, what no connection can tell: a STUN or TURN server that does not answer, a fault of ours. Any thread.
+    /// Receives warnings that belong to no single connection, such as an unresponsive STUN or TURN server or an internal error. Each text is reported
+    /// once, on any thread.
     /// </summary>
     public Action<string>? Trouble { get; init; }
 
-    /// <summary>Whether connections go through TURN servers alone, so that the other side never learns our address. Default false.</summary>
+    /// <summary>Whether connections use only TURN servers, so that the remote peer never learns the local address. Default false.</summary>
     public bool RelayOnly { get; init; }
 
     /// <summary>
-    /// Whether candidates' <c>.local</c> names, behind which browsers hide addresses, are asked for by multicast DNS. Default true.
+    /// Whether to resolve <c>.local</c> candidate names, which browsers use to hide their addresses, with multicast DNS. Default true.
     /// </summary>
-    /// <remarks>Without it, or without an answer, the other side has to reach us first.</remarks>
+    /// <remarks>If it is off or a name does not resolve, the remote peer's connectivity check must reach this endpoint first.</remarks>
     public bool ResolveLocalNames { get; init; } = true;
 
     /// <summary>Whether roaming connections have an <see cref="IPacketRelay"/>, so that <see cref="RelayOnly"/> needs no TURN server.</summary>
@@ -38,7 +39,7 @@ public sealed record RtcOptions
     /// <summary>Called on the endpoint's thread when a path went silent: other connections of this machine may be dead too.</summary>
     internal Action? PathSilent { get; init; }
 
-    /// <summary>Who resolves them; null for multicast DNS.</summary>
+    /// <summary>The resolver for <c>.local</c> names; null for multicast DNS.</summary>
     internal IMdnsResolver? NameResolver { get; init; }
 
     /// <summary>Which system calls move datagrams. Default: the fastest that works here.</summary>
@@ -47,23 +48,23 @@ public sealed record RtcOptions
     /// <summary>The implementation of DTLS. Default: OpenSSL where it loads, otherwise the managed one.</summary>
     public DtlsProvider Dtls { get; init; }
 
-    /// <summary>Puts something around the endpoint's socket, for tests that need one with faults.</summary>
+    /// <summary>Wraps the endpoint's socket, for fault injection in tests.</summary>
     internal Func<IDatagramSocket, IDatagramSocket> AroundSocket { get; init; } = static socket => socket;
 
     /// <summary>Lists the addresses of this machine, for tests in which that fails.</summary>
     internal Func<IEnumerable<IPAddress>> MachineAddresses { get; init; } = HostCandidates.ListAddresses;
 
-    /// <summary>Bytes of one connection that may wait to be sent or acknowledged, 64 a message included. Default 1 MiB.</summary>
-    /// <remarks>More gives speed over long paths, less gives short queues.</remarks>
+    /// <summary>The send buffer limit of one connection: unsent and unacknowledged bytes, plus 64 per message. Default 1 MiB.</summary>
+    /// <remarks>A higher limit gives more throughput on high-latency paths; a lower one gives less queuing delay.</remarks>
     public long SendLimit { get; init; } = 1 << 20;
 
-    /// <summary>Bytes waiting at which a connection that was above it says that there is room again. Default 256 KiB.</summary>
+    /// <summary>The buffered amount at which <see cref="IPeerConnectionObserver.OnBufferedLow"/> is called. Default 256 KiB.</summary>
     public long LowWater { get; init; } = 256 << 10;
 
     /// <summary>Bytes of one connection that may be received and not released, default 4 MiB.</summary>
     public int ReceiveWindow { get; init; } = 4 << 20;
 
-    /// <summary>The largest message that we take, in bytes. Default 262,144.</summary>
+    /// <summary>The largest incoming message, in bytes. Default 262,144.</summary>
     public int MaxMessageBytes { get; init; } = 262_144;
 
     /// <summary>
@@ -71,16 +72,16 @@ public sealed record RtcOptions
     /// </summary>
     public int MaxPacketBytes { get; init; } = 1188;
 
-    /// <summary>Connections at a time. Default 4,096.</summary>
+    /// <summary>The maximum number of concurrent connections. Default 4,096.</summary>
     public int MaxConnections { get; init; } = 4096;
 
-    /// <summary>Channels of one connection at a time. Default 256.</summary>
+    /// <summary>The maximum number of concurrent channels per connection. Default 256.</summary>
     public int MaxChannels { get; init; } = 256;
 
     /// <summary>How long it may take from the remote description to an open transport. Default 30 s.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long an orderly close may wait for what was accepted to be acknowledged. Default 2 s.</summary>
+    /// <summary>How long a graceful close waits for queued messages to be acknowledged. Default 2 s.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long the other side may leave data unacknowledged and be silent before it counts as dead. Default 4.5 s.</summary>

@@ -1,10 +1,10 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// What one connection may have waiting to be sent or acknowledged. Any thread charges and waits for room; the engine's thread alone makes room.
+/// The send buffer accounting of one connection. Any thread may charge bytes or wait for space; only the engine thread frees space.
 /// </summary>
-/// <param name="limit">Bytes that may wait.</param>
-/// <param name="low">Bytes at which there is room again, after there was none.</param>
+/// <param name="limit">The most bytes that may be unsent or unacknowledged.</param>
+/// <param name="low">The low-water mark at which waiting senders resume.</param>
 internal sealed class SendBudget(long limit, long low)
 {
     /// <summary>What a message costs besides its bytes, so that empty ones are bounded too.</summary>
@@ -35,14 +35,14 @@ internal sealed class SendBudget(long limit, long low)
         set => Volatile.Write(ref _sent, value);
     }
 
-    /// <summary>Done when there is room again. Ask before trying to charge.</summary>
+    /// <summary>Completes when there is space again. Call it before trying to charge.</summary>
     public Task RoomAsync()
     {
         TaskCompletionSource? room = Volatile.Read(ref _room);
         if (room is null)
         {
-            // Only a fresh one may be put there. One that was read may be done by now: whoever got it would never wait,
-            // and on the engine's thread would go round for ever, where nobody else can make room.
+            // Only store a new source. One that was read earlier may have completed, so its waiter would never block, and on the engine thread it
+            // would spin forever with no other thread able to free space.
             var fresh = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             room = Interlocked.CompareExchange(ref _room, fresh, null) ?? fresh;
         }
@@ -50,7 +50,7 @@ internal sealed class SendBudget(long limit, long low)
         return _isOver ? Task.CompletedTask : room.Task;
     }
 
-    /// <summary>Counts a message's cost if it fits; never for a moment if it does not, or others would be refused for nothing.</summary>
+    /// <summary>Charges a message's cost if it fits. It never overcharges temporarily, which would make concurrent senders fail spuriously.</summary>
     public bool TryCharge(long cost)
     {
         while (true)
@@ -62,7 +62,7 @@ internal sealed class SendBudget(long limit, long low)
             {
                 if (_wasFull)
                     return false;
-                // Set, then look again: the engine may have made room and found nobody to tell.
+                // Set the flag, then check again: the engine may have freed space before it could see the flag.
                 _wasFull = true;
                 Interlocked.MemoryBarrier();
                 continue;
@@ -73,14 +73,14 @@ internal sealed class SendBudget(long limit, long low)
         }
     }
 
-    /// <summary>So much of what was ever charged is settled.</summary>
-    /// <returns>Whether there is room again, after somebody was refused or more than <c>low</c> was waiting.</returns>
+    /// <summary>Sets the cumulative number of charged bytes that have been acknowledged.</summary>
+    /// <returns>Whether there is space again after a send was refused or more than <c>low</c> bytes were buffered.</returns>
     public bool Settle(long total)
     {
         if (total == _settled)
             return false;
         bool wasAbove = Waiting > low;
-        // Seen by all before it looks for somebody to tell: whoever is refused sets the mark first, and looks again after that.
+        // Publish with a full fence before reading the flag: a refused sender sets the flag first and then checks again.
         Interlocked.Exchange(ref _settled, total);
         if (Waiting > low)
             return false;
@@ -91,7 +91,7 @@ internal sealed class SendBudget(long limit, long low)
         return isNews;
     }
 
-    /// <summary>The connection is over: nobody waits any more.</summary>
+    /// <summary>Releases all waiters, because the connection has closed.</summary>
     public void End()
     {
         _isOver = true;

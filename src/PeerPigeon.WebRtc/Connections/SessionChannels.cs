@@ -1,12 +1,12 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The channels of a session, between <see cref="DataChannel"/>, which the application has, and the <see cref="ChannelEnd"/> that stands for it.
+/// The data channels of a session. Maps between the application's <see cref="DataChannel"/> and the protocol's <see cref="ChannelEnd"/>.
 /// </summary>
 internal sealed class SessionChannels : IDataChannelObserver
 {
     /// <summary>
-    /// ICE asks every five seconds already whether the other side lives; this only measures the path now and then, and trims what is idle.
+    /// ICE consent checks already test liveness every five seconds. SCTP heartbeats only sample the round trip and trim idle buffers.
     /// </summary>
     private const long HeartbeatMicros = 20_000_000;
 
@@ -23,8 +23,8 @@ internal sealed class SessionChannels : IDataChannelObserver
     /// <param name="options">Bounds.</param>
     /// <param name="remote">See <see cref="Remote"/>.</param>
     /// <param name="random">For SCTP.</param>
-    /// <param name="observer">Hears of channels and messages.</param>
-    /// <param name="connected">Called when messages flow.</param>
+    /// <param name="observer">Receives channel events and messages.</param>
+    /// <param name="connected">Called when the association is established.</param>
     /// <param name="ended">Called with the reason when the association is over.</param>
     public SessionChannels(
         RtcOptions options, RemoteTerms remote, RandomFill random, IPeerSessionObserver observer, Action connected, Action<string> ended)
@@ -37,10 +37,10 @@ internal sealed class SessionChannels : IDataChannelObserver
         _channels = new(sctp, new(options.MaxChannels), random, this);
     }
 
-    /// <summary>What the other side takes; its later descriptions may say something else.</summary>
+    /// <summary>The parameters from the latest remote description.</summary>
     public RemoteTerms Remote { get; set; }
 
-    /// <summary>Whose packets and time the session moves.</summary>
+    /// <summary>The SCTP association, which the session drives.</summary>
     public SctpAssociation Association => _channels.Association;
 
     /// <summary>The SCTP options of an endpoint's connections, before anything is known of the other side.</summary>
@@ -49,7 +49,7 @@ internal sealed class SessionChannels : IDataChannelObserver
         MaxPacketBytes = options.MaxPacketBytes,
         ReceiveWindow = options.ReceiveWindow,
         MaxMessageBytes = options.MaxMessageBytes,
-        // Before a message comes here, its channel has looked at its length, and the connection at what waits.
+        // The channel has already checked the message size, and the connection the send limit.
         RemoteMaxMessageBytes = int.MaxValue,
         SendLimit = long.MaxValue,
         SendMessages = int.MaxValue,

@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc;
 /// <param name="MaxLabelBytes">Bytes of label and protocol that an OPEN of the other side may have. Default 4,096.</param>
 internal sealed record DataChannelOptions(int MaxChannels = 256, int MaxLabelBytes = 4096);
 
-/// <summary>Counters of what the other side did wrong.</summary>
+/// <summary>Counters of the remote peer's data channel protocol violations.</summary>
 internal sealed class DataChannelStatistics
 {
     /// <summary>OPENs answered with a reset: too many channels, wrong parity, in use, malformed.</summary>
@@ -49,12 +49,12 @@ internal sealed class DataChannels : ISctpObserver
         Association = new(sctp, random, this);
     }
 
-    /// <summary>Whose packets and time the caller moves.</summary>
+    /// <summary>The SCTP association, which the caller drives.</summary>
     public SctpAssociation Association { get; }
 
     public DataChannelStatistics Statistics { get; } = new();
 
-    /// <summary>Channels that are not over.</summary>
+    /// <summary>The number of channels that are not closed.</summary>
     public int Count => _channels.Count + _waiting.Count;
 
     /// <summary>Begins, once the record layer is established.</summary>
@@ -115,7 +115,7 @@ internal sealed class DataChannels : ISctpObserver
     /// <summary>Bytes of one channel queued or not yet acknowledged.</summary>
     public long BufferedOn(ChannelEnd channel) => channel.Id is { } id ? Association.BufferedOn(id) : 0;
 
-    /// <summary>Closes a channel: what is queued goes out first, then both sides are told.</summary>
+    /// <summary>Closes a channel: queued messages are sent first, then the stream is reset in both directions.</summary>
     public void Close(ChannelEnd channel)
     {
         if (channel.State is ChannelState.Closing or ChannelState.Closed)
@@ -204,8 +204,8 @@ internal sealed class DataChannels : ISctpObserver
 
         if (channel is { IncomingReset: true })
         {
-            // The other side is done with the old channel and reuses its stream before our reset was answered. Once: each use costs us an answer and
-            // a reset, which would pile up if it went on.
+            // The remote peer reuses the old channel's stream before our reset was acknowledged. Allow that only once: each reuse costs an ACK and a
+            // reset, which would otherwise pile up.
             if (!_reused.Add(stream))
             {
                 Statistics.OpensRefused++;
@@ -262,7 +262,7 @@ internal sealed class DataChannels : ISctpObserver
         _observer.OnClosed(channel);
     }
 
-    // The next free stream of this side's parity, going round below 1,024, Chromium's bound: a stream rests before it is used again.
+    // Takes the next free stream id of this side's parity, cycling below 1,024 (Chromium's limit), so that an id is not reused immediately.
     private bool TryNumber(ChannelEnd channel)
     {
         byte[] open = Dcep.Write(channel.Description);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What the bytes of a message are (RFC 8831 section 8).</summary>
+/// <summary>The SCTP payload protocol identifiers (PPIDs) of data channels (RFC 8831 section 8).</summary>
 internal static class PayloadProtocol
 {
     public const uint Dcep = 50;
@@ -15,7 +15,7 @@ internal static class PayloadProtocol
     public const uint EmptyBinary = 57;
 }
 
-/// <summary>What an OPEN says about a channel.</summary>
+/// <summary>The channel parameters in a DATA_CHANNEL_OPEN message.</summary>
 /// <param name="Label">Up to 65,535 bytes of UTF-8.</param>
 /// <param name="Protocol">Up to 65,535 bytes of UTF-8.</param>
 /// <param name="Priority">As RFC 8832 section 5.1 has it; not used.</param>
@@ -23,7 +23,7 @@ internal static class PayloadProtocol
 internal sealed record ChannelOpen(string Label, string Protocol = "", ushort Priority = 256, SctpDelivery Delivery = default);
 
 /// <summary>
-/// The protocol that opens data channels (RFC 8832).
+/// Encodes and decodes the Data Channel Establishment Protocol (DCEP, RFC 8832).
 /// <code>
 /// OPEN: 3 | channel type 1 | priority 2 | reliability 4 | label length 2 | protocol length 2 | label | protocol
 /// ACK:  2
@@ -38,8 +38,8 @@ internal static class Dcep
     private const byte Lifetime = 2;
     private const byte Unordered = 0x80;
 
-    /// <summary>Whether an OPEN can bear the text: its length has 16 bits.</summary>
-    /// <exception cref="ArgumentException">It cannot.</exception>
+    /// <summary>Checks that the text fits the 16-bit length field of an OPEN message.</summary>
+    /// <exception cref="ArgumentException">The text is too long.</exception>
     public static void Check(string text, string name)
     {
         int bytes = Encoding.UTF8.GetByteCount(text);
@@ -65,7 +65,7 @@ internal static class Dcep
         return message;
     }
 
-    /// <returns>Null if <paramref name="message"/> is no OPEN.</returns>
+    /// <returns>Null if <paramref name="message"/> is not a valid OPEN message.</returns>
     public static ChannelOpen? TryReadOpen(ReadOnlySpan<byte> message)
     {
         if (message.Length < HeaderBytes || message[0] != Open)

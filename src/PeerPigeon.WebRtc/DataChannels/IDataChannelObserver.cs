@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Is told what happens to channels, inside the calls that make it happen.</summary>
+/// <summary>Receives the events of <see cref="DataChannels"/>, synchronously from within its methods.</summary>
 internal interface IDataChannelObserver
 {
     /// <summary>The association is up: messages flow.</summary>
@@ -13,21 +13,21 @@ internal interface IDataChannelObserver
     void OnOpen(ChannelEnd channel);
 
     /// <summary>
-    /// A message. The array is fresh and given away; <see cref="SctpAssociation.Release"/> its bytes when consumed, empty ones none.
+    /// A message arrived, in a new array that the observer owns. Call <see cref="SctpAssociation.Release"/> when it is consumed, unless it is empty.
     /// </summary>
     void OnMessage(ChannelEnd channel, bool isText, ReadOnlyMemory<byte> message);
 
-    /// <summary>The channel is over, on both sides; nothing is told of it any more.</summary>
+    /// <summary>The channel is closed on both sides; this is its last event.</summary>
     void OnClosed(ChannelEnd channel);
 
     /// <summary>There is room to send again.</summary>
     void OnBufferedLow();
 
-    /// <summary>The association is over, and so is every channel (each told before).</summary>
+    /// <summary>The association has closed. Each channel was reported as closed before.</summary>
     void OnDisconnected(string? failure);
 }
 
-/// <summary>Where a channel is.</summary>
+/// <summary>The state of a data channel.</summary>
 internal enum ChannelState
 {
     /// <summary>This side asked for it; messages may be sent already.</summary>
@@ -39,11 +39,11 @@ internal enum ChannelState
     /// <summary>Closing: nothing more is sent.</summary>
     Closing,
 
-    /// <summary>Over.</summary>
+    /// <summary>Closed on both sides.</summary>
     Closed,
 }
 
-/// <summary>This side's end of a data channel.</summary>
+/// <summary>The protocol state of the local end of a data channel.</summary>
 internal sealed class ChannelEnd(ChannelOpen open)
 {
     public ChannelOpen Description { get; } = open;

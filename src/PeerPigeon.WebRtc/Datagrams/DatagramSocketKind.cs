@@ -1,14 +1,16 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>How datagrams are moved, the fastest last. Each falls back to the one before it where the system refuses.</summary>
+/// <summary>
+/// The system calls used for UDP I/O, from slowest to fastest. Each falls back to the previous one if the system does not support it.
+/// </summary>
 public enum DatagramSocketKind
 {
-    /// <summary>One call of the BCL's socket per datagram; every system.</summary>
+    /// <summary>One .NET socket call per datagram; works on every system.</summary>
     Plain,
 
     /// <summary>Many datagrams per system call (Linux: sendmmsg, recvmmsg).</summary>
     Batched,
 
-    /// <summary>The kernel or the network card cuts a large buffer into datagrams and glues them again (Linux: UDP_SEGMENT, UDP_GRO).</summary>
+    /// <summary>Segmentation offload: the kernel or network card splits and coalesces datagrams (Linux: UDP_SEGMENT, UDP_GRO).</summary>
     Segmented,
 }

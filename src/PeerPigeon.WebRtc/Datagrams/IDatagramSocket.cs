@@ -13,25 +13,25 @@ internal interface IDatagramSocket : IDisposable
     long DroppedSends { get; }
 
     /// <summary>
-    /// Waits until datagrams came, somebody called <see cref="Wake"/>, or the time is over, and hands every datagram to
-    /// <paramref name="sink"/>. A bounded number of datagrams a call, so that a flood starves nobody.
+    /// Waits for datagrams, a call of <see cref="Wake"/> or the timeout, and passes each datagram to <paramref name="sink"/>. The number of datagrams
+    /// per call is limited, so that a flood cannot starve other work.
     /// </summary>
     /// <param name="sink">Called once per datagram, inside this call.</param>
-    /// <param name="timeoutMicros">0 looks only; negative waits without end.</param>
+    /// <param name="timeoutMicros">0 does not wait; a negative value waits indefinitely.</param>
     /// <returns>How many datagrams were handed over.</returns>
     int Receive(IDatagramSink sink, long timeoutMicros);
 
     /// <summary>
     /// Sends <paramref name="datagrams"/>: datagrams of <paramref name="segment"/> bytes one after the other, the last may be shorter.
     /// </summary>
-    /// <remarks>Never blocks and never throws for the network's sake: what cannot be sent is lost and counted, as UDP does.</remarks>
+    /// <remarks>Never blocks and never throws for network errors: datagrams that cannot be sent are dropped and counted.</remarks>
     void Send(UdpAddress to, ReadOnlySpan<byte> datagrams, int segment);
 
     /// <summary>Ends a running or the next <see cref="Receive"/> early. Any thread; cheap when called often.</summary>
     void Wake();
 }
 
-/// <summary>Takes the datagrams that a socket received.</summary>
+/// <summary>Receives the datagrams that a socket has read.</summary>
 internal interface IDatagramSink
 {
     /// <summary>One datagram; the bytes are valid during the call and may be changed in place.</summary>

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The BCL's UDP socket, one call per datagram: slow next to the batches of Linux, and everywhere.</summary>
+/// <summary>The portable UDP socket: one .NET socket call per datagram, which is slower than batching on Linux.</summary>
 internal sealed class PlainDatagramSocket : IDatagramSocket
 {
     /// <summary>The most datagrams of one <see cref="Receive"/>.</summary>
@@ -40,7 +40,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     /// <inheritdoc />
     public long DroppedSends { get; private set; }
 
-    /// <summary>For tests, which lose what it rings with.</summary>
+    /// <summary>The wake-up socket, exposed so that tests can drop its datagrams.</summary>
     internal Socket Bell => _bell;
 
     /// <inheritdoc />
@@ -53,7 +53,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
         if (_ready.Contains(_bell))
             Silence();
         else if (_ready.Count == 0)
-            Interlocked.Exchange(ref _woken, 0);   // a byte that was sent and did not come must not keep others from waking it
+            Interlocked.Exchange(ref _woken, 0);   // a lost wake-up datagram must not block later wake-ups
         return _ready.Contains(_socket) ? Drain(sink) : 0;
     }
 
@@ -91,7 +91,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
         _bell.Dispose();
     }
 
-    /// <summary>A socket that talks to itself: what waits for datagrams can wait for it too.</summary>
+    /// <summary>Creates a loopback socket connected to itself. Sending to it wakes a thread that is blocked in Select.</summary>
     private static Socket NewBell()
     {
         var bell = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
@@ -100,13 +100,13 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
         return bell;
     }
 
-    /// <summary>Systems that wait in milliseconds round down: less than one would be no wait, over and over until the time has come.</summary>
+    /// <summary>Rounds up, because some systems round down to milliseconds, which would turn a short wait into a busy loop.</summary>
     private static int WholeMillis(long micros) => (int)Math.Min((micros + 999) / 1_000, int.MaxValue / 1_000) * 1_000;
 
     private void Silence()
     {
         Span<byte> one = stackalloc byte[1];
-        _bell.Receive(one, SocketFlags.None, out _);   // nothing there after all: as good as heard
+        _bell.Receive(one, SocketFlags.None, out _);   // an empty socket is fine too
         Interlocked.Exchange(ref _woken, 0);
     }
 
@@ -124,7 +124,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
         return count;
     }
 
-    /// <returns>-1 if nothing is there after all, or the system tells the error of an earlier send.</returns>
+    /// <returns>-1 if no datagram is available, or the system reports the error of an earlier send.</returns>
     private int ReceiveOne()
     {
         try

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The system's form of an address (sockaddr_in, sockaddr_in6). The first two bytes are the family, which differs per
-/// system and is the caller's; the rest is the same everywhere.
+/// Reads and writes native socket addresses (sockaddr_in, sockaddr_in6). The first two bytes hold the family, which differs per system and is left to
+/// the caller; the rest is the same everywhere.
 /// </summary>
 internal static class SocketAddressFormat
 {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Numbers of DTLS records (RFC 6347 §4.1).</summary>
+/// <summary>Constants and parsing helpers for DTLS records (RFC 6347 §4.1).</summary>
 internal static class DtlsRecords
 {
     /// <summary>Content type of the record that switches to the negotiated keys.</summary>
@@ -51,11 +51,11 @@ internal static class DtlsRecords
     }
 
     /// <summary>
-    /// How much of a datagram is whole records of a possible length. libssl ends a connection for a sealed record that
-    /// is too short for its seal, or too long, although anybody can forge one: such records never reach it.
+    /// The length of the datagram's prefix that consists of complete records of plausible length. libssl closes the connection on an encrypted record
+    /// that is too short for its AEAD overhead or too long, although anyone can forge one, so such records are filtered out first.
     /// </summary>
     /// <param name="datagram">Records, one after the other.</param>
-    /// <param name="seal">Bytes that sealing adds.</param>
+    /// <param name="seal">The AEAD overhead in bytes.</param>
     public static int ValidPrefix(ReadOnlySpan<byte> datagram, int seal)
     {
         int valid = 0;

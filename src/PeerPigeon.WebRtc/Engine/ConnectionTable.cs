@@ -3,11 +3,11 @@ using System.Text;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The connections of an endpoint, and how a datagram finds its own: by the user name of a STUN request, then by where it comes from.
+/// The connections of an endpoint. Demultiplexes datagrams by the username of a STUN request, or else by their source address.
 /// </summary>
 internal sealed class ConnectionTable
 {
-    /// <summary>Names of ICE by which one connection is known: the one in use, and the one before a restart.</summary>
+    /// <summary>The ICE username fragments kept per connection: the current one, and the one before a restart.</summary>
     private const int MaxUfrags = 2;
 
     private readonly HashSet<LiveConnection> _all = [];
@@ -16,17 +16,17 @@ internal sealed class ConnectionTable
 
     public HashSet<LiveConnection> All => _all;
 
-    /// <summary>Paths and user names held.</summary>
+    /// <summary>The numbers of routes and username fragments held.</summary>
     public (int Routes, int Ufrags) Held => (_routes.Count, _byUfrag.Count);
 
     public void Add(LiveConnection connection) => _all.Add(connection);
 
-    /// <summary>The connection is named so from now on.</summary>
+    /// <summary>Registers a local ICE username fragment for the connection.</summary>
     public void Register(LiveConnection connection, string ufrag)
     {
         if (connection.Ufrags.Contains(ufrag))
             return;
-        // ICE answers to what is in use and what was before; older names are only memory.
+        // ICE answers only to the current and the previous credentials.
         if (connection.Ufrags.Count == MaxUfrags)
             _byUfrag.Remove(connection.Ufrags.Dequeue());
         connection.Ufrags.Enqueue(ufrag);
@@ -36,7 +36,7 @@ internal sealed class ConnectionTable
     /// <summary>Finds the connection that a datagram is for.</summary>
     /// <param name="path">Where it came from.</param>
     /// <param name="datagram">Not empty.</param>
-    /// <param name="isNamed">Whether the datagram names it.</param>
+    /// <param name="isNamed">Whether it was found by the STUN username.</param>
     /// <returns>Null if no connection expects anything from there.</returns>
     public LiveConnection? Find(IcePath path, ReadOnlySpan<byte> datagram, out bool isNamed)
     {
@@ -46,13 +46,13 @@ internal sealed class ConnectionTable
         return isNamed || _routes.TryGet(path, out connection) ? connection : null;
     }
 
-    /// <summary>The connection sends there: what comes back is for it, unless somebody has proved himself there.</summary>
+    /// <summary>Routes replies from a path that the connection sends to, unless another connection already has that path.</summary>
     public void Expect(IcePath path, LiveConnection connection) => _routes.Expect(path, connection);
 
-    /// <summary>The other side of the connection proved itself there, with a message that only it can sign.</summary>
+    /// <summary>Assigns a path to the connection after an authenticated STUN request from it, replacing any other owner.</summary>
     public void Claim(IcePath path, LiveConnection connection) => _routes.Claim(path, connection);
 
-    /// <summary>The connection is gone.</summary>
+    /// <summary>Removes a connection and its routes.</summary>
     /// <returns>Whether it was there.</returns>
     public bool Remove(LiveConnection connection)
     {

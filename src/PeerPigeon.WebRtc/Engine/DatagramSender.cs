@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Sends what connections have to say: as many datagrams as possible in one call of the socket.</summary>
+/// <summary>Polls connections for outgoing datagrams and sends them in batches, with as few socket calls as possible.</summary>
 internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers, ConnectionTable connections, RtcCounters counters)
 {
     /// <summary>Bytes that one connection may send before the next has its turn.</summary>
@@ -15,7 +15,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes);
 
     /// <summary>Sends what a connection may send now.</summary>
-    /// <returns>False if its share of the turn is used up.</returns>
+    /// <returns>False if it used up its byte quota for this loop iteration.</returns>
     public bool TryDrain(long now, LiveConnection connection)
     {
         var batch = default(Batch);
@@ -62,7 +62,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         batch = new() { Start = next, End = next, Path = batch.Path };
     }
 
-    /// <summary>Datagrams to one place, of one size but the last, side by side in the buffer.</summary>
+    /// <summary>Consecutive datagrams in the buffer with the same destination and size; only the last may be shorter.</summary>
     private struct Batch
     {
         public int Start;

@@ -6,13 +6,13 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The addresses of this machine at which the one socket can be reached, as candidates.</summary>
+/// <summary>Gathers ICE host candidates: this machine's addresses at which the endpoint's socket can be reached.</summary>
 internal sealed class HostCandidates
 {
     /// <summary>Addresses offered at most.</summary>
     private const int MaxAddresses = 16;
 
-    /// <summary>How long the list is believed: interfaces come and go.</summary>
+    /// <summary>How long the address list is cached.</summary>
     private const long FreshMicros = 5_000_000;
 
     private readonly UdpAddress _local;
@@ -25,7 +25,7 @@ internal sealed class HostCandidates
 
     /// <param name="options">Whether loopback is wanted.</param>
     /// <param name="local">What the socket is bound to.</param>
-    /// <param name="trouble">Told in words when the addresses cannot be listed.</param>
+    /// <param name="trouble">Receives a warning if the addresses cannot be listed.</param>
     public HostCandidates(RtcOptions options, UdpAddress local, Action<string> trouble)
     {
         (_local, _list, _trouble) = (local, options.MachineAddresses, trouble);
@@ -39,7 +39,7 @@ internal sealed class HostCandidates
     public bool AllowLoopback => _includeLoopback;
 
     /// <summary>
-    /// The candidates, best first. While the system cannot list its addresses, those of the last time: the other side may still be reached from here.
+    /// The candidates, best first. If the system cannot list its addresses, the previous list is returned, because it may still work.
     /// </summary>
     public ImmutableArray<IceCandidate> Current(long now)
     {

@@ -3,8 +3,8 @@ using System.Net;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// What <see cref="IceServers"/> need of their endpoint. <see cref="Post"/>, <see cref="Trouble"/>, <see cref="Delay"/> and
-/// <see cref="ResolveAsync"/> from any thread, the rest on its own.
+/// The endpoint services that <see cref="IceServers"/> uses. <see cref="Post"/>, <see cref="Trouble"/>, <see cref="Delay"/> and
+/// <see cref="ResolveAsync"/> are thread-safe; the rest must be called on the endpoint's thread.
 /// </summary>
 internal interface IServerPort
 {
@@ -14,14 +14,14 @@ internal interface IServerPort
     /// <summary>Runs something on the endpoint's thread.</summary>
     void Post(Action<long> action);
 
-    /// <summary>Something is wrong with a server; in words.</summary>
+    /// <summary>Reports a problem with a server.</summary>
     void Trouble(string what);
 
-    /// <summary>Time passes.</summary>
+    /// <summary>Waits on the endpoint's clock.</summary>
     Task Delay(TimeSpan time);
 
-    /// <summary>The addresses that a name stands for now.</summary>
-    /// <exception cref="System.Net.Sockets.SocketException">It stands for none, or nobody can be asked.</exception>
+    /// <summary>Resolves a host name.</summary>
+    /// <exception cref="System.Net.Sockets.SocketException">The name does not resolve, or DNS is unreachable.</exception>
     Task<IPAddress[]> ResolveAsync(string host) => Dns.GetHostAddressesAsync(host);
 
     /// <summary>Sends a datagram from the socket.</summary>
@@ -30,6 +30,6 @@ internal interface IServerPort
     /// <summary>A datagram came through a relay.</summary>
     void Relayed(IcePath path, Span<byte> datagram);
 
-    /// <summary>There are other candidates.</summary>
+    /// <summary>Reports that the server-reflexive or relayed candidates have changed.</summary>
     void Announce(long now);
 }

@@ -4,7 +4,9 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The STUN and TURN servers of an endpoint: what they tell about us, and what they relay. On the endpoint's thread.</summary>
+/// <summary>
+/// Gathers server-reflexive and relayed candidates from an endpoint's STUN and TURN servers, and carries TURN traffic. Runs on the endpoint's thread.
+/// </summary>
 internal sealed class IceServers : IDisposable
 {
     private const int ServerReflexivePreference = 65_535;
@@ -38,7 +40,7 @@ internal sealed class IceServers : IDisposable
     /// <summary>When <see cref="OnDeadline"/> is due.</summary>
     public long Due { get; private set; } = Deadline.None;
 
-    /// <summary>What they found out so far.</summary>
+    /// <summary>The candidates gathered so far.</summary>
     public ImmutableArray<IceCandidate> Candidates { get; private set; } = [];
 
     /// <summary>Whether a server has reported the socket's public address. From any thread.</summary>
@@ -47,7 +49,7 @@ internal sealed class IceServers : IDisposable
     /// <summary>The failure of a TURN server, unless another one works. From any thread.</summary>
     public TurnFault? TurnFault => _turnFault;
 
-    /// <summary>Begins to ask them; the first connection does it.</summary>
+    /// <summary>Starts gathering; called for the first connection.</summary>
     public void Start()
     {
         if (_isStarted)
@@ -95,7 +97,7 @@ internal sealed class IceServers : IDisposable
 
     /// <summary>Our address may have changed: asks the STUN servers again, and replaces allocations that no longer work.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="hasNetworkChanged">Whether there is evidence, so that servers that failed before are worth another try too.</param>
+    /// <param name="hasNetworkChanged">Whether a change was observed, in which case failed servers are retried too.</param>
     public void Verify(long now, bool hasNetworkChanged)
     {
         if (!_isStarted || _isOver)
@@ -151,7 +153,7 @@ internal sealed class IceServers : IDisposable
         Note();
     }
 
-    /// <summary>Asks again, refreshes, gives up.</summary>
+    /// <summary>Handles retransmissions, refreshes and timeouts.</summary>
     public void OnDeadline(long now)
     {
         foreach (TurnRelay relay in _relays)
@@ -164,7 +166,7 @@ internal sealed class IceServers : IDisposable
         Settle(now);
     }
 
-    /// <summary>Gives allocations back.</summary>
+    /// <summary>Releases the TURN allocations.</summary>
     public void Close(long now)
     {
         _isOver = true;
@@ -172,10 +174,10 @@ internal sealed class IceServers : IDisposable
         _relays.ForEach(relay => Release(now, relay));
     }
 
-    /// <summary>Ends the ways to servers that are not the endpoint's socket.</summary>
+    /// <summary>Closes the dedicated transports to TURN servers.</summary>
     public void Dispose() => _relays.ForEach(relay => relay.Dispose());
 
-    /// <summary>Done when the last words are out; after <see cref="Dispose"/> that takes a second at most.</summary>
+    /// <summary>Completes when the dedicated transports have flushed and closed; at most a second after <see cref="Dispose"/>.</summary>
     public Task LastWordsAsync() => Task.WhenAll(_relays.Select(relay => relay.Ended));
 
     private void Add(IceServer server, IceServerAddress address, bool isProvided)

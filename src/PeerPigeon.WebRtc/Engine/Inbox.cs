@@ -2,23 +2,23 @@ using System.Collections.Concurrent;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What other threads want of the engine's thread, in order. Any number of writers, one reader.</summary>
+/// <summary>The ordered work queue of the engine thread. Multiple producers, one consumer.</summary>
 internal sealed class Inbox(Action wake)
 {
     private readonly ConcurrentQueue<Item> _items = new();
     private int _asleep;
 
-    /// <summary>Something to do.</summary>
+    /// <summary>Queues an action, which receives the current time.</summary>
     public void Post(Action<long> action) => Add(new(action, default, IsBinary: false));
 
-    /// <summary>A message to send.</summary>
+    /// <summary>Queues a message to send.</summary>
     public void Post(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) => Add(new(channel, message, isBinary));
 
     /// <summary>The next item.</summary>
     public bool TryTake(out Item item) => _items.TryDequeue(out item);
 
-    /// <summary>The reader is about to sleep.</summary>
-    /// <returns>False if it must not, because something came.</returns>
+    /// <summary>Marks the consumer as sleeping, so that the next item wakes it.</summary>
+    /// <returns>False if an item arrived and it must not sleep.</returns>
     public bool MaySleep()
     {
         Volatile.Write(ref _asleep, 1);
@@ -29,7 +29,7 @@ internal sealed class Inbox(Action wake)
         return false;
     }
 
-    /// <summary>The reader is up again.</summary>
+    /// <summary>Marks the consumer as awake.</summary>
     public void Awake() => Volatile.Write(ref _asleep, 0);
 
     private void Add(Item item)
@@ -40,6 +40,6 @@ internal sealed class Inbox(Action wake)
             wake();
     }
 
-    /// <summary>One wish: an <see cref="Action{T}"/> of the time, or a <see cref="DataChannel"/> with a message for it.</summary>
+    /// <summary>A work item: an <see cref="Action{T}"/> that takes the time, or a <see cref="DataChannel"/> with a message to send.</summary>
     internal readonly record struct Item(object Target, ReadOnlyMemory<byte> Message, bool IsBinary);
 }

@@ -4,17 +4,17 @@ using System.Net;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Resolves the <c>.local</c> names of candidates beside the endpoint's thread, and answers on it. Without an answer the other side's own checks show
-/// its address.
+/// Resolves the <c>.local</c> names of remote candidates in the background, and posts the results to the endpoint's thread. If a name does not
+/// resolve, the remote peer's connectivity checks still reveal its address.
 /// </summary>
 /// <param name="resolver">Null if names are not to be resolved.</param>
-/// <param name="inbox">Of the endpoint's thread.</param>
-/// <param name="counters">Count names without an address.</param>
+/// <param name="inbox">The work queue of the endpoint's thread.</param>
+/// <param name="counters">Counts unresolved names.</param>
 internal sealed class NameLookup(IMdnsResolver? resolver, Inbox inbox, RtcCounters counters) : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
 
-    /// <summary>Asks for the names that the agent of a connection has met.</summary>
+    /// <summary>Starts resolving the pending names of a connection's ICE agent.</summary>
     public void Ask(LiveConnection connection, IceAgent ice)
     {
         while (ice.TryTakeName(out string name))
@@ -24,7 +24,7 @@ internal sealed class NameLookup(IMdnsResolver? resolver, Inbox inbox, RtcCounte
         }
     }
 
-    /// <summary>Stops asking.</summary>
+    /// <summary>Cancels all lookups.</summary>
     public void Dispose()
     {
         _stop.Cancel();
@@ -36,7 +36,7 @@ internal sealed class NameLookup(IMdnsResolver? resolver, Inbox inbox, RtcCounte
         ImmutableArray<IPAddress> found;
         try
         {
-            // Sockets are opened and interfaces listed: nothing for the endpoint's thread.
+            // Opening sockets and listing interfaces is too slow for the endpoint's thread.
             found = await Task.Run(() => mdns.ResolveAsync(name, _stop.Token), _stop.Token);
         }
         catch (OperationCanceledException)

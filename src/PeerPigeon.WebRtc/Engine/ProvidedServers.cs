@@ -3,7 +3,7 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What an endpoint is told at run time about how to be reached.</summary>
+/// <summary>ICE servers and a public address that an endpoint receives at run time, typically from the hub.</summary>
 /// <param name="Servers">
 /// STUN and TURN servers with valid URLs. A STUN server among them that does not answer is not reported, because the user did not choose it.
 /// </param>

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Whose datagrams come from where. One path leads to one connection: the last that proved itself there.</summary>
+/// <summary>Maps the source path of a datagram to its connection. The connection that last authenticated on a path owns it.</summary>
 internal sealed class RouteTable
 {
     /// <summary>
@@ -32,14 +32,14 @@ internal sealed class RouteTable
         return true;
     }
 
-    /// <summary>The connection sends there: what comes back is for it, unless somebody has proved himself there.</summary>
+    /// <summary>Routes replies from a path that the connection sends to, unless another connection already has that path.</summary>
     public void Expect(IcePath path, LiveConnection connection)
     {
         if (connection.Routes.Count < MaxPaths && _routes.TryAdd(path, connection))
             connection.Routes.Add(path);
     }
 
-    /// <summary>The other side of the connection proved itself there, with a message that only it can sign.</summary>
+    /// <summary>Assigns a path to the connection after an authenticated STUN request from it, replacing any other owner.</summary>
     public void Claim(IcePath path, LiveConnection connection)
     {
         if (TryGet(path, out LiveConnection? owner) && ReferenceEquals(owner, connection))
@@ -60,7 +60,7 @@ internal sealed class RouteTable
         _routes.Remove(spare);
     }
 
-    /// <summary>The connection is gone.</summary>
+    /// <summary>Removes all routes of a connection.</summary>
     public void Remove(LiveConnection connection)
     {
         foreach (IcePath path in connection.Routes)

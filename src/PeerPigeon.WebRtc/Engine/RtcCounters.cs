@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What an endpoint counts. Written by its thread, read by any; values only grow.</summary>
+/// <summary>Cumulative counters of an endpoint. Written by its thread; readable from any.</summary>
 public sealed class RtcCounters
 {
     /// <summary>Datagrams received.</summary>
@@ -12,15 +12,15 @@ public sealed class RtcCounters
     /// <summary>Datagrams dropped because no connection expects anything from there.</summary>
     public long Strangers { get; internal set; }
 
-    /// <summary>Candidates' <c>.local</c> names that nobody on the link resolved.</summary>
+    /// <summary>Remote candidates' <c>.local</c> names that mDNS did not resolve.</summary>
     public long UnresolvedNames { get; internal set; }
 
-    /// <summary>The last trouble with a STUN or TURN server, in words; null if there was none.</summary>
+    /// <summary>The last warning about a STUN or TURN server; null if there was none.</summary>
     public string? ServerTrouble { get; internal set; }
 
-    /// <summary>Exceptions where none should be, ours or an observer's; each ended at most its connection. A defect, worth a report.</summary>
+    /// <summary>Unexpected exceptions from the stack or an observer. Each closed at most one connection, and indicates a bug.</summary>
     public long Faults { get; internal set; }
 
-    /// <summary>The last of them.</summary>
+    /// <summary>The most recent of those exceptions.</summary>
     public Exception? LastFault { get; internal set; }
 }

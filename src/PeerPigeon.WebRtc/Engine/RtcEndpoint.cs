@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>One UDP socket, one certificate and one thread, for all connections of a mesh.</summary>
+/// <summary>Creates and hosts WebRTC connections. All of them share one UDP socket, one certificate and one thread.</summary>
 /// <remarks>
-/// Datagrams find their connection by the user name of a STUN request and then by the address they come from. Two
-/// connections between the same two endpoints would share that address: use a second endpoint for the second one.
+/// Datagrams are demultiplexed by the username of a STUN request, and then by their source address. Two connections between the same two endpoints
+/// would share that address, so use a second endpoint for the second connection.
 /// </remarks>
 public sealed class RtcEndpoint : IAsyncDisposable
 {
@@ -34,13 +34,13 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <summary>The implementation of DTLS in use; never <see cref="DtlsProvider.Auto"/>.</summary>
     public DtlsProvider Dtls => _engine.Dtls;
 
-    /// <summary>What happened so far.</summary>
+    /// <summary>The endpoint's counters.</summary>
     public RtcCounters Counters { get; } = new();
 
-    /// <summary>Connections that are not over.</summary>
+    /// <summary>The number of connections that are not closed.</summary>
     public int Connections => _engine.Live;
 
-    /// <summary>Paths, user names and timers held, for tests that look for what is left behind.</summary>
+    /// <summary>The numbers of routes, username fragments, timers and connections held, for leak tests.</summary>
     internal (int Routes, int Ufrags, int Timers, int Connections) Held => _engine.Held;
 
     /// <summary>Checks that an endpoint with the default options can make connections here.</summary>
@@ -51,8 +51,8 @@ public sealed class RtcEndpoint : IAsyncDisposable
             throw new PlatformNotSupportedException("WebRTC needs OpenSSL 3 or .NET's AES-GCM, and this platform has neither.");
     }
 
-    /// <summary>A fresh connection; nothing happens before it offers or answers.</summary>
-    /// <exception cref="InvalidOperationException"><see cref="RtcOptions.MaxConnections"/> are there already.</exception>
+    /// <summary>Creates a connection. It is idle until it offers or answers.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="RtcOptions.MaxConnections"/> is reached.</exception>
     public PeerConnection CreateConnection(IPeerConnectionObserver observer) => CreateConnection(observer, roaming: null);
 
     /// <summary>Uses these servers beside <see cref="RtcOptions.IceServers"/>, in place of those provided before.</summary>
@@ -84,10 +84,10 @@ public sealed class RtcEndpoint : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends every connection, says so to the other sides, and frees the socket.</summary>
+    /// <summary>Closes every connection, notifies the remote peers, and releases the socket.</summary>
     public async ValueTask DisposeAsync()
     {
-        // After this no connection comes about that the engine would not hear of.
+        // Under the lock, so that no connection is created after the engine has stopped.
         lock (_creating)
             _isDisposed = true;
         await _engine.DisposeAsync();

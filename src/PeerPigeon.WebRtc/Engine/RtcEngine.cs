@@ -5,25 +5,24 @@ using System.Security.Cryptography;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The thread of an endpoint: it does what was wished, what is due, takes what came, sends what is to go out, and sleeps until the next of these.
+/// The event loop of an endpoint, on a dedicated thread. Each iteration runs posted work and due timers, sends pending datagrams, and then waits for
+/// incoming datagrams or the next deadline.
 /// </summary>
 internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
 {
-    /// <summary>Wishes dealt with before datagrams get their turn again.</summary>
+    /// <summary>The most posted work items per iteration, so that datagrams are not starved.</summary>
     private const int WishesPerTurn = 4096;
 
-    /// <summary>
-    /// Microseconds of one sleep at most, however little there is to do: should the system lose a wake-up, it costs no more than this.
-    /// </summary>
+    /// <summary>The longest wait in microseconds, which bounds the delay if a wake-up is lost.</summary>
     private const long LongestSleep = 1_000_000;
 
     /// <summary>Microseconds between two reactions to silent paths: many connections go silent together.</summary>
     private const long SilenceInterval = 1_500_000;
 
-    /// <summary>How long to rest when the system cannot even wait.</summary>
+    /// <summary>How long to back off after the socket wait itself failed.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>How long the end may wait for what TCP servers are told; they themselves stop earlier.</summary>
+    /// <summary>How long shutdown waits for the final messages to TURN servers over TCP. Those connections time out earlier.</summary>
     private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,16 +79,16 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// <summary>What the socket is bound to.</summary>
     public UdpAddress Local => _socket.Local;
 
-    /// <summary>Of our certificate.</summary>
+    /// <summary>The fingerprint of the local certificate.</summary>
     public DtlsFingerprint Fingerprint => _dtls.Fingerprint;
 
     /// <inheritdoc cref="RtcEndpoint.Dtls" />
     public DtlsProvider Dtls => _dtls.Provider;
 
-    /// <summary>Connections that are not over. From any thread.</summary>
+    /// <summary>The number of connections that are not closed. Thread-safe.</summary>
     public int Live => Volatile.Read(ref _live);
 
-    /// <summary>Paths, user names and timers held, for tests that look for what is left behind.</summary>
+    /// <summary>The numbers of routes, username fragments, timers and connections held, for leak tests.</summary>
     public (int Routes, int Ufrags, int Timers, int Connections) Held =>
         (_connections.Held.Routes, _connections.Held.Ufrags, _timers.Count, _connections.All.Count);
 
@@ -116,18 +115,18 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         Post(_ => _connections.Add(connection));
     }
 
-    /// <summary>Something to do on the thread. From any thread.</summary>
+    /// <summary>Runs an action on the engine thread. Thread-safe.</summary>
     public void Post(Action<long> action) => _inbox.Post(action);
 
     /// <summary>
-    /// Something to do for one connection: if it throws the connection ends, or it would wait for what was never done. From any thread.
+    /// Runs an action for one connection on the engine thread. If it throws, the connection is closed, because it would otherwise hang. Thread-safe.
     /// </summary>
     public void Post(LiveConnection connection, Action<long> work) => _inbox.Post(_ => Guard(connection, (_, now) => work(now)));
 
     /// <summary>A message to send. From any thread.</summary>
     public void Post(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) => _inbox.Post(channel, message, isBinary);
 
-    /// <summary>An observer threw, inside a call of ours; its connection ends once that call is over.</summary>
+    /// <summary>Handles an exception from an observer: its connection is closed after the current call returns.</summary>
     public void Blame(LiveConnection connection, Exception fault)
     {
         _troubles.Count(fault);
@@ -147,7 +146,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
             connection);
     }
 
-    /// <summary>A connection is named so from now on, in checks of the other side.</summary>
+    /// <summary>Registers the username fragment by which the remote peer's checks address a connection.</summary>
     public void Register(LiveConnection connection, string ufrag) => _connections.Register(connection, ufrag);
 
     /// <summary>Our candidates: the addresses of this machine, and what the STUN and TURN servers found.</summary>
@@ -167,7 +166,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         Announce(now);
     }
 
-    /// <summary>A path went silent. A router that gets another address tells nobody, so the servers are asked how they see us now.</summary>
+    /// <summary>A path went silent. A NAT can change its public address unannounced, so query the STUN and TURN servers again.</summary>
     public void OnPathSilent(long now)
     {
         if (now < _nextSilenceAt)
@@ -180,10 +179,10 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         });
     }
 
-    /// <summary>Resolves the names that the agent of a connection has met.</summary>
+    /// <summary>Resolves the pending mDNS names of a connection's ICE agent.</summary>
     public void ResolveNames(LiveConnection connection, IceAgent ice) => _names.Ask(connection, ice);
 
-    /// <summary>The connection may have something to send.</summary>
+    /// <summary>Schedules the connection to be polled for outgoing datagrams.</summary>
     public void Touch(LiveConnection connection)
     {
         if (connection.IsDirty)
@@ -245,7 +244,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     {
         try
         {
-            // Known from the start, for a time when the system cannot list them.
+            // Cache the addresses now, in case listing them fails later.
             Try(now => _hosts.Current(now));
             while (!_stops)
                 Turn();
@@ -329,7 +328,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         if (!isBusy)
         {
             timeout = Math.Clamp(Math.Min(_timers.Next, _servers.Due) - Now(), 0, LongestSleep);
-            // The wish that was to wake it for the end may be taken already.
+            // The work item that signals shutdown may already have been consumed.
             if (timeout != 0 && (_stops || !_inbox.MaySleep()))
                 timeout = 0;
         }
@@ -341,7 +340,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         }
         catch (SocketException e)
         {
-            // Out of memory or of file descriptors: that passes, and a thread that throws would take the process with it.
+            // Out of memory or file descriptors. That is temporary, and an exception on this thread would end the process.
             _troubles.Count(e);
             Thread.Sleep(Rest);
         }
@@ -425,14 +424,14 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         Touch(connection);
     }
 
-    /// <summary>A fault of ours in one connection ends that connection alone.</summary>
+    /// <summary>Closes only the connection in which an internal error occurred.</summary>
     private void Fail(LiveConnection connection, Exception fault)
     {
         _troubles.Count(fault);
         Try(_ => connection.End($"internal fault: {fault.Message}"));
     }
 
-    /// <summary>Nothing that is done for one connection or one server ends the engine.</summary>
+    /// <summary>Runs a step and counts its exception, so that it cannot stop the engine.</summary>
     private void Try(Action<long> step)
     {
         try

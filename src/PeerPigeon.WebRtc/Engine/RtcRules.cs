@@ -1,14 +1,14 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What options of an endpoint must fulfil.</summary>
+/// <summary>Validates <see cref="RtcOptions"/>.</summary>
 internal static class RtcRules
 {
     private const int LeastPacket = 512;
     private const int MostPacket = 8192;
     private const int MostChannels = 500;
 
-    /// <summary>The options, if they are right.</summary>
-    /// <exception cref="ArgumentException">One is not; the message names it, its value and its bounds.</exception>
+    /// <summary>Returns the options if they are valid.</summary>
+    /// <exception cref="ArgumentException">An option is invalid; the message names it, its value and its range.</exception>
     public static RtcOptions Check(RtcOptions options)
     {
         Within(options, nameof(options.Port), options.Port, 0, ushort.MaxValue);

@@ -15,7 +15,7 @@ internal interface IEndpointServer
     bool IsQuiet => false;
 }
 
-/// <summary>Resolves the names of servers beside the endpoint's thread, and delivers the result on it.</summary>
+/// <summary>Resolves the host names of STUN and TURN servers in the background, and delivers the result on the endpoint's thread.</summary>
 /// <param name="local">Where the endpoint is bound.</param>
 /// <param name="port">The endpoint.</param>
 internal sealed class ServerResolver(UdpAddress local, IServerPort port)
@@ -23,7 +23,7 @@ internal sealed class ServerResolver(UdpAddress local, IServerPort port)
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>Tries until the name resolves or the server is removed.</summary>
-    /// <param name="server">Whose name.</param>
+    /// <param name="server">The server to resolve.</param>
     /// <param name="failed">An address to avoid if the name has another.</param>
     /// <param name="found">Gets the time and the address.</param>
     public async Task ResolveAsync(IEndpointServer server, UdpAddress? failed, Action<long, IPEndPoint> found)

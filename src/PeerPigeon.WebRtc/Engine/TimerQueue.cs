@@ -2,8 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>When each of many things is due next: a heap with one entry per thing, however often its time moves.</summary>
-/// <remarks>Moving a time back costs nothing: the old entry comes up, and is put back.</remarks>
+/// <summary>A priority queue of deadlines: a binary heap with one entry per item, however often its deadline changes.</summary>
+/// <remarks>Postponing a deadline is free: the old entry is reinserted when it reaches the top.</remarks>
 internal sealed class TimerQueue<T>
     where T : class, ITimed
 {
@@ -12,10 +12,10 @@ internal sealed class TimerQueue<T>
     /// <summary>The earliest time at which something may be due; <see cref="Deadline.None"/> if nothing is.</summary>
     public long Next => _heap.Count > 0 ? _heap[0].NotedDue : Deadline.None;
 
-    /// <summary>Things with a time.</summary>
+    /// <summary>The number of scheduled items.</summary>
     public int Count => _heap.Count;
 
-    /// <summary>Takes note of the item's deadline.</summary>
+    /// <summary>Schedules the item, or moves its entry if its deadline is now earlier.</summary>
     public void Note(T item)
     {
         long due = item.Due;
@@ -47,7 +47,7 @@ internal sealed class TimerQueue<T>
         return false;
     }
 
-    /// <summary>The item is gone.</summary>
+    /// <summary>Removes the item, if it is scheduled.</summary>
     public void Remove(T item)
     {
         if (item.Place == 0)
@@ -93,15 +93,15 @@ internal sealed class TimerQueue<T>
     }
 }
 
-/// <summary>Something with a deadline. The two that can be set are the queue's own.</summary>
+/// <summary>An item of a <see cref="TimerQueue{T}"/>. The two settable properties belong to the queue.</summary>
 internal interface ITimed
 {
     /// <summary>Microseconds; <see cref="Deadline.None"/> if never.</summary>
     long Due { get; }
 
-    /// <summary>What the queue has noted; <see cref="Deadline.None"/> at first.</summary>
+    /// <summary>The deadline by which the queue has ordered it; initially <see cref="Deadline.None"/>.</summary>
     long NotedDue { get; set; }
 
-    /// <summary>Where in the queue, from 1; 0 if it is not in it.</summary>
+    /// <summary>Its one-based position in the heap; 0 if it is not scheduled.</summary>
     int Place { get; set; }
 }

@@ -1,16 +1,16 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Tells the host what is wrong, each thing once. From any thread.</summary>
-/// <param name="host">Is told; null if nobody listens.</param>
-/// <param name="counters">Count faults.</param>
+/// <summary>Reports an endpoint's warnings to the application, each distinct text once. Thread-safe.</summary>
+/// <param name="host">The application's callback, or null.</param>
+/// <param name="counters">Counts faults.</param>
 internal sealed class TroubleLog(Action<string>? host, RtcCounters counters)
 {
-    /// <summary>Different troubles that are told; after that the host has been told enough.</summary>
+    /// <summary>The most distinct warnings that are reported; further ones are dropped.</summary>
     private const int MaxTroubles = 64;
 
     private readonly HashSet<string> _told = new(StringComparer.Ordinal);
 
-    /// <summary>Something is wrong, in words.</summary>
+    /// <summary>Reports a warning, unless it was reported before.</summary>
     public void Tell(string trouble)
     {
         lock (_told)
@@ -29,7 +29,7 @@ internal sealed class TroubleLog(Action<string>? host, RtcCounters counters)
         }
     }
 
-    /// <summary>There was an exception where none should be.</summary>
+    /// <summary>Counts and reports an unexpected exception.</summary>
     public void Count(Exception fault)
     {
         counters.Faults++;

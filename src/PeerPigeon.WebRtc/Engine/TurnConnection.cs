@@ -7,7 +7,7 @@ using System.Threading.Channels;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The TCP or TLS connection to a TURN server: two loops that await, no thread.</summary>
+/// <summary>The TCP or TLS connection to a TURN server, with asynchronous read and write loops.</summary>
 /// <param name="tlsHost">The name that the server's certificate must be valid for; null for plain TCP.</param>
 internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
 {
@@ -17,7 +17,10 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
     /// <summary>Messages that were read and may wait for <see cref="Taken"/>; then nothing more is read, and the server has to wait.</summary>
     public const int MaxUntaken = 256;
 
-    /// <summary>How long the last words, and the server's goodbye, may take. Without the words the others would take us for connected.</summary>
+    /// <summary>
+    /// The timeout for sending the final messages and for the server's close. Without those messages, remote peers would think we are still
+    /// connected.
+    /// </summary>
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -50,7 +53,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
             reading = ReadAsync(stream, taken);
             writing = WriteAsync(stream);
             await await Task.WhenAny(reading, writing);
-            // The writer ends when all is written. A connection that is cut with something unread would take the last words back.
+            // The writer ends when everything is written. Closing with unread data would reset the connection and could discard the final messages.
             if (_isEnding && !reading.IsCompleted)
                 await reading;
             ended("closed the connection");
@@ -92,7 +95,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
             return;
         _isEnding = true;
         _outgoing.Writer.TryComplete();
-        _untaken.Release();   // a reader that waits for its turn is to go on, to the end
+        _untaken.Release();   // unblocks a waiting reader, so that it reads to the end
         if (_isConnected)
             _stop.CancelAfter(Farewell);
         else

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>A UDP port for one TURN server alone, while that of the endpoint is taken there. One loop that awaits, no thread.</summary>
+/// <summary>A dedicated UDP socket to one TURN server, used while that server still holds a stale allocation for the endpoint's own port.</summary>
 /// <param name="local">Where the endpoint is bound.</param>
 internal sealed class TurnPort(IPAddress local) : ITurnLink
 {
@@ -59,7 +59,7 @@ internal sealed class TurnPort(IPAddress local) : ITurnLink
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
             {
-                // Nobody listens there now; the client asks again, and gives up by itself.
+                // The server's port is unreachable. The TURN client retransmits, and times out by itself.
             }
         }
     }

@@ -3,9 +3,9 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>One TURN server, our allocation on it, and another one after that failed. On the endpoint's thread.</summary>
+/// <summary>Maintains an allocation on one TURN server, with retries, backoff and redirects after failures. Runs on the endpoint's thread.</summary>
 /// <param name="number">Its <see cref="IcePath.Relay"/>; the same for every allocation, so that what uses the path goes on.</param>
-/// <param name="server">Who we are to it.</param>
+/// <param name="server">The server's credentials.</param>
 /// <param name="address">How it is reached.</param>
 /// <param name="local">Where the endpoint is bound.</param>
 /// <param name="random">For transaction ids.</param>
@@ -14,21 +14,21 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
 {
     private const long Second = 1_000_000;
 
-    /// <summary>The pause before an allocation that had stood for a while is made anew: soon enough for connections that live on it.</summary>
+    /// <summary>The delay before replacing an allocation that had worked for a while: short enough for the connections on it to survive.</summary>
     private const long LossPause = Second;
 
-    /// <summary>The first pause after any other failure; each is twice the one before, up to <see cref="MaxPause"/>.</summary>
+    /// <summary>The initial backoff after any other failure; it doubles up to <see cref="MaxPause"/>.</summary>
     private const long FirstPause = 30 * Second;
 
     private const long MaxPause = 300 * Second;
 
-    /// <summary>The pause while the server has no room for us.</summary>
+    /// <summary>The retry delay while the server is out of capacity or quota.</summary>
     private const long RoomPause = 60 * Second;
 
-    /// <summary>How long an allocation stands that nobody refreshes (RFC 8656 §3.2), and so how long its port is left alone.</summary>
+    /// <summary>The lifetime of an allocation that is not refreshed (RFC 8656 §3.2), and so how long its port is avoided.</summary>
     private const long LeftOverLife = 600 * Second;
 
-    /// <summary>Servers that may send us on, one after the other.</summary>
+    /// <summary>The maximum number of consecutive ALTERNATE-SERVER redirects.</summary>
     private const int MaxRedirections = 5;
 
     private readonly List<UdpAddress> _sentOnBy = [];
@@ -55,16 +55,16 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     /// <summary>Why the server cannot be used. It is kept during retries, until an allocation succeeds.</summary>
     public TurnFault? Fault { get; private set; }
 
-    /// <summary>Who is asked next, where that is not for the server's name to say.</summary>
+    /// <summary>The address for the next attempt; null to resolve the server's name again.</summary>
     public IPEndPoint? Next { get; private set; }
 
     /// <summary>Whether the server is reached from the endpoint's socket.</summary>
     public bool IsOnSocket => _link is null;
 
-    /// <summary>When the server is to be tried again; none while all is well, or nothing but other credentials would help.</summary>
+    /// <summary>When to retry; none while the server works, or if only new credentials would help.</summary>
     public long RetryAt { get; private set; } = Deadline.None;
 
-    /// <summary>Done when a way of its own to the server is over; after <see cref="Dispose"/> that takes a second at most.</summary>
+    /// <summary>Completes when the dedicated transport has closed; at most a second after <see cref="Dispose"/>.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
     /// <summary>When <see cref="TurnClient.OnDeadline"/> or the next try is due.</summary>
@@ -75,10 +75,10 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
 
     /// <summary>Asks the server for an allocation, the first or another one.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="where">What its name stands for now.</param>
-    /// <param name="port">For what does not come over the endpoint's socket.</param>
-    /// <param name="taken">Takes a message that did not.</param>
-    /// <param name="changed">Something happened to the way there.</param>
+    /// <param name="where">The server's resolved address.</param>
+    /// <param name="port">Posts the dedicated transport's events to the endpoint's thread.</param>
+    /// <param name="taken">Receives the messages of a dedicated transport.</param>
+    /// <param name="changed">Called when the dedicated transport has failed.</param>
     public void Begin(long now, IPEndPoint where, IServerPort port, Action<long, byte[]> taken, Action<long> changed)
     {
         _link?.Dispose();
@@ -96,7 +96,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         void Take(long then, byte[] message)
         {
             link.Taken();
-            // A connection that was replaced may still have something to say.
+            // A replaced transport may still deliver messages.
             if (Client == client)
                 taken(then, message);
         }
@@ -128,15 +128,15 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
             (RetryAt, _pause) = (now, FirstPause);
     }
 
-    /// <summary>Gives the allocation back for good.</summary>
+    /// <summary>Releases the allocation permanently.</summary>
     public void Remove(long now)
     {
         _isRemoved = true;
         Client?.Close(now);
     }
 
-    /// <summary>Takes note of what became of the allocation.</summary>
-    /// <returns>Whether it just failed, and there is no other way that is tried at once.</returns>
+    /// <summary>Updates the fault and the retry time from the allocation's state.</summary>
+    /// <returns>Whether it has just failed and no alternative is tried immediately.</returns>
     public bool Note(long now)
     {
         if (Client?.State == TurnState.Allocated && _allocatedAt == Deadline.None)
@@ -207,7 +207,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         return true;
     }
 
-    // A server names others of its kind (RFC 8489 §14.15: of the same family); it has no business with what only this machine or its link can reach.
+    // An alternate server must have the same address family (RFC 8489 §14.15), and must not point at this machine or a link-local address.
     private static bool IsAnotherLike(UdpAddress server, UdpAddress alternate)
     {
         IPAddress ip = alternate.ToIP();

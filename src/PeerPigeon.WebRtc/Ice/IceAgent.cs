@@ -3,9 +3,8 @@ using System.Net;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Finds and keeps a way to the other side (RFC 8445, 8838, 7675): a full agent of either role for one component. No
-/// threads, no sockets, no clock: the caller gives datagrams and microseconds in and fetches datagrams with
-/// <see cref="Poll"/> until it returns 0, after every call that may change something.
+/// A full ICE agent of either role for one component, with trickle ICE and consent freshness (RFC 8445, 8838, 7675). It is sans-I/O: the caller
+/// passes in datagrams and the time in microseconds, and after every call that may change state it calls <see cref="Poll"/> until that returns 0.
 /// </summary>
 /// <remarks>
 /// There is one socket for everything, so a "base" is the socket (relay 0) or a TURN allocation, and a pair is an
@@ -30,9 +29,9 @@ internal sealed partial class IceAgent
     private long _deadline = WebRtc.Deadline.None;
     private bool _isStale;
 
-    /// <summary>An agent that does nothing before <see cref="SetRemote"/> but answer.</summary>
+    /// <summary>Creates an agent. Until <see cref="SetRemote"/> it only responds to checks.</summary>
     /// <param name="options">Times and limits.</param>
-    /// <param name="local">Ours, as in our description.</param>
+    /// <param name="local">The local credentials, as in the local description.</param>
     /// <param name="isControlling">True for the side that offered.</param>
     /// <param name="random">For transaction ids, the tie-breaker and the jitter of consent.</param>
     public IceAgent(IceOptions options, IceCredentials local, bool isControlling, RandomFill random)
@@ -50,10 +49,12 @@ internal sealed partial class IceAgent
         _searches = new(options);
     }
 
-    /// <summary>Ours; the engine finds us by <see cref="IceCredentials.Ufrag"/>. After a restart the old ones are answered too.</summary>
+    /// <summary>
+    /// The local credentials; the engine demultiplexes by <see cref="IceCredentials.Ufrag"/>. After a restart the old ones are accepted too.
+    /// </summary>
     public IceCredentials Local => _responder.Local;
 
-    /// <summary>Those of the other side; null before they are known.</summary>
+    /// <summary>The remote credentials; null before they are known.</summary>
     public IceCredentials? Remote => _pairs.Session?.Remote;
 
     /// <summary>May flip when both sides took the same role.</summary>
@@ -61,7 +62,7 @@ internal sealed partial class IceAgent
 
     public IceState State => _liveness.State;
 
-    /// <summary>Why <see cref="State"/> is failed, in words.</summary>
+    /// <summary>The reason why <see cref="State"/> is failed.</summary>
     public string? Failure => _liveness.Failure;
 
     /// <summary>Where application datagrams go; null before a pair works. During a restart the old pair until the new one is nominated.</summary>
@@ -73,12 +74,12 @@ internal sealed partial class IceAgent
     /// <summary>Smoothed round trip of <see cref="Selected"/>, microseconds; 0 if unknown.</summary>
     public long RoundTrip => _selection.InUse?.RoundTrip ?? 0;
 
-    /// <summary>When the other side last proved to be there: an authentic check or answer, or <see cref="OnData"/>. Microseconds.</summary>
+    /// <summary>When an authenticated check, response or <see cref="OnData"/> datagram was last received, in microseconds.</summary>
     public long LastHeard => _consent.LastHeard;
 
     public IceCounters Counters { get; } = new();
 
-    /// <summary>Pairs there are, for status.</summary>
+    /// <summary>The number of candidate pairs.</summary>
     public int PairCount => _pairs.All.Count;
 
     /// <summary>When <see cref="OnDeadline"/> and <see cref="Poll"/> are due, microseconds. 0: at once.</summary>
@@ -96,14 +97,14 @@ internal sealed partial class IceAgent
         }
     }
 
-    /// <summary>When the search for a pair that works is given up: sooner if nothing is left to try.</summary>
+    /// <summary>When checking fails if no pair has succeeded; sooner if nothing is left to try.</summary>
     private long GiveUpAt => _liveness.SearchingSince == WebRtc.Deadline.None
         ? WebRtc.Deadline.None
         : _liveness.SearchingSince
             + WebRtc.Deadline.Micros(_remotes.IsComplete && !_pairs.IsAnyUndecided ? _options.Patience : _options.CheckingTimeout);
 
-    /// <summary>Takes a candidate of ours, a new base among them (relay candidates).</summary>
-    /// <returns>False for a double or one too many: do not tell the other side.</returns>
+    /// <summary>Adds a local candidate. A relayed candidate is also a new base.</summary>
+    /// <returns>False for a duplicate or if the limit is reached; do not signal it then.</returns>
     public bool AddLocal(long now, IceCandidate candidate)
     {
         if (State == IceState.Closed || !_locals.TryAdd(candidate))
@@ -111,7 +112,7 @@ internal sealed partial class IceAgent
         _isStale = true;
         foreach (var remote in _remotes.Known)
         {
-            // A relay that was lost and made anew: what failed on the old one may work on this one.
+            // The allocation was replaced: pairs that failed on the old one may work now.
             if (_pairs.Add(new(remote.Address, candidate.Relay), remote, _selection.Selected) is { State: IcePairState.Failed } failed
                 && candidate.Relay != 0 && !IsNominated)
                 _pairs.Reset(failed, IcePairState.Waiting);
@@ -122,7 +123,7 @@ internal sealed partial class IceAgent
         return true;
     }
 
-    /// <summary>The other side's credentials. Others than before mean that it restarts; candidates that belong to other ones are ignored.</summary>
+    /// <summary>Sets the remote credentials. Changed credentials mean an ICE restart; candidates of other credentials are ignored.</summary>
     public void SetRemote(long now, IceCredentials remote)
     {
         if (State == IceState.Closed || Remote?.SameAs(remote) == true)
@@ -155,7 +156,7 @@ internal sealed partial class IceAgent
         _isStale = true;
     }
 
-    /// <summary>A <c>.local</c> name that somebody may resolve by mDNS; the answer goes to <see cref="OnResolved"/>.</summary>
+    /// <summary>Dequeues a <c>.local</c> name to resolve by mDNS; pass the result to <see cref="OnResolved"/>.</summary>
     public bool TryTakeName(out string name) => _remotes.TryTakeName(out name);
 
     /// <summary>A name of <see cref="TryTakeName"/> is known now.</summary>
@@ -166,8 +167,8 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>
-    /// Begins anew with <paramref name="local"/>, for a restart by either side: then <see cref="SetRemote"/> with the other
-    /// side's new ones, and new candidates of both. The pair in use stays until a new one is nominated.
+    /// Restarts ICE with <paramref name="local"/>, whichever side initiated it. Follow it with <see cref="SetRemote"/> and both sides' new
+    /// candidates. The pair in use stays until a new one is nominated.
     /// </summary>
     public void Restart(IceCredentials local, bool isControlling)
     {
@@ -190,7 +191,7 @@ internal sealed partial class IceAgent
         _liveness.Close();
     }
 
-    /// <summary>A datagram of the other side proved authentic (DTLS): a sign of life, though not of consent.</summary>
+    /// <summary>Reports an authenticated DTLS datagram. It proves liveness, but does not renew consent.</summary>
     public void OnData(long now, IcePath from)
     {
         IceState before = State;
@@ -201,7 +202,7 @@ internal sealed partial class IceAgent
     /// <summary>Application data went out, so an answer of some kind is expected: silence is noticed sooner.</summary>
     public void OnSent(long now) => _deadline = Math.Min(_deadline, _consent.OnSent(now));
 
-    /// <summary>Ends what took too long, and moves on. Early calls do no harm.</summary>
+    /// <summary>Handles expired timers. Calling it early is harmless.</summary>
     public void OnDeadline(long now)
     {
         _isStale = true;
@@ -221,7 +222,7 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>Takes a STUN datagram.</summary>
-    /// <returns>False: it is not for us or not right, and nothing changed.</returns>
+    /// <returns>False if it is not for this agent or is invalid; nothing changed then.</returns>
     public bool Receive(long now, IcePath from, ReadOnlySpan<byte> datagram)
     {
         if (State == IceState.Closed || !StunReader.TryParse(datagram, out var message)
@@ -306,7 +307,7 @@ internal sealed partial class IceAgent
         return true;
     }
 
-    /// <summary>A check of the other side that is right: learn where it is, and check back at once (RFC 8445 §7.3.1).</summary>
+    /// <summary>Handles a valid incoming check: learns the peer-reflexive candidate and queues a triggered check (RFC 8445 §7.3.1).</summary>
     private void OnCheck(long now, in IceCheck check)
     {
         if (Remote is null)
@@ -357,7 +358,7 @@ internal sealed partial class IceAgent
         return true;
     }
 
-    /// <summary>Finds the check by path and transaction: an answer from elsewhere than asked is none (RFC 8445 §7.2.5.2.1).</summary>
+    /// <summary>Matches a response by path and transaction id; one from another address is ignored (RFC 8445 §7.2.5.2.1).</summary>
     private IcePair? FindChecked(IcePath from, in StunReader response, out IceTransaction check)
     {
         if (_pairs.Find(from) is { } pair && pair.TryTake(response, out check))

@@ -13,7 +13,7 @@ internal enum IceCandidateType
     Relayed,
 }
 
-/// <summary>One address at which a side may be reached (RFC 8839 §5.1).</summary>
+/// <summary>An ICE candidate, with parsing and formatting of its SDP attribute (RFC 8839 §5.1).</summary>
 /// <param name="Foundation">The same for candidates that likely work or fail together.</param>
 /// <param name="Component">1 for data; candidates of others are ignored.</param>
 /// <param name="Priority">Higher is tried first.</param>
@@ -33,7 +33,7 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
     /// <summary>The port that goes with <see cref="HostName"/>.</summary>
     public ushort NamePort { get; init; }
 
-    /// <summary>For candidates that are not host: what they were made from; 0.0.0.0:0 keeps it secret.</summary>
+    /// <summary>The related address (raddr, rport) of a non-host candidate; 0.0.0.0:0 hides it.</summary>
     public UdpAddress? Related { get; init; }
 
     /// <summary><c>udp</c> or <c>tcp</c>, lower case.</summary>
@@ -42,7 +42,7 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
     /// <summary>Of a TCP candidate.</summary>
     public string? TcpType { get; init; }
 
-    /// <summary>Which description it belongs to, if it says so.</summary>
+    /// <summary>The username fragment of its description, if given.</summary>
     public string? Ufrag { get; init; }
 
     /// <summary>Of a local candidate: 0 for our socket, else the TURN allocation that it is. Not part of the line.</summary>

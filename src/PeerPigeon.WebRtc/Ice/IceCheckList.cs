@@ -1,15 +1,15 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Whose turn it is to be checked (RFC 8445 §6.1.4): triggered checks at once, then one every <see cref="IceOptions.Pacing"/>, new pairs before
-/// repetitions.
+/// Schedules connectivity checks (RFC 8445 §6.1.4): triggered checks immediately, then one ordinary check every <see cref="IceOptions.Pacing"/>, new
+/// pairs before retransmissions.
 /// </summary>
 internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
 {
     private readonly Queue<IcePair> _triggered = new();
     private long _nextAt;
 
-    /// <summary>The pair that we want the other side to agree on: its check is repeated, though it works.</summary>
+    /// <summary>The pair being nominated. Its check is retransmitted although the pair has succeeded.</summary>
     public IcePair? Nominating { get; private set; }
 
     public bool HasTriggered => _triggered.Count > 0;
@@ -40,7 +40,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         Nominating = null;
     }
 
-    /// <summary>Checks a pair without waiting for its turn: each time is paid for by an authentic message of the other side.</summary>
+    /// <summary>Queues a triggered check. It bypasses pacing, because each one follows an authenticated message from the remote peer.</summary>
     public void Trigger(IcePair pair)
     {
         if (pair.IsTriggered)
@@ -49,7 +49,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         _triggered.Enqueue(pair);
     }
 
-    /// <summary>Checks a pair anew, at once.</summary>
+    /// <summary>Resets a pair and checks it immediately.</summary>
     public void Retry(IcePair pair)
     {
         pairs.Reset(pair, IcePairState.Waiting);
@@ -106,7 +106,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         pair.Retransmit = Math.Min(pair.Retransmit * 2, Deadline.Micros(options.MaxRetransmit));
     }
 
-    /// <summary>Gives up the pairs that never answered.</summary>
+    /// <summary>Fails the pairs whose checks have timed out.</summary>
     public void DropUnanswered(long now)
     {
         foreach (var pair in pairs.All)

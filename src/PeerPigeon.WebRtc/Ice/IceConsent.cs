@@ -2,13 +2,13 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Whether the other side still wants our datagrams (RFC 7675): when to ask it, and when its silence counts. Of the pair in use.</summary>
+/// <summary>The consent freshness timers of the selected pair (RFC 7675): when to send a check, and when the pair is disconnected or lost.</summary>
 internal sealed class IceConsent(IceOptions options, RandomFill random)
 {
-    /// <summary>Microseconds in which what was sent should bring an answer of some kind.</summary>
+    /// <summary>The time in microseconds within which sent data should cause some response.</summary>
     private const long AnswerTime = 1_000_000;
 
-    /// <summary>How many checks must be unanswered before silence counts: a process that slept is not dead.</summary>
+    /// <summary>The number of unanswered checks required before a timeout counts, so that a suspended process does not fail on resuming.</summary>
     private const int MinUnanswered = 3;
 
     private long _renewedAt;
@@ -16,7 +16,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     private long _unansweredSince = Deadline.None;
     private long _sentUnheardSince = Deadline.None;
 
-    /// <summary>When the other side last proved to be there, microseconds.</summary>
+    /// <summary>When an authenticated datagram was last received, in microseconds.</summary>
     public long LastHeard { get; private set; }
 
     /// <summary>Whether silence leads to another path: it then counts sooner, and ends the connection later.</summary>
@@ -61,7 +61,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
             _checkAt = Math.Min(_checkAt, time);
     }
 
-    /// <summary>The other side gave a sign of life.</summary>
+    /// <summary>Records an authenticated datagram from the remote peer.</summary>
     public void Hear(long now)
     {
         LastHeard = now;
@@ -69,7 +69,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     }
 
     /// <summary>Application data went out: silence is noticed sooner.</summary>
-    /// <returns>When an answer is missed; none if one is waited for already.</returns>
+    /// <returns>When a response is overdue; none if one is already awaited.</returns>
     public long OnSent(long now)
     {
         if (_sentUnheardSince != Deadline.None)
@@ -86,7 +86,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
         _checkAt = now + Deadline.Micros(options.ConsentRetry);
     }
 
-    /// <summary>The other side agreed: an answer to a check came.</summary>
+    /// <summary>Renews consent after a response to a check.</summary>
     public void Renew(long now)
     {
         _renewedAt = now;
@@ -97,6 +97,6 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
         _checkAt = now + (interval * 8 / 10) + (interval * 4 / 10 * BinaryPrimitives.ReadUInt16BigEndian(bytes) / ushort.MaxValue);
     }
 
-    /// <summary>Unanswered checks do not count any more.</summary>
+    /// <summary>Resets the count of unanswered checks.</summary>
     public void Forgive() => (Unanswered, _unansweredSince) = (0, Deadline.None);
 }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Name and password of one side, as its SDP carries them.</summary>
+/// <summary>One side's ICE username fragment and password, as carried in SDP.</summary>
 internal sealed class IceCredentials
 {
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -29,7 +29,7 @@ internal sealed class IceCredentials
 
     internal byte[] UfragBytes { get; }
 
-    /// <summary>Fresh ones: 48 random bits of name, 144 of password.</summary>
+    /// <summary>Generates credentials with 48 random bits in the username fragment and 144 in the password.</summary>
     public static IceCredentials Create(RandomFill random)
     {
         Span<byte> bytes = stackalloc byte[UfragLength + PasswordLength];
@@ -40,7 +40,7 @@ internal sealed class IceCredentials
         return new(new(text[..UfragLength]), new(text[UfragLength..]));
     }
 
-    /// <summary>Those of the other side.</summary>
+    /// <summary>Validates remote credentials.</summary>
     /// <returns>Null when they break RFC 8839 §5.4: 4 to 256 and 22 to 256 characters of <c>A-Z a-z 0-9 + /</c>.</returns>
     public static IceCredentials? TryCreate(string ufrag, string password)
     {

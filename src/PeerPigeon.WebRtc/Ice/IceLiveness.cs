@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Where the agent is, as its pair in use comes, goes silent and returns.</summary>
+/// <summary>Tracks the agent's <see cref="IceState"/> as the selected pair connects, goes silent and recovers.</summary>
 internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
 {
     /// <summary>Microseconds until a new path is measured again: its first sample includes the work of the handshake.</summary>
@@ -8,7 +8,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
 
     public IceState State { get; private set; }
 
-    /// <summary>Why <see cref="State"/> is failed, in words.</summary>
+    /// <summary>The reason why <see cref="State"/> is failed.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>Since when a pair is looked for; none before the other side's credentials are known.</summary>
@@ -26,7 +26,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     /// <summary>When <see cref="OnDeadline"/> is due, while there is a pair in use.</summary>
     public long Due => Math.Min(State == IceState.Connected ? consent.SilentAt : Deadline.None, consent.LostAt);
 
-    /// <summary>The other side's credentials are known, the first or others.</summary>
+    /// <summary>Starts checking, after the first or new remote credentials.</summary>
     public void Begin(long now)
     {
         SearchingSince = now;
@@ -34,7 +34,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
             State = IceState.Checking;
     }
 
-    /// <summary>The other side's credentials are to come anew.</summary>
+    /// <summary>Resets the state for an ICE restart, until new remote credentials arrive.</summary>
     public void Restart()
     {
         SearchingSince = Deadline.None;
@@ -43,14 +43,14 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
             State = IceState.New;
     }
 
-    /// <summary>The end, for a reason that follows from silence, or from a search without result.</summary>
+    /// <summary>Enters the failed state, after a consent or checking timeout.</summary>
     public void Fail(string reason)
     {
         (State, Failure) = (IceState.Failed, reason);
         selection.Stop();
     }
 
-    /// <summary>The end.</summary>
+    /// <summary>Enters the closed state.</summary>
     public void Close() => State = IceState.Closed;
 
     /// <summary>Another pair is in use, or the old one works again.</summary>
@@ -88,7 +88,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
             Reconnect();
     }
 
-    /// <summary>An authentic datagram that is none of ICE came.</summary>
+    /// <summary>Reports an authenticated datagram that is not STUN.</summary>
     public void OnData(long now, IcePath from)
     {
         if (ProvesLife(from))
@@ -128,7 +128,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
         consent.Forgive();
     }
 
-    /// <summary>The old pair died while a restart looks for a new one: go on with that alone.</summary>
+    /// <summary>The old pair failed during a restart: continue with only the new checks.</summary>
     private void LeavePrevious(long now)
     {
         selection.DropPrevious();

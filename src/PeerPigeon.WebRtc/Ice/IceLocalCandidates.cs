@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Our own candidates: those of the socket, and one for each relay.</summary>
+/// <summary>The local ICE candidates: those of the socket, and one for each TURN allocation.</summary>
 internal sealed class IceLocalCandidates(IceOptions options, IceCounters counters)
 {
     /// <summary>The preference of an address that is none of the candidates.</summary>
@@ -13,8 +13,8 @@ internal sealed class IceLocalCandidates(IceOptions options, IceCounters counter
     /// <summary>The relays among them, each once.</summary>
     public IEnumerable<int> Relays => _all.Where(local => local.Relay != 0).Select(local => local.Relay).Distinct();
 
-    /// <summary>Takes one.</summary>
-    /// <returns>False for a double or one too many.</returns>
+    /// <summary>Adds a candidate.</summary>
+    /// <returns>False for a duplicate, or if the limit is reached.</returns>
     public bool TryAdd(IceCandidate candidate)
     {
         if (_all.Exists(c => c.Address == candidate.Address && c.Relay == candidate.Relay && c.Type == candidate.Type))
@@ -47,7 +47,7 @@ internal sealed class IceLocalCandidates(IceOptions options, IceCounters counter
     /// <summary>Our part in the priority of a pair that begins at <paramref name="local"/>.</summary>
     public static uint PriorityOf(IceCandidate? local) => local?.Priority ?? IceCandidate.PriorityOf(IceCandidateType.Host, DefaultPreference);
 
-    /// <summary>What the other side may call us if it learns of us by a check over <paramref name="path"/>.</summary>
+    /// <summary>The priority of the peer-reflexive candidate that the remote peer would learn from a check over <paramref name="path"/>.</summary>
     public uint ReflexivePriority(IcePath path)
     {
         var local = Best(path);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>An answer to a check of the other side.</summary>
+/// <summary>A pending STUN response to a remote connectivity check.</summary>
 /// <param name="Path">Where the check came from, and the answer goes.</param>
 /// <param name="Transaction">Of the check.</param>
 /// <param name="Local">Our credentials that the check named.</param>
@@ -10,7 +10,7 @@ namespace PeerPigeon.WebRtc;
 /// <param name="Unknown">The attribute that was not understood.</param>
 internal readonly record struct IceAnswer(IcePath Path, StunTransaction Transaction, IceCredentials Local, int Error, ushort Unknown);
 
-/// <summary>The two messages of ICE (RFC 8445 §7).</summary>
+/// <summary>Writes ICE connectivity checks and their responses (RFC 8445 §7).</summary>
 internal static class IceMessages
 {
     private const string Software = "PeerPigeon";
@@ -18,8 +18,8 @@ internal static class IceMessages
     /// <summary>Writes a check.</summary>
     /// <param name="datagram">At least <see cref="IceAgent.MaxDatagram"/> bytes.</param>
     /// <param name="transaction">Its id.</param>
-    /// <param name="session">Whose check, and for whom.</param>
-    /// <param name="role">Ours.</param>
+    /// <param name="session">The local and remote credentials.</param>
+    /// <param name="role">The local role.</param>
     /// <param name="useCandidate">Whether it nominates the pair.</param>
     /// <param name="priority">Of the candidate that the other side may learn from it.</param>
     /// <returns>Its length.</returns>

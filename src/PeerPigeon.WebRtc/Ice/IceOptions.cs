@@ -1,22 +1,22 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>How an ICE agent behaves. Times are spans here and microseconds inside.</summary>
+/// <summary>Timers and limits of an ICE agent.</summary>
 internal sealed record IceOptions
 {
     /// <summary>
-    /// The time between two checks that nobody asked for (Ta). RFC 8445 §14.2 says 50 ms; a check is 120 bytes, so 5 ms
+    /// The interval between ordinary checks (Ta). RFC 8445 §14.2 says 50 ms; a check is 120 bytes, so 5 ms
     /// is 200 kbit/s while connecting.
     /// </summary>
     public TimeSpan Pacing { get; init; } = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The wait for an answer before a check is first repeated; doubles up to <see cref="MaxRetransmit"/>.</summary>
+    /// <summary>The initial retransmission timeout of a check; it doubles up to <see cref="MaxRetransmit"/>.</summary>
     /// <remarks>
-    /// RFC 8445 §14.3 says 500 ms at least. The first check often meets a closed NAT: it opens with the other side's, a way later, and half a second
-    /// would be the longest part of connecting.
+    /// RFC 8445 §14.3 says at least 500 ms. The first check often hits a closed NAT, which the remote peer's check opens one one-way delay later.
+    /// Half a second would then dominate the connection time.
     /// </remarks>
     public TimeSpan FirstRetransmit { get; init; } = TimeSpan.FromMilliseconds(80);
 
-    /// <summary>The longest wait between repetitions.</summary>
+    /// <summary>The longest retransmission timeout.</summary>
     public TimeSpan MaxRetransmit { get; init; } = TimeSpan.FromMilliseconds(1600);
 
     /// <summary>How often a check is sent before its pair counts as failed.</summary>
@@ -28,7 +28,9 @@ internal sealed record IceOptions
     /// <summary>Without a working pair for so long the agent fails.</summary>
     public TimeSpan CheckingTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The earliest that it fails once no candidate is left to try: the other side may still find us (RFC 8863).</summary>
+    /// <summary>
+    /// The earliest time to fail once no candidate is left to try, since the remote peer may still reach us (the PAC timer of RFC 8863).
+    /// </summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The mean time between consent checks, varied by a fifth (RFC 7675).</summary>
@@ -36,21 +38,21 @@ internal sealed record IceOptions
 
     /// <summary>The time between consent checks while one is unanswered.</summary>
     /// <remarks>
-    /// RFC 7675 §5.1 leaves it at <see cref="ConsentInterval"/>. A dead peer is to be known within
-    /// <see cref="DeadAfterTraffic"/>, and one lost datagram is no death.
+    /// RFC 7675 §5.1 keeps <see cref="ConsentInterval"/>. This is shorter, so that a dead peer is detected within <see cref="DeadAfterTraffic"/>
+    /// without failing on a single lost datagram.
     /// </remarks>
     public TimeSpan ConsentRetry { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Consent ends when so long no check was answered, whatever else is heard (RFC 7675 §5.1).</summary>
+    /// <summary>Consent expires if no check is answered for this long, whatever else is received (RFC 7675 §5.1).</summary>
     public TimeSpan ConsentTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Disconnected when a check is unanswered and nothing was heard for so long since.</summary>
+    /// <summary>The agent is disconnected when checks are unanswered and nothing has been received for this long.</summary>
     public TimeSpan DisconnectedAfter { get; init; } = TimeSpan.FromSeconds(2.5);
 
-    /// <summary>Failed when nothing was heard for so long.</summary>
+    /// <summary>The agent fails when nothing has been received for this long.</summary>
     public TimeSpan DeadAfterSilence { get; init; } = TimeSpan.FromSeconds(14);
 
-    /// <summary>Failed when nothing was heard for so long after <see cref="IceAgent.OnSent"/>.</summary>
+    /// <summary>The agent fails when nothing has been received for this long after <see cref="IceAgent.OnSent"/>.</summary>
     public TimeSpan DeadAfterTraffic { get; init; } = TimeSpan.FromSeconds(4.8);
 
     /// <summary>
@@ -68,26 +70,26 @@ internal sealed record IceOptions
     /// <summary>The longest time between two searches for a direct path.</summary>
     public TimeSpan MaxUpgradePause { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Most candidates taken from the other side by signalling; more are counted and ignored.</summary>
+    /// <summary>The maximum number of signalled remote candidates; more are counted and ignored.</summary>
     public int MaxRemoteCandidates { get; init; } = 64;
 
-    /// <summary>Most addresses learnt from checks of the other side.</summary>
+    /// <summary>The maximum number of peer-reflexive candidates.</summary>
     public int MaxPeerReflexive { get; init; } = 16;
 
-    /// <summary>Most candidates of our own.</summary>
+    /// <summary>The maximum number of local candidates.</summary>
     public int MaxLocalCandidates { get; init; } = 32;
 
-    /// <summary>Most pairs; when full, the worst one without a working answer gives way to a better one.</summary>
+    /// <summary>The maximum number of pairs. At the limit, a better pair evicts the worst one that has not succeeded.</summary>
     public int MaxPairs { get; init; } = 100;
 
-    /// <summary>Most answers that wait to be sent; more checks go unanswered and are repeated by the other side.</summary>
+    /// <summary>The maximum number of queued responses. Further checks go unanswered, and the remote peer retransmits them.</summary>
     public int MaxPendingAnswers { get; init; } = 32;
 
     /// <summary>Whether loopback addresses of the other side are tried.</summary>
     public bool AllowLoopback { get; init; }
 }
 
-/// <summary>Where an ICE agent is.</summary>
+/// <summary>The connection state of an ICE agent.</summary>
 internal enum IceState
 {
     /// <summary>Before the other side's credentials are known.</summary>
@@ -108,7 +110,7 @@ internal enum IceState
     Closed,
 }
 
-/// <summary>What an ICE agent did not do because of a limit or because it was not right.</summary>
+/// <summary>An ICE agent's counters of checks sent, role conflicts, and input that was invalid or over a limit.</summary>
 internal sealed class IceCounters
 {
     public long IgnoredCandidates { get; set; }

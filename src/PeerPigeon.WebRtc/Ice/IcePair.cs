@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What is known of a pair (RFC 8445 §6.1.2.6).</summary>
+/// <summary>The state of a candidate pair (RFC 8445 §6.1.2.6).</summary>
 internal enum IcePairState
 {
     /// <summary>Another pair of its foundation is tried first.</summary>
@@ -14,7 +14,7 @@ internal enum IcePairState
 /// <summary>The credentials of both sides between two restarts.</summary>
 internal sealed record IceSession(IceCredentials Local, IceCredentials Remote);
 
-/// <summary>A remote address and our way to it. All host interfaces are one way, as there is one socket.</summary>
+/// <summary>An ICE candidate pair: a remote candidate and the local base. All host interfaces are one base, because there is one socket.</summary>
 internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession session)
 {
     private const int Remembered = 8;
@@ -30,7 +30,7 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
 
     public ulong Priority { get; set; }
 
-    /// <summary>The foundations of both ends; pairs that share it are thawed one after the other.</summary>
+    /// <summary>The foundations of both candidates; pairs that share it are unfrozen one after the other.</summary>
     public string Foundation { get; set; } = "";
 
     public IcePairState State { get; set; }
@@ -38,7 +38,7 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     /// <summary>Both sides agreed on it.</summary>
     public bool IsNominated { get; set; }
 
-    /// <summary>The controlling side wants it, our own check is not answered yet.</summary>
+    /// <summary>The controlling agent has nominated it, but the local check has not succeeded yet.</summary>
     public bool NominateOnSuccess { get; set; }
 
     /// <summary>Waits among the triggered checks.</summary>
@@ -80,7 +80,7 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     // Samples come seconds apart, and a busy process only ever inflates them: a lower one is taken at once, a higher one by half.
     public void Measure(long roundTrip) => RoundTrip = Math.Max(1, RoundTrip == 0 ? roundTrip : Math.Min(roundTrip, (RoundTrip + roundTrip) / 2));
 
-    /// <summary>Begins anew, to be checked as soon as its turn comes.</summary>
+    /// <summary>Resets the retransmission state, so that the pair is checked again.</summary>
     public void Reset(IcePairState state, long firstRetransmit)
     {
         State = state;
@@ -90,5 +90,5 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     }
 }
 
-/// <summary>One check under way.</summary>
+/// <summary>A connectivity check that awaits its response.</summary>
 internal readonly record struct IceTransaction(StunTransaction Id, long SentAt, bool UseCandidate, bool IsControlling);

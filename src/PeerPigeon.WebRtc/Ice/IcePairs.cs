@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The pairs of our candidates and those of the other side, one for each <see cref="IcePath"/>, in their order (RFC 8445 §6.1.2).</summary>
+/// <summary>The candidate pairs of an agent, one per <see cref="IcePath"/>, with their priorities and states (RFC 8445 §6.1.2).</summary>
 internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, IceRole role, IceCounters counters)
 {
     // The lowest priority of all, so the packet relay is used only while nothing else works.
@@ -46,11 +46,11 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
             _pairs.Remove(pair.Path);
     }
 
-    /// <summary>Makes a pair, or tells an old one of its new candidate.</summary>
-    /// <param name="path">Which.</param>
+    /// <summary>Creates a pair, or updates the remote candidate of an existing one.</summary>
+    /// <param name="path">The pair's path.</param>
     /// <param name="remote">The candidate at its end.</param>
-    /// <param name="selected">The pair in use: no other one replaces it, and once it is nominated no other one is tried unasked.</param>
-    /// <param name="isProven">Whether a check came this way.</param>
+    /// <param name="selected">The pair in use. It is never evicted, and once it is nominated, new pairs get only triggered checks.</param>
+    /// <param name="isProven">Whether a check was received on this path.</param>
     /// <returns>Null if it cannot be used, or if better ones leave no room.</returns>
     public IcePair? Add(IcePath path, IceCandidate remote, IcePair? selected, bool isProven = false)
     {
@@ -73,7 +73,7 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         return pair;
     }
 
-    /// <summary>Orders them anew: our role or our candidates are others.</summary>
+    /// <summary>Recomputes all priorities, after the role or the local candidates changed.</summary>
     public void Rank()
     {
         foreach (var pair in _pairs.Values)
@@ -105,7 +105,7 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         return false;
     }
 
-    /// <summary>The outcome for one pair is known: others of its foundation may be tried.</summary>
+    /// <summary>Unfreezes the pairs of a foundation, after one of them has succeeded or failed.</summary>
     public void Thaw(string foundation)
     {
         foreach (var pair in _pairs.Values)
@@ -116,7 +116,8 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
     }
 
     /// <summary>
-    /// Begins anew with one pair. Its first wait grows with what is under way, so that a slow uplink is not filled with repetitions (RFC 8445 §14.3).
+    /// Resets a pair. Its initial retransmission timeout grows with the number of pending checks, so that retransmissions do not fill a slow uplink
+    /// (RFC 8445 §14.3).
     /// </summary>
     public void Reset(IcePair pair, IcePairState state)
     {
@@ -151,7 +152,7 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         return worst is not null && worst.Priority < pair.Priority && _pairs.Remove(worst.Path);
     }
 
-    /// <summary>RFC 8445 §6.1.2.3.</summary>
+    /// <summary>Computes the pair's priority (RFC 8445 §6.1.2.3) and foundation.</summary>
     private void Rank(IcePair pair, IceCandidate? local)
     {
         ulong ours = IceLocalCandidates.PriorityOf(local);

@@ -3,8 +3,8 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Where the other side may be: what it signalled, what its <c>.local</c> names stand for, and what its checks showed.</summary>
-/// <remarks>Whoever changes something fetches the addresses to try with <see cref="TryTakeNew"/>.</remarks>
+/// <summary>The remote ICE candidates: signalled, resolved from <c>.local</c> names, and peer-reflexive.</summary>
+/// <remarks>After each change, the caller fetches the new candidates with <see cref="TryTakeNew"/>.</remarks>
 internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates locals, IceCounters counters)
 {
     private const int MaxNames = 16;
@@ -26,7 +26,7 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     public bool IsComplete => _allSignalled && _names.Count == 0;
 
     /// <summary>Takes a candidate that was signalled; before <see cref="Begin"/> it waits.</summary>
-    /// <returns>False for one that cannot be tried, or one too many.</returns>
+    /// <returns>False if it is unusable or the limit is reached.</returns>
     public bool Add(IceCandidate candidate)
     {
         if (candidate.Protocol != "udp" || candidate.Component != 1 || _signalled >= options.MaxRemoteCandidates
@@ -56,7 +56,7 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
 
     public bool Contains(UdpAddress address) => _known.ContainsKey(address);
 
-    /// <summary>The other side has said all.</summary>
+    /// <summary>Records the end-of-candidates indication.</summary>
     public void Complete() => _allSignalled = true;
 
     /// <summary>The user name of the other side is known; candidates that belong to another one are ignored.</summary>
@@ -82,9 +82,9 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
         }
     }
 
-    /// <summary>A check came from there.</summary>
-    /// <param name="address">Where.</param>
-    /// <param name="priority">What the check says of its candidate.</param>
+    /// <summary>Returns the candidate for the source of a check, adding a peer-reflexive one if needed.</summary>
+    /// <param name="address">The check's source address.</param>
+    /// <param name="priority">The check's PRIORITY attribute.</param>
     /// <returns>The candidate; null if too many were learnt in this way.</returns>
     public IceCandidate? Learn(UdpAddress address, uint priority)
     {
@@ -117,7 +117,7 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     /// <summary>Whether nothing can be sent there: a link-local address without its interface.</summary>
     public static bool IsWithoutScope(UdpAddress address) => IsLinkLocal(address) && address.Scope == 0;
 
-    /// <summary>The other side restarts.</summary>
+    /// <summary>Removes all candidates, for an ICE restart.</summary>
     public void Clear()
     {
         _known.Clear();

@@ -2,13 +2,13 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What became of a request of the other side.</summary>
+/// <summary>The outcome of processing an incoming STUN Binding request.</summary>
 internal enum IceRequest
 {
-    /// <summary>It is not for us or not right: nothing is answered.</summary>
+    /// <summary>It is invalid or not for this agent; no response is sent.</summary>
     Wrong,
 
-    /// <summary>Nothing follows but the answer.</summary>
+    /// <summary>It is only answered with an error.</summary>
     Answered,
 
     /// <summary>It is for our credentials from before the restart.</summary>
@@ -17,18 +17,18 @@ internal enum IceRequest
     /// <summary>It is a check.</summary>
     Check,
 
-    /// <summary>It is a check from a side that has our role and keeps it: we switch.</summary>
+    /// <summary>It is a check with a role conflict, and this agent must switch roles.</summary>
     CheckInOurRole,
 }
 
-/// <summary>A check of the other side.</summary>
+/// <summary>A valid incoming connectivity check.</summary>
 /// <param name="Path">Where it came from.</param>
 /// <param name="RemoteUfrag">Who sent it.</param>
 /// <param name="Priority">Of the candidate that it may reveal.</param>
 /// <param name="UseCandidate">Whether it nominates the pair.</param>
 internal readonly record struct IceCheck(IcePath Path, string RemoteUfrag, uint Priority, bool UseCandidate);
 
-/// <summary>Answers the checks of the other side (RFC 8445 §7.3). Those that come before its description are kept for then.</summary>
+/// <summary>Validates and answers incoming connectivity checks (RFC 8445 §7.3). It buffers those that arrive before the remote description.</summary>
 internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters counters, IceCredentials local)
 {
     private readonly Queue<IceAnswer> _answers = new();
@@ -43,7 +43,7 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     /// <summary>Takes a request, and queues the answer.</summary>
     /// <param name="from">Where it came from.</param>
     /// <param name="message">The request.</param>
-    /// <param name="remote">Who may send checks; null before that is known.</param>
+    /// <param name="remote">The remote credentials; null before they are known.</param>
     /// <param name="check">The check, if it is one.</param>
     public IceRequest Take(IcePath from, in StunReader message, IceCredentials? remote, out IceCheck check)
     {

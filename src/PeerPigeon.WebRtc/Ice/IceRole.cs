@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Whether we decide on the pair, or the other side. Both may begin in the same role: then their tie-breakers settle it.</summary>
+/// <summary>The agent's role, controlling or controlled, and the tie-breaker that resolves role conflicts.</summary>
 internal sealed class IceRole
 {
     private readonly RandomFill _random;
@@ -19,7 +19,7 @@ internal sealed class IceRole
 
     public ulong TieBreaker { get; private set; }
 
-    /// <summary>Begins anew in a role.</summary>
+    /// <summary>Sets the role for an ICE restart.</summary>
     public void Restart(bool isControlling)
     {
         if (IsControlling != isControlling)
@@ -33,9 +33,9 @@ internal sealed class IceRole
         DrawTieBreaker();
     }
 
-    /// <summary>Whether a check comes from our own role (RFC 8445 §7.3.1.1).</summary>
+    /// <summary>Whether a check claims the same role as ours, which is a role conflict (RFC 8445 §7.3.1.1).</summary>
     /// <param name="check">A request of the other side.</param>
-    /// <param name="weYield">Whether it is for us to switch.</param>
+    /// <param name="weYield">Whether this agent must switch roles.</param>
     public bool IsClaimedBy(in StunReader check, out bool weYield)
     {
         weYield = false;

@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// When a roaming agent searches for a better path. A search checks every pair and sends the local candidates again, because a NAT lets
+/// Schedules a roaming agent's searches for a better path. A search checks every pair and sends the local candidates again, because a NAT lets
 /// checks through only while both sides send them, and because a signal may have been lost while either side was offline.
 /// </summary>
 internal sealed class IceSearchSchedule(IceOptions options)

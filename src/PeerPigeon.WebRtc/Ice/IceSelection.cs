@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Which pair is used: the best that works, and then the one that the controlling side nominates (RFC 8445 §8).</summary>
+/// <summary>Selects the pair to use: first the best valid one, then the one that the controlling agent nominates (RFC 8445 §8).</summary>
 internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pairs, IceCheckList checks)
 {
     /// <summary>Microseconds of silence after which a nominated pair gives way to a worse one.</summary>
@@ -32,10 +32,10 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     /// <summary>A pair works now.</summary>
     public void OnWorking(long now) => _workingSince = Math.Min(_workingSince, now);
 
-    /// <summary>Picks the pair to use while none is nominated, and nominates one if that is ours to do.</summary>
+    /// <summary>Selects the best valid pair while none is nominated, and starts nominating it if this agent is controlling.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="isSilent">Whether the one in use went silent: if it works again, that is news.</param>
-    /// <returns>Whether the pair in use is another, or works again.</returns>
+    /// <param name="isSilent">Whether the pair in use went silent, so that selecting it again counts as a change.</param>
+    /// <returns>Whether the pair in use changed or recovered.</returns>
     public bool Reconsider(long now, bool isSilent)
     {
         if (Selected is { IsNominated: true } || pairs.Best(IcePairState.Succeeded) is not { } best)
@@ -107,7 +107,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     /// <summary>The pair from before the restart is not used any more.</summary>
     public void DropPrevious() => Previous = null;
 
-    /// <summary>Nothing is looked for any more.</summary>
+    /// <summary>Stops checking.</summary>
     public void Stop()
     {
         Previous = null;

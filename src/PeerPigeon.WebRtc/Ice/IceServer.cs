@@ -16,7 +16,7 @@ public sealed record IceServer(params string[] Urls)
     /// <summary>The password of a TURN server; needed for <c>turn:</c>.</summary>
     public string? Credential { get; init; }
 
-    /// <summary>What every URL names.</summary>
+    /// <summary>Parses all URLs.</summary>
     /// <exception cref="FormatException">A URL cannot be used; the message says which and what to write instead.</exception>
     internal IEnumerable<IceServerAddress> Parse()
     {
@@ -44,7 +44,7 @@ public sealed record IceServer(params string[] Urls)
         }
     }
 
-    /// <summary>The password stays out.</summary>
+    /// <summary>The URLs and the user name, without the password.</summary>
     public override string ToString() => $"{string.Join(", ", Urls)}{(Username is null ? "" : $" as {Username}")}";
 }
 

@@ -3,12 +3,12 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Finds out what a <c>.local</c> name stands for: browsers hide their addresses behind such names.</summary>
+/// <summary>Resolves the <c>.local</c> names with which browsers hide their addresses, using multicast DNS.</summary>
 internal interface IMdnsResolver : IDisposable
 {
-    /// <summary>Asks the machines around us.</summary>
+    /// <summary>Queries the local network for a name.</summary>
     /// <param name="name">Ends with <c>.local</c>; case does not matter.</param>
     /// <param name="cancel">Ends the wait.</param>
-    /// <returns>At most one address of each family; empty when nobody answered in time, or too much is being asked.</returns>
+    /// <returns>At most one address of each family; empty on a timeout, or if too many queries are pending.</returns>
     Task<ImmutableArray<IPAddress>> ResolveAsync(string name, CancellationToken cancel);
 }

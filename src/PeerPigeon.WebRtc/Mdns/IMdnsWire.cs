@@ -2,11 +2,11 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>How queries reach the link, and answers come back. Any thread.</summary>
+/// <summary>Sends mDNS queries and receives their responses. Thread-safe.</summary>
 internal interface IMdnsWire : IDisposable
 {
-    /// <summary>Asks everybody on the link. What cannot be sent is lost.</summary>
+    /// <summary>Multicasts a query on the local link. Send errors are ignored.</summary>
     /// <param name="query">One datagram.</param>
-    /// <param name="taken">Gets what comes back, from any thread; the bytes are valid during the call.</param>
+    /// <param name="taken">Receives responses on any thread; the bytes are valid only during the call.</param>
     void Send(ReadOnlySpan<byte> query, Action<IPEndPoint, ReadOnlyMemory<byte>> taken);
 }

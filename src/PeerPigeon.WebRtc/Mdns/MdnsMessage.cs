@@ -4,7 +4,7 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The little of DNS that a one-shot query needs (RFC 1035 §4, RFC 6762 §5.1).</summary>
+/// <summary>Writes and parses the subset of DNS that one-shot mDNS queries need (RFC 1035 §4, RFC 6762 §5.1).</summary>
 /// <remarks>
 /// <code>
 /// | id (16) | flags (16) | questions (16) | answers (16) | authorities (16) | additional (16) |
@@ -30,7 +30,7 @@ internal static class MdnsMessage
     private const ushort Address6 = 28;
     private const ushort Internet = 1;
 
-    /// <summary>In a question: an answer to us alone will do. In a record: the old ones are void.</summary>
+    /// <summary>The top bit of the class: unicast-response in a question, cache-flush in a record.</summary>
     private const ushort TopBit = 0x8000;
 
     /// <summary>Writes a query for the addresses of one family; browsers answer one question a message.</summary>
@@ -58,8 +58,8 @@ internal static class MdnsMessage
         return at + 4;
     }
 
-    /// <summary>The number of the query that this may answer.</summary>
-    /// <returns>False for what is no answer without error.</returns>
+    /// <summary>Reads the query id of a response.</summary>
+    /// <returns>False unless it is a successful response.</returns>
     public static bool TryReadId(ReadOnlySpan<byte> message, out ushort id)
     {
         id = 0;
@@ -130,7 +130,7 @@ internal static class MdnsMessage
             int length = message[at];
             if (length >= 0xC0)
             {
-                // Only backwards and not often: a loop of pointers ends.
+                // Pointers must go backwards and are limited in number, which rules out loops.
                 int target = at + 1 < message.Length ? ((length & 0x3F) << 8) | message[at + 1] : at;
                 if (target >= at || ++jumps > MaxJumps)
                     return false;

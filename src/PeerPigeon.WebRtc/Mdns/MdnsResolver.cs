@@ -6,23 +6,24 @@ using System.Net.Sockets;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// One-shot multicast queries (RFC 6762 §5.1): asked twice within a second, the first answer counts, and is remembered for a few seconds.
+/// Resolves names with one-shot mDNS queries (RFC 6762 §5.1). A query is sent twice within a second, and the first response is cached for a few
+/// seconds.
 /// </summary>
 /// <param name="wire">Owned by the resolver from now on.</param>
-/// <param name="time">For the wait and the memory.</param>
-/// <param name="random">For query numbers, which keep others on the internet from answering.</param>
+/// <param name="time">Drives the timeouts and the cache.</param>
+/// <param name="random">Generates query ids, which guard against off-link spoofing.</param>
 internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill random) : IMdnsResolver
 {
     /// <summary>Names that may be asked for at a time; more are not resolved.</summary>
     public const int MaxQueries = 32;
 
-    /// <summary>Answers remembered, those that nobody gave included.</summary>
+    /// <summary>The cache size, including negative results.</summary>
     public const int MaxRemembered = 64;
 
     private const int Port = 5353;
     private const int Attempts = 2;
 
-    /// <summary>RFC 6762 §5.2 says 1 s between two queries. Nobody waits that long for an address that the other side's checks show too.</summary>
+    /// <summary>RFC 6762 §5.2 says 1 s between queries. That is too long for an address that the remote peer's checks also reveal.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(5);
 
@@ -86,7 +87,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
                 }
                 catch (TimeoutException)
                 {
-                    // Asked once more.
+                    // Retry.
                 }
                 catch (OperationCanceledException)
                 {
@@ -96,7 +97,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
         }
         finally
         {
-            // Whatever the wire did: nobody waits for good, and the place is free again.
+            // Even if the transport threw, complete the query and free its slot.
             query.Answer.TrySetResult([]);
             lock (_guard)
             {
@@ -114,7 +115,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
             wire.Send(bytes[..length], Take);
     }
 
-    /// <summary>Takes an answer; it comes from port 5353 (RFC 6762 §6), with our number, or with none as if it had been asked there.</summary>
+    /// <summary>Handles a response. It must come from port 5353 (RFC 6762 §6), with the query's id, or with id 0 if it was multicast.</summary>
     private void Take(IPEndPoint from, ReadOnlyMemory<byte> message)
     {
         if (from.Port != Port || !MdnsMessage.TryReadId(message.Span, out ushort id))

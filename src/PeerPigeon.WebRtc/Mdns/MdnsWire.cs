@@ -4,9 +4,11 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Multicast over IPv4 and IPv6 on every interface that can, from a port of our own; opened at the first query, no threads.</summary>
+/// <summary>
+/// The mDNS sockets: IPv4 and IPv6 multicast on every capable interface, from an ephemeral port. They are opened at the first query.
+/// </summary>
 /// <remarks>
-/// Chromium answers to the group alone, whoever asked; so the IPv4 group is listened to as well, beside whoever else does on this machine.
+/// Chromium always responds by multicast, so this also joins the IPv4 group, sharing the port with other listeners on this machine.
 /// </remarks>
 internal sealed class MdnsWire : IMdnsWire
 {
@@ -83,7 +85,7 @@ internal sealed class MdnsWire : IMdnsWire
         }
         catch (SocketException)
         {
-            // No such family, or not here: the others have to do.
+            // This family or address is unavailable; use the other sockets.
             socket?.Dispose();
             return null;
         }
@@ -99,7 +101,7 @@ internal sealed class MdnsWire : IMdnsWire
         }
         catch (SocketException)
         {
-            // Answers to us alone still come.
+            // Unicast responses still arrive.
         }
     }
 
@@ -132,7 +134,7 @@ internal sealed class MdnsWire : IMdnsWire
         }
         catch (SocketException)
         {
-            // This interface has no way out; a name that nobody hears of is not resolved.
+            // This interface has no route; at worst the name is not resolved.
         }
     }
 
@@ -145,7 +147,7 @@ internal sealed class MdnsWire : IMdnsWire
             try
             {
                 SocketReceiveFromResult got = await socket.ReceiveFromAsync(buffer, SocketFlags.None, anyone);
-                // The thread that this woke may read other sockets too, and anybody nearby can keep this one busy.
+                // Yield, because this thread may serve other sockets too, and any host on the link can keep this one busy.
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 taken((IPEndPoint)got.RemoteEndPoint, buffer.AsMemory(0, got.ReceivedBytes));
                 faults = 0;

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Where a record layer is.</summary>
+/// <summary>The state of a record layer.</summary>
 internal enum RecordState
 {
     /// <summary>Before the end of its handshake: nothing can be sealed.</summary>
@@ -14,18 +14,18 @@ internal enum RecordState
 }
 
 /// <summary>
-/// What keeps SCTP packets secret: DTLS, or, in simulations, nothing at all (<see cref="PlaintextRecordLayer"/>). No
-/// threads, no sockets, no clock: the caller moves datagrams and passes the time.
+/// The layer that encrypts SCTP packets: DTLS, or <see cref="PlaintextRecordLayer"/> in simulations. It is sans-I/O: the caller moves the datagrams
+/// and passes in the time.
 /// </summary>
 internal interface IRecordLayer : IDisposable
 {
     /// <summary>The most bytes that sealing adds to a packet.</summary>
     int Overhead { get; }
 
-    /// <summary>Where it is; changes inside <see cref="Receive"/>, <see cref="OnDeadline"/> and <see cref="Close"/>.</summary>
+    /// <summary>The state; it changes inside <see cref="Receive"/>, <see cref="OnDeadline"/> and <see cref="Close"/>.</summary>
     RecordState State { get; }
 
-    /// <summary>Why it closed, in words; null while it is not closed or was closed in order.</summary>
+    /// <summary>The failure reason; null while it is open, or after a graceful close.</summary>
     string? Failure { get; }
 
     /// <summary>When <see cref="OnDeadline"/> is due; <see cref="WebRtc.Deadline.None"/> if never.</summary>
@@ -33,7 +33,7 @@ internal interface IRecordLayer : IDisposable
 
     /// <summary>Begins the handshake. What the other side sent before is given to <see cref="Receive"/> by the caller afterwards.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="isClient">Whether this side speaks first (<c>a=setup:active</c>).</param>
+    /// <param name="isClient">Whether this side is the DTLS client (<c>a=setup:active</c>).</param>
     void Start(long now, bool isClient);
 
     /// <summary>Takes a datagram of the other side; what it held for the application goes to <paramref name="sink"/> inside this call.</summary>
@@ -50,11 +50,11 @@ internal interface IRecordLayer : IDisposable
     /// <returns>Its length.</returns>
     int Seal(ReadOnlySpan<byte> packet, Span<byte> datagram);
 
-    /// <summary>Says goodbye to the other side (close_notify); it waits in <see cref="Poll"/>.</summary>
+    /// <summary>Queues a close_notify alert, which <see cref="Poll"/> returns.</summary>
     void Close();
 }
 
-/// <summary>Takes the packets that were inside datagrams.</summary>
+/// <summary>Receives the decrypted SCTP packets.</summary>
 internal interface IRecordSink
 {
     /// <summary>One SCTP packet; valid during the call.</summary>

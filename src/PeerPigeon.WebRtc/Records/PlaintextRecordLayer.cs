@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>No secrecy at all: a handshake of one datagram each way, then packets as they are. For simulations.</summary>
-/// <remarks>First byte 22 for the handshake, 23 for a packet, 21 for goodbye, as DTLS numbers them, so that demultiplexing is the same.</remarks>
+/// <summary>An unencrypted record layer for simulations: a handshake of one datagram each way, then packets as they are.</summary>
+/// <remarks>The first byte is the DTLS content type (22 handshake, 23 data, 21 close), so that demultiplexing works unchanged.</remarks>
 internal sealed class PlaintextRecordLayer : IRecordLayer
 {
     private const byte Goodbye = 21;

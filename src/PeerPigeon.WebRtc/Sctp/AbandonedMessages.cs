@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Gives up messages that ran out of time or retransmissions, and has the other side pass over them: FORWARD-TSN (RFC 3758).</summary>
+/// <summary>
+/// Partial reliability (RFC 3758): abandons messages that exceed their lifetime or retransmission limit, and sends FORWARD-TSN for them.
+/// </summary>
 internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, SctpStatistics statistics)
 {
     private const int MaxSkippedStreams = 64;
@@ -14,7 +16,7 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
     /// <summary>Whether FORWARD-TSN has to go out.</summary>
     public bool IsOwed { get; private set; }
 
-    /// <summary>Gives up the message of the first lost chunk.</summary>
+    /// <summary>Abandons the message of the first lost chunk.</summary>
     public void AddFirstLost()
     {
         uint tsn = sent.Lost.Head;
@@ -37,7 +39,7 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
         Advance();
     }
 
-    /// <summary>Finds how far everything in a row is given up: the other side is told if that is news.</summary>
+    /// <summary>Advances the Advanced.Peer.Ack.Point over abandoned chunks, and schedules a FORWARD-TSN if it moved.</summary>
     public void Advance()
     {
         TsnRing<SentChunk> chunks = sent.Chunks;
@@ -57,7 +59,7 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
         _isUnderWay = true;
     }
 
-    /// <summary>Nothing was acknowledged in time: the other side is told again.</summary>
+    /// <summary>Schedules the outstanding FORWARD-TSN again, after a timeout.</summary>
     public void Repeat() => IsOwed = _isUnderWay;
 
     /// <summary>Writes FORWARD-TSN, if there is room: <code>new cumulative TSN 4 | (stream 2, sequence number 2) …</code></summary>

@@ -4,10 +4,10 @@ using System.Text.Unicode;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What all parts of an association share: its state, the other side, and how to end it.</summary>
+/// <summary>The state that all parts of an SCTP association share: its <see cref="SctpState"/>, the peer's parameters, and the abort logic.</summary>
 /// <param name="options">Limits and times.</param>
-/// <param name="control">Takes the packet that tells the other side of an end.</param>
-/// <param name="ended">Frees what the association holds, and tells its owner why it ended. Called once.</param>
+/// <param name="control">Queues the ABORT packet.</param>
+/// <param name="ended">Releases the association's resources and reports the reason to its owner. Called once.</param>
 internal sealed class AssociationLife(SctpOptions options, ControlQueue control, Action<string?> ended)
 {
     private const int MaxReasonBytes = 128;
@@ -38,8 +38,8 @@ internal sealed class AssociationLife(SctpOptions options, ControlQueue control,
 
     /// <summary>Ends the association at once and tells the other side.</summary>
     /// <param name="cause">One of <see cref="ErrorCause"/>.</param>
-    /// <param name="reason">What the other side is told.</param>
-    /// <param name="failure">What the owner is told; null if it wished it.</param>
+    /// <param name="reason">The text sent to the peer.</param>
+    /// <param name="failure">The reason reported to the owner; null if the owner requested the abort.</param>
     public void Abort(ushort cause, string reason, string? failure)
     {
         if (IsOver)
@@ -75,7 +75,7 @@ internal sealed class AssociationLife(SctpOptions options, ControlQueue control,
         End(failure);
     }
 
-    /// <summary>Ends the association without another word.</summary>
+    /// <summary>Ends the association without sending anything.</summary>
     /// <param name="failure">Why, or null if it was closed in order or by this side.</param>
     public void End(string? failure)
     {

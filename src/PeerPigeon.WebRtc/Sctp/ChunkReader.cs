@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>Reads the chunks of a packet one after the other; stops at the first whose length makes no sense.</summary>
 internal ref struct ChunkReader(ReadOnlySpan<byte> chunks)
 {
-    // Places instead of spans: a span that was just stored is slow to load again, and every packet comes by here.
+    // Offsets instead of spans: reloading a span that was just stored is slow, and this runs for every packet.
     private readonly ReadOnlySpan<byte> _chunks = chunks;
     private int _start;
     private int _end;

@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Answers that wait to be sent: chunks that join the next packet, and whole packets, which go out even after the end.</summary>
+/// <summary>
+/// Outgoing SCTP control traffic: chunks to bundle into the next packet, and complete packets, which are sent even after the association ended.
+/// </summary>
 internal sealed class ControlQueue(SctpOptions options, SctpStatistics statistics)
 {
     private const int MaxReportedBytes = 64;

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Takes DATA and FORWARD-TSN. What comes in sequence goes to <see cref="MessageAssembly"/>. What comes after a gap waits by TSN, and is
-/// delivered from there when a message is whole and its turn has come.
+/// Processes incoming DATA and FORWARD-TSN chunks. In-sequence chunks go to <see cref="MessageAssembly"/>. Out-of-order chunks are buffered by TSN,
+/// and passed on as soon as they form a complete message.
 /// </summary>
 internal sealed class DataReceiver(
     SctpOptions options, AssociationLife life, ReceivedTsns received, ReceiveWindow window, SackWriter sacks, IncomingStreams streams,
@@ -53,7 +53,7 @@ internal sealed class DataReceiver(
         }
     }
 
-    /// <summary>The other side gave messages up: <code>new cumulative TSN 4 | (stream 2, sequence number 2) …</code></summary>
+    /// <summary>Processes a FORWARD-TSN: <code>new cumulative TSN 4 | (stream 2, sequence number 2) …</code></summary>
     public void OnForwardTsn(ReadOnlySpan<byte> body)
     {
         uint ahead = BinaryPrimitives.ReadUInt32BigEndian(body) - received.Cumulative;

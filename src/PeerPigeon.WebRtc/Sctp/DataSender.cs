@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Sends what is queued, and sends it again until it is acknowledged or given up.</summary>
+/// <summary>The sending side of an association: transmits queued messages, and retransmits them until they are acknowledged or abandoned.</summary>
 internal sealed class DataSender
 {
     private readonly SctpOptions _options;
@@ -38,13 +38,13 @@ internal sealed class DataSender
     /// <summary>Whether chunks are on their way.</summary>
     public bool ExpectsAck => _sent.InFlight.Count > 0;
 
-    /// <summary>Whether the other side has to be told what was given up.</summary>
+    /// <summary>Whether a FORWARD-TSN has to be sent.</summary>
     public bool OwesForwardTsn => _abandoned.IsOwed;
 
-    /// <summary>The last that was sent.</summary>
+    /// <summary>The last TSN that was sent.</summary>
     public uint LastTsn => _sent.Chunks.Next - 1;
 
-    /// <summary>The other side is known.</summary>
+    /// <summary>Sets the peer's initial receive window.</summary>
     public void Begin(uint peerWindow) => _sent.PeerWindow = peerWindow;
 
     /// <returns>False if the SACK is older than the last one, or makes no sense.</returns>
@@ -72,7 +72,7 @@ internal sealed class DataSender
         return true;
     }
 
-    /// <summary>A SHUTDOWN says how far everything has come.</summary>
+    /// <summary>Processes the cumulative TSN ack of a SHUTDOWN.</summary>
     public void OnShutdown(long now, uint cumulative)
     {
         if (_reader.TryTakeThrough(now, cumulative))
@@ -89,7 +89,7 @@ internal sealed class DataSender
         _timer.Arm(now);
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Handles expired timers.</summary>
     public void OnDeadline(long now)
     {
         if (_losses.Deadline <= now)

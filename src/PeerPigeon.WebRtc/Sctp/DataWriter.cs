@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Puts DATA into packets: lost chunks first, then new fragments as long as there is room. So packets are full.</summary>
+/// <summary>Fills packets with DATA chunks: retransmissions first, then new fragments.</summary>
 internal sealed class DataWriter(
     SctpOptions options, AssociationLife life, SctpPath path, SendQueue queue, OutstandingData sent, AbandonedMessages abandoned, SackWriter sacks,
     SctpStatistics statistics)
@@ -14,12 +14,12 @@ internal sealed class DataWriter(
         ? long.MaxValue
         : options.BrowserPackets + (path.Congestion.LeastDelay * options.BrowserPacketsPerMillisecond / 1_000);
 
-    // Nothing follows that would bring the acknowledgement of this packet.
+    // No further packet follows that would trigger the acknowledgement of this one.
     private bool IsLast => queue.HasNoMessage || (sent.PacketsInFlight == 1 && sent.PeerWindow - sent.BytesInFlight < options.MaxPacketBytes);
 
     /// <summary>Writes as much as may go out now.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="isProbe">Whether something has to go out, to be acknowledged.</param>
+    /// <param name="isProbe">Whether this is a tail loss probe, which is sent regardless of the windows.</param>
     /// <param name="writer">Of the next packet.</param>
     /// <returns>Whether there is data in the packet.</returns>
     public bool Write(long now, bool isProbe, ref PacketWriter writer)
@@ -41,7 +41,7 @@ internal sealed class DataWriter(
         if (!sent.PacketHasData)
             return false;
 
-        // A browser keeps back the acknowledgement of a lone packet, unless it is asked for (RFC 7053).
+        // A browser delays the acknowledgement of a single packet unless the I bit is set (RFC 7053).
         if (!life.Peer.ZeroChecksum && IsLast)
             writer.Flag(_lastChunkAt, ChunkFlags.AckNow);
         sent.EndPacket();
@@ -89,7 +89,7 @@ internal sealed class DataWriter(
             WriteChunk(now, tsn, ref chunk, 0, ref writer);
         }
 
-        // Equal packets travel as one system call; what is too little for a fragment is padded (RFC 4820).
+        // Equal-sized packets can share one system call, so a remainder too small for a fragment is padded (RFC 4820).
         if (writer.Remaining is >= 4 and <= PacketWriter.DataHeaderBytes && !queue.IsEmpty)
             writer.Chunk(ChunkType.Pad, 0, writer.Remaining - 4).Clear();
     }

@@ -1,15 +1,17 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Is told what happens in an association, inside the calls that make it happen. It may call the association back.</summary>
+/// <summary>Receives the events of an SCTP association, synchronously from within its methods. It may call back into the association.</summary>
 internal interface ISctpObserver
 {
-    /// <summary>Both sides agree; messages flow.</summary>
+    /// <summary>The association is established.</summary>
     void OnEstablished();
 
-    /// <summary>A whole message. The array is fresh, exact and given away; <see cref="SctpAssociation.Release"/> when it is consumed.</summary>
+    /// <summary>
+    /// A complete message, in a new array of exact size that the observer owns. Call <see cref="SctpAssociation.Release"/> when it is consumed.
+    /// </summary>
     void OnMessage(ushort stream, uint ppid, ReadOnlyMemory<byte> message);
 
-    /// <summary>The other side will send no more on a stream until it begins anew.</summary>
+    /// <summary>The peer has reset one of its outgoing streams.</summary>
     void OnIncomingReset(ushort stream);
 
     /// <summary>A reset that <see cref="SctpAssociation.ResetStream"/> asked for is done.</summary>
@@ -18,7 +20,7 @@ internal interface ISctpObserver
     /// <summary>Buffered bytes fell to <see cref="SctpOptions.BufferedLow"/> after they were above it.</summary>
     void OnBufferedLow();
 
-    /// <summary>It is over; told once.</summary>
+    /// <summary>The association has ended. Called once.</summary>
     /// <param name="failure">Why, or null if it was closed in order or by this side.</param>
     void OnClosed(string? failure);
 }

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The other side restarts its streams (RFC 6525). Its request names the last TSN before the restart; it is performed when everything up
-/// to there has come, and answered "in progress" until then.
+/// Handles the peer's stream reset requests (RFC 6525). A request names the last TSN before the reset. It is performed once all TSNs up to that one
+/// have arrived, and answered with "in progress" until then.
 /// </summary>
 internal sealed class IncomingResets(AssociationLife life, ControlQueue control, ReceivedTsns received, IncomingStreams streams)
 {
@@ -19,7 +19,7 @@ internal sealed class IncomingResets(AssociationLife life, ControlQueue control,
 
     public void Begin(uint initialTsn) => LastRequest = initialTsn - 1;
 
-    /// <summary>The other side asks for a restart: <code>request 4 | response 4 | last TSN 4 | stream 2 …</code></summary>
+    /// <summary>Handles an Outgoing SSN Reset Request: <code>request 4 | response 4 | last TSN 4 | stream 2 …</code></summary>
     public void OnRequest(ReadOnlySpan<byte> value)
     {
         uint request = BinaryPrimitives.ReadUInt32BigEndian(value);
@@ -43,7 +43,7 @@ internal sealed class IncomingResets(AssociationLife life, ControlQueue control,
             Respond(request, _result);
     }
 
-    /// <summary>A request for something that this side does not do.</summary>
+    /// <summary>Denies an unsupported request.</summary>
     public void Deny(uint request)
     {
         if (IsNext(request))

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The streams of the other side: delivers whole messages in the order of their sequence numbers.</summary>
+/// <summary>The inbound SCTP streams. Delivers complete messages in the order of their stream sequence numbers.</summary>
 internal sealed class IncomingStreams(
     SctpOptions options, AssociationLife life, ReceiveWindow window, SctpStatistics statistics, ISctpObserver observer)
 {
@@ -29,7 +29,7 @@ internal sealed class IncomingStreams(
         DeliverEarly(chunk.Stream, stream);
     }
 
-    /// <summary>The other side gave up messages: those up to <paramref name="ssn"/> that are not here will not come.</summary>
+    /// <summary>Skips the messages up to <paramref name="ssn"/> that the peer has abandoned, delivering those that did arrive.</summary>
     public void SkipTo(ushort id, ushort ssn)
     {
         if (Find(id) is not { } stream || (short)(ssn - stream.NextSsn) < 0)
@@ -51,7 +51,7 @@ internal sealed class IncomingStreams(
         DeliverEarly(id, stream);
     }
 
-    /// <summary>The other side begins these streams anew; all of them if none is named.</summary>
+    /// <summary>Resets these streams, or all of them if the list is empty.</summary>
     public void Reset(ushort[] ids)
     {
         _lastUsed = null;

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// INIT and INIT-ACK, the first words of each side (RFC 9260 sections 3.3.2 and 3.3.3).
+/// Reads and writes the INIT and INIT-ACK chunks (RFC 9260 sections 3.3.2 and 3.3.3).
 /// <code>tag 4 | window 4 | outgoing streams 2 | incoming streams 2 | first TSN 4 | parameter: type 2, length 2, value | …</code>
 /// </summary>
 internal ref struct InitChunk
@@ -16,7 +16,7 @@ internal ref struct InitChunk
     private bool _reConfig;
     private bool _zeroChecksum;
 
-    /// <summary>Who speaks.</summary>
+    /// <summary>The sender's parameters.</summary>
     public SctpPeer Peer { get; private set; }
 
     /// <summary>What has to go back in COOKIE-ECHO; empty in an INIT.</summary>
@@ -52,7 +52,7 @@ internal ref struct InitChunk
         return true;
     }
 
-    /// <summary>Writes one of this side.</summary>
+    /// <summary>Writes a local INIT or INIT-ACK.</summary>
     /// <param name="writer">Of an empty packet.</param>
     /// <param name="options">What this side offers.</param>
     /// <param name="tag">Of this side.</param>

@@ -16,14 +16,14 @@ internal sealed class LossDetection(OutstandingData sent, SctpPath path)
     /// <summary>When a chunk that has been passed is overdue.</summary>
     public long Deadline { get; private set; } = WebRtc.Deadline.None;
 
-    /// <summary>Number of the latest packet that arrived.</summary>
+    /// <summary>The number of the latest packet that was acknowledged.</summary>
     public long LatestArrived { get; private set; }
 
     /// <summary>A chunk is acknowledged for the first time.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="chunk">As it was sent last.</param>
     /// <param name="wasLost">Whether it was taken for lost.</param>
-    /// <param name="news">Of the SACK that says so.</param>
+    /// <param name="news">The result of the SACK that is being processed.</param>
     public void OnArrived(long now, in SentChunk chunk, bool wasLost, ref SackNews news)
     {
         long delay = now - chunk.SentAt;
@@ -37,7 +37,7 @@ internal sealed class LossDetection(OutstandingData sent, SctpPath path)
             news.RoundTrip = Math.Max(1, delay);
     }
 
-    /// <summary>The other side had chunks twice: more patience is needed.</summary>
+    /// <summary>The peer reported duplicate TSNs, so widen the reordering window.</summary>
     public void OnDuplicates() => _reorderSteps = Math.Min(MaxReorderSteps, _reorderSteps + 1);
 
     /// <summary>Looks for lost chunks.</summary>

@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Makes messages of the chunks that come in sequence. The fragments of a message have TSNs in a row, so there is one buffer for all streams.
+/// Reassembles messages from in-sequence DATA chunks. The fragments of a message have consecutive TSNs, so one buffer serves all streams.
 /// </summary>
 internal sealed class MessageAssembly(
     SctpOptions options, AssociationLife life, ReceiveWindow window, IncomingStreams streams, SctpStatistics statistics)
@@ -15,7 +15,7 @@ internal sealed class MessageAssembly(
     /// <summary>Takes the next chunk in sequence.</summary>
     /// <param name="chunk">Its header.</param>
     /// <param name="payload">Its bytes.</param>
-    /// <param name="owned">The same bytes, if they may be given away.</param>
+    /// <param name="owned">The same bytes as an array, if it may be handed over without a copy.</param>
     public void Take(in ReceivedChunk chunk, ReadOnlySpan<byte> payload, byte[]? owned)
     {
         if (chunk.Begins)
@@ -88,7 +88,7 @@ internal sealed class MessageAssembly(
         window.Hold(payload.Length);
     }
 
-    // Apart from its check, which is made for every message and is to stay small enough to be inlined.
+    // Separate from the length check, which runs for every message and must stay small enough to be inlined.
     private void Refuse() => life.Violated($"a message exceeds max-message-size {options.MaxMessageBytes}");
 
     private byte[] Finish()

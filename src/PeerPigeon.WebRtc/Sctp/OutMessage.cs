@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>A message on its way out, or a mark in a stream's queue that the stream restarts there. Reused.</summary>
+/// <summary>An outgoing message, or a marker for a stream reset in a stream's queue. Instances are pooled.</summary>
 internal sealed class OutMessage
 {
     public OutStream Stream = null!;
@@ -35,7 +35,7 @@ internal sealed class OutMessage
     }
 }
 
-/// <summary>A stream of this side: its queue, its next sequence number, its place among those that want to send.</summary>
+/// <summary>An outbound SCTP stream: its message queue, its next sequence number, and its link in the list of ready streams.</summary>
 internal sealed class OutStream(ushort id)
 {
     public readonly ushort Id = id;

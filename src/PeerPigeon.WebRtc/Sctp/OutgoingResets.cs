@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>This side's requests to restart streams at sequence number 0 (RFC 6525): one at a time, repeated until it is answered.</summary>
+/// <summary>Sends stream reset requests (RFC 6525), one at a time, and retransmits each until it is answered.</summary>
 internal sealed class OutgoingResets(
     SctpOptions options, AssociationLife life, SctpPath path, SendQueue queue, IncomingResets incoming, ISctpObserver observer, uint firstRequest)
 {
@@ -25,7 +25,7 @@ internal sealed class OutgoingResets(
     /// <code>parameter 13, length | request 4 | response 4 | last TSN 4 | stream 2 …</code>
     /// </summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="lastTsn">The last that was sent.</param>
+    /// <param name="lastTsn">The last TSN that was sent.</param>
     /// <param name="writer">Of the next packet.</param>
     /// <returns>Whether it did.</returns>
     public bool Write(long now, uint lastTsn, ref PacketWriter writer)
@@ -69,7 +69,7 @@ internal sealed class OutgoingResets(
         if (result == ResetResult.InProgress)
             return;
 
-        // Whatever a refusal says, the stream is over for its owner; a peer that refuses keeps its old number and will not match.
+        // Even after a refusal the stream is closed for its owner; a peer that refuses keeps its old sequence number and will not match.
         _request++;
         _isOwed = false;
         Deadline = WebRtc.Deadline.None;

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Chunks that were sent and are not acknowledged in sequence, and in which packets they travelled.</summary>
+/// <summary>The retransmission queue: chunks that were sent and are not yet cumulatively acknowledged, with their packet numbers.</summary>
 internal sealed class OutstandingData
 {
     private long _lastPacketWithData;
@@ -14,7 +14,7 @@ internal sealed class OutstandingData
 
     public TsnRing<SentChunk> Chunks { get; }
 
-    /// <summary>On their way, the one sent first at the head.</summary>
+    /// <summary>The chunks in flight, oldest first.</summary>
     public ChunkList InFlight { get; }
 
     /// <summary>To be sent again.</summary>
@@ -25,7 +25,7 @@ internal sealed class OutstandingData
 
     public int PacketsInFlight { get; private set; }
 
-    /// <summary>Bytes that the other side can take.</summary>
+    /// <summary>The peer's advertised receive window, in bytes.</summary>
     public long PeerWindow { get; set; }
 
     /// <summary>The last TSN that is acknowledged in sequence.</summary>
@@ -55,7 +55,7 @@ internal sealed class OutstandingData
 
     public void EndPacket() => Packet++;
 
-    /// <summary>A chunk is no longer on its way; the caller says what it is instead.</summary>
+    /// <summary>Removes a chunk from flight; the caller sets its new state.</summary>
     public void Land(uint tsn, ref SentChunk chunk)
     {
         InFlight.Remove(tsn);
@@ -80,7 +80,7 @@ internal sealed class OutstandingData
             Lose(InFlight.Head, ref Chunks[InFlight.Head]);
     }
 
-    /// <summary>What was reported beyond a gap is sent again too: a peer may take gap blocks back.</summary>
+    /// <summary>Marks gap-acknowledged chunks as lost too, because the peer may have reneged.</summary>
     public void ForgetGapAcks()
     {
         for (uint tsn = Chunks.First; tsn != Chunks.Next; tsn++)

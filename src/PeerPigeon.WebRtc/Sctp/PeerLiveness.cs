@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Finds out whether the other side is alive. When it was quiet for a while, a heartbeat asks. When it owes an answer and nothing at all
-/// comes for <see cref="SctpOptions.SilenceLimit"/>, it is dead.
+/// Detects a dead SCTP peer. It sends heartbeats while the association is idle, and aborts it if a response is due and nothing arrives for
+/// <see cref="SctpOptions.SilenceLimit"/>.
 /// </summary>
 internal sealed class PeerLiveness(SctpOptions options, RandomFill random, AssociationLife life, SctpPath path)
 {
@@ -49,7 +49,7 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
             _silenceAt = now + options.SilenceLimit;
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Handles expired timers.</summary>
     /// <returns>Whether the association has just become idle.</returns>
     public bool OnDeadline(long now)
     {
@@ -83,8 +83,8 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
         path.Measured(now, now - _sentAt);
     }
 
-    // If the timer comes late, this side slept, and has not read yet what arrived meanwhile. The other side may only sleep too: it is told of the
-    // end, or it would believe in the association until its own patience ends.
+    // If the timer is late, this process was suspended and has not read its backlog yet. The peer may be suspended too, so send it an ABORT;
+    // otherwise it would keep the association until its own timeout.
     private void OnSilence(long now)
     {
         if (now - _silenceAt >= OversleptMicros)

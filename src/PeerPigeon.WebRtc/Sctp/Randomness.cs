@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
+/// <summary>Generates random integers from a <see cref="RandomFill"/>.</summary>
 internal static class Randomness
 {
     public static uint Draw(this RandomFill random)

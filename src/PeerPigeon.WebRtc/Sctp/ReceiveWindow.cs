@@ -1,6 +1,8 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>How much of the receive window is taken: by what waits here, and by what the application has not released.</summary>
+/// <summary>
+/// Tracks the SCTP receive window (a_rwnd), which is used up by buffered chunks and by messages that the application has not released.
+/// </summary>
 internal sealed class ReceiveWindow(SctpOptions options)
 {
     /// <summary>What a chunk or a message that waits costs beside its bytes.</summary>
@@ -10,7 +12,7 @@ internal sealed class ReceiveWindow(SctpOptions options)
     private long _unreleased;
     private long _advertised;
 
-    // Less than a packet is nothing: crumbs of window would only bring crumbs of data.
+    // Advertise zero below one packet, to avoid silly window syndrome.
     private long Open => options.ReceiveWindow - _held - _unreleased is var left && left >= options.MaxPacketBytes ? left : 0;
 
     /// <summary>Whether a chunk may be taken.</summary>
@@ -38,7 +40,7 @@ internal sealed class ReceiveWindow(SctpOptions options)
     public void Deliver(int bytes) => _unreleased += bytes;
 
     /// <summary>The application consumed messages.</summary>
-    /// <returns>Whether the other side should hear of it now.</returns>
+    /// <returns>Whether a window update should be sent now.</returns>
     public bool Release(int bytes)
     {
         _unreleased = Math.Max(0, _unreleased - bytes);
@@ -46,7 +48,7 @@ internal sealed class ReceiveWindow(SctpOptions options)
         return wasShut || Open - _advertised >= options.ReceiveWindow / 2;
     }
 
-    /// <summary>Bytes that the other side is told it may send.</summary>
+    /// <summary>Returns the window to advertise, and records it.</summary>
     public uint Advertise() => (uint)(_advertised = Open);
 
     /// <summary>Nothing waits any more.</summary>

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>A chunk beyond the first gap, or the place of one that has not come.</summary>
+/// <summary>A buffered out-of-order DATA chunk, or the empty slot of one that is missing.</summary>
 internal struct ReceivedChunk
 {
     /// <summary>Its payload; null once it is part of a message.</summary>
@@ -8,7 +8,7 @@ internal struct ReceivedChunk
 
     public uint Ppid;
 
-    // Of the fragments in a row that belong together: kept true at both ends of the row.
+    // The bounds of the run of consecutive fragments of one message; kept up to date at both ends of the run.
     public uint RunFirst;
     public uint RunLast;
 
@@ -29,7 +29,7 @@ internal struct ReceivedChunk
         && Stream == next.Stream && Ssn == next.Ssn && Unordered == next.Unordered;
 }
 
-/// <summary>A stream of the other side: the sequence number it goes on with, and whole messages that came too early.</summary>
+/// <summary>An inbound SCTP stream: its next expected sequence number, and complete messages that arrived out of order.</summary>
 internal sealed class InStream(ushort id)
 {
     public readonly ushort Id = id;

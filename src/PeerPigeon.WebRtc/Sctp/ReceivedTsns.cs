@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Which chunks came: all up to one TSN, and beyond the first gap those that wait here.</summary>
+/// <summary>Tracks received TSNs: the cumulative TSN, and the out-of-order chunks that are buffered beyond it.</summary>
 internal sealed class ReceivedTsns(SctpOptions options)
 {
     // Its first entry is always the one behind the cumulative TSN.
@@ -50,7 +50,7 @@ internal sealed class ReceivedTsns(SctpOptions options)
     }
 
     /// <summary>Keeps a chunk beyond the first gap.</summary>
-    /// <returns>False if it would begin a run too many.</returns>
+    /// <returns>False if it would exceed the limit of gap ack blocks.</returns>
     public bool TryKeep(uint tsn, ReceivedChunk chunk, ReadOnlySpan<byte> payload)
     {
         if (!Gaps.Add(tsn))

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What happens when no SACK comes: a probe, then timeouts. Microseconds.</summary>
+/// <summary>The T3-rtx timer with a tail loss probe: without a SACK it first sends a probe, then times out. Times are microseconds.</summary>
 internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife life, SctpPath path, OutstandingData sent, SctpStatistics statistics)
 {
     private const int MostPromptAcks = 16;
@@ -12,11 +12,12 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
 
     public long Deadline { get; private set; } = WebRtc.Deadline.None;
 
-    // How long the other side may keep back what acknowledges a lone packet.
+    // How long the peer may delay the acknowledgement of a single packet.
     private long PeerAckDelay => life.Peer.ZeroChecksum || _promptAcks == MostPromptAcks ? 2 * options.AckDelay : options.BrowserAckDelay;
 
     /// <summary>
-    /// Something was sent or acknowledged: two round trips and the peer's delay until a probe; a timeout, doubled each time, once it is out.
+    /// Restarts the timer after a send or an acknowledgement. A probe is due after two round trips plus the peer's ack delay; after the probe, the
+    /// RTO applies and doubles with each timeout.
     /// </summary>
     public void Arm(long now)
     {
@@ -33,7 +34,7 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
         Deadline = now + wait;
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Handles the expired timer.</summary>
     /// <returns>Whether it was a timeout: everything outstanding is lost.</returns>
     public bool OnDeadline(long now)
     {
@@ -64,7 +65,7 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
 
     public void Stop() => Deadline = WebRtc.Deadline.None;
 
-    /// <summary>Whether the next packet has to bring an acknowledgement, whatever the windows say. Asked once for each probe.</summary>
+    /// <summary>Whether the next packet is a probe, which ignores the windows. True once for each probe.</summary>
     public bool TakeProbe()
     {
         bool isOwed = _probeOwed;
@@ -79,12 +80,12 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
         _hasProbed = false;
     }
 
-    /// <summary>A SACK says that the other side lives and has no room: that may last.</summary>
+    /// <summary>A SACK showed a live peer with a zero window, which may last indefinitely.</summary>
     public void OnShutWindow() => _timeouts = Math.Min(_timeouts, options.MaxRetransmissions / 2);
 
     /// <summary>A browser that acknowledges lone packets at once, many in a row, need not be given time to do it.</summary>
     /// <param name="roundTrip">Of a lone packet, 0 if it was not alone or not measured.</param>
-    /// <param name="hadTwice">What the other side then had twice shows that it was only late.</param>
+    /// <param name="hadTwice">Whether the SACK reported duplicates, which shows that the acknowledgement was only delayed.</param>
     public void OnAckDelay(long roundTrip, bool hadTwice)
     {
         if (hadTwice || roundTrip - path.RoundTrip.Smoothed > options.BrowserAckDelay / 4)

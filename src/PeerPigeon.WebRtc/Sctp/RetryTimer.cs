@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Repeats what opens or closes an association until it is answered: T1 and T2 of RFC 9260. Microseconds.</summary>
+/// <summary>The retransmission timer for handshake and shutdown chunks: T1 and T2 of RFC 9260. Times are microseconds.</summary>
 internal sealed class RetryTimer(SctpOptions options, AssociationLife life)
 {
     private int _tries;
@@ -15,7 +15,7 @@ internal sealed class RetryTimer(SctpOptions options, AssociationLife life)
         Deadline = now + Math.Min(options.RtoInitial << Math.Min(8, _tries), options.RtoMax);
     }
 
-    /// <summary>Something else went out, for the first time.</summary>
+    /// <summary>Starts the timer for a new chunk, resetting the backoff.</summary>
     public void Restart(long now)
     {
         _tries = 0;
@@ -29,7 +29,7 @@ internal sealed class RetryTimer(SctpOptions options, AssociationLife life)
     }
 
     /// <summary>Time to send it again.</summary>
-    /// <returns>False if that was done often enough: the association is over.</returns>
+    /// <returns>False if the retry limit is exceeded, which ends the association.</returns>
     public bool Retry(long now)
     {
         if (++_tries > options.MaxHandshakeTries)
@@ -42,6 +42,6 @@ internal sealed class RetryTimer(SctpOptions options, AssociationLife life)
         return true;
     }
 
-    /// <summary>Microseconds until the answer came, which is now; null if nobody knows to which attempt it belongs.</summary>
+    /// <summary>The round trip to a response that arrives now, in microseconds; null after a retransmission (Karn's rule).</summary>
     public long? RoundTrip(long now) => _tries == 0 ? now - _sentAt : null;
 }

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What one SACK brought.</summary>
+/// <summary>The result of processing one SACK.</summary>
 internal struct SackNews
 {
     /// <summary>The latest packet that had arrived before it.</summary>
@@ -14,14 +14,14 @@ internal struct SackNews
     /// <summary>Microseconds; 0 if nothing was measured.</summary>
     public long RoundTrip;
 
-    /// <summary>Whether more is acknowledged in sequence.</summary>
+    /// <summary>Whether the cumulative TSN ack advanced.</summary>
     public bool Advanced;
 
-    /// <summary>Whether the other side got chunks twice.</summary>
+    /// <summary>Whether the peer reported duplicate TSNs.</summary>
     public bool HadTwice;
 }
 
-/// <summary>Reads what a SACK says, and marks what it acknowledges.</summary>
+/// <summary>Parses SACK chunks and marks the chunks that they acknowledge.</summary>
 internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDetection losses, SctpStatistics statistics)
 {
     /// <summary>Reads a SACK.</summary>
@@ -50,8 +50,8 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
         return true;
     }
 
-    /// <summary>Everything up to <paramref name="cumulative"/> is acknowledged, says a SHUTDOWN.</summary>
-    /// <returns>Whether that is news.</returns>
+    /// <summary>Applies the cumulative TSN ack of a SHUTDOWN, <paramref name="cumulative"/>.</summary>
+    /// <returns>Whether it acknowledged anything new.</returns>
     public bool TryTakeThrough(long now, uint cumulative)
     {
         if ((int)(cumulative - sent.CumulativeAcked) <= 0 || (int)(cumulative - sent.Chunks.Next) >= 0)

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Decides when to acknowledge what came, and writes the SACK.</summary>
+/// <summary>Decides when to acknowledge received data, and writes SACK chunks.</summary>
 internal sealed class SackWriter(SctpOptions options, AssociationLife life, ReceivedTsns received, ReceiveWindow window)
 {
     private const int MaxDuplicates = 16;
@@ -20,7 +20,7 @@ internal sealed class SackWriter(SctpOptions options, AssociationLife life, Rece
     /// <summary>Whether a SACK has to go out now.</summary>
     public bool IsDue { get; private set; }
 
-    /// <summary>Whether a SACK may as well travel in a packet that goes out anyway.</summary>
+    /// <summary>Whether there is unacknowledged data, so that a SACK can be bundled with an outgoing packet.</summary>
     public bool HasNews => _unackedPackets > 0;
 
     /// <summary>A packet comes in.</summary>
@@ -33,7 +33,7 @@ internal sealed class SackWriter(SctpOptions options, AssociationLife life, Rece
         _atOnce |= atOnce;
     }
 
-    /// <summary>Something is missing, or not right: the other side should know at the end of the batch.</summary>
+    /// <summary>Requests a SACK at the end of this receive batch, because of a gap or a dropped chunk.</summary>
     public void Hurry() => _atOnce = true;
 
     public void OnDuplicate(uint tsn)
@@ -105,7 +105,7 @@ internal sealed class SackWriter(SctpOptions options, AssociationLife life, Rece
         Deadline = WebRtc.Deadline.None;
     }
 
-    // A browser sends four packets at most for each acknowledgement: when it is busy, none is saved up.
+    // A browser sends at most four packets per acknowledgement, so SACKs are not delayed while it is streaming.
     private bool IsStream(long now)
     {
         if (!_dataInBatch)

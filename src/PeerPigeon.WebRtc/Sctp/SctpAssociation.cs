@@ -4,13 +4,13 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>
 /// One SCTP association (RFC 9260) inside DTLS (RFC 8261), with partial reliability (RFC 3758), stream reset (RFC 6525) and
-/// zero checksum (RFC 9653). No clock, no timer, no socket, no lock: one thread calls it, passes the time in microseconds,
-/// gives it packets and takes packets.
+/// zero checksum (RFC 9653). It is sans-I/O and single-threaded: the caller passes in packets and the time in microseconds, and polls for outgoing
+/// packets.
 /// </summary>
 /// <remarks>
-/// It owns the parts, and hands each of them its chunks and its time. After any call that may make it speak (<see cref="Receive"/>,
-/// <see cref="EndReceive"/>, <see cref="OnDeadline"/>, <see cref="TrySend"/>, <see cref="Release"/>, <see cref="ResetStream"/>, …)
-/// take packets from <see cref="Poll"/> until it gives 0, then read <see cref="Deadline"/>.
+/// It owns the protocol components and dispatches chunks and timers to them. After any call that may produce output (<see cref="Receive"/>,
+/// <see cref="EndReceive"/>, <see cref="OnDeadline"/>, <see cref="TrySend"/>, <see cref="Release"/>, <see cref="ResetStream"/>, …), call
+/// <see cref="Poll"/> until it returns 0, then read <see cref="Deadline"/>.
 /// </remarks>
 internal sealed class SctpAssociation
 {
@@ -92,12 +92,12 @@ internal sealed class SctpAssociation
 
     /// <summary>Queues a message, at least one byte long. Before the association is established it waits.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="stream">The stream; below what the other side takes.</param>
-    /// <param name="ppid">What the bytes are (RFC 8831 section 8).</param>
-    /// <param name="message">Kept without a copy; nobody may write to it until <paramref name="owner"/> is disposed.</param>
+    /// <param name="stream">The stream id, below the peer's number of inbound streams.</param>
+    /// <param name="ppid">The payload protocol identifier (RFC 8831 section 8).</param>
+    /// <param name="message">Not copied; it must not be modified until <paramref name="owner"/> is disposed.</param>
     /// <param name="delivery">Order and reliability.</param>
     /// <param name="owner">Disposed when the bytes are no longer needed; not if the message is refused.</param>
-    /// <remarks>What opens channels is never <see cref="SctpSend.Full"/>: it is small and as few as the channels.</remarks>
+    /// <remarks>DCEP messages never get <see cref="SctpSend.Full"/>: they are small, and bounded by the number of channels.</remarks>
     public SctpSend TrySend(
         long now, ushort stream, uint ppid, ReadOnlyMemory<byte> message, in SctpDelivery delivery = default, IDisposable? owner = null)
     {
@@ -113,12 +113,12 @@ internal sealed class SctpAssociation
             _sacks.OnWindowOpened();
     }
 
-    /// <summary>Restarts a stream of this side: what is queued on it goes out first, what is queued later belongs to its next life.</summary>
-    /// <remarks>Done when <see cref="ISctpObserver.OnOutgoingReset"/> is told.</remarks>
-    /// <returns>False if there is no such stream, and nothing will be told: the other side takes fewer, or too many are in use.</returns>
+    /// <summary>Resets an outgoing stream. Messages already queued are sent first; later ones are sent after the reset.</summary>
+    /// <remarks>Completion is reported by <see cref="ISctpObserver.OnOutgoingReset"/>.</remarks>
+    /// <returns>False, with no callback, if the stream is beyond the peer's limit or too many streams are in use.</returns>
     public bool ResetStream(ushort stream) => !_life.IsOver && _queue.TryReset(stream);
 
-    /// <summary>Sends what is queued, then closes in order.</summary>
+    /// <summary>Starts a graceful shutdown, after the queued messages.</summary>
     public void Shutdown(long now) => _shutdown.Begin(now, _sender.IsDrained);
 
     /// <summary>Closes at once and tells the other side; the packet waits in <see cref="Poll"/>.</summary>
@@ -176,7 +176,7 @@ internal sealed class SctpAssociation
         return length;
     }
 
-    /// <summary>Does what is due.</summary>
+    /// <summary>Handles expired timers.</summary>
     public void OnDeadline(long now)
     {
         if (_handshake.Deadline <= now)
@@ -375,7 +375,7 @@ internal sealed class SctpAssociation
         return writer.IsEmpty ? 0 : writer.Finish(!_life.Peer.ZeroChecksum);
     }
 
-    // True: the other side has to answer.
+    // Returns whether it wrote a chunk that the peer must respond to.
     private bool WriteControl(long now, ref PacketWriter writer)
     {
         if (_handshake.OwesAck)
@@ -396,14 +396,14 @@ internal sealed class SctpAssociation
         return asks;
     }
 
-    // An idle association keeps next to nothing.
+    // Releases the buffers of an idle association.
     private void Trim()
     {
         _receiver.Trim();
         _sender.Trim();
     }
 
-    // Frees everything, then tells. The last reply stays in Poll.
+    // Releases everything, then notifies the observer. The final packet is still available from Poll.
     private void OnEnded(string? failure)
     {
         _handshake.Stop();

@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What the other side said in INIT or INIT-ACK.</summary>
+/// <summary>The parameters from a peer's INIT or INIT-ACK.</summary>
 /// <param name="Tag">Its verification tag; never 0.</param>
 /// <param name="InitialTsn">Of its first chunk.</param>
-/// <param name="Window">Bytes it can take.</param>
+/// <param name="Window">Its advertised receive window, in bytes.</param>
 /// <param name="OutStreams">Streams it wants to send on.</param>
 /// <param name="InStreams">Streams it can take.</param>
 /// <param name="ForwardTsn">Whether it knows FORWARD-TSN.</param>
@@ -16,15 +16,15 @@ internal readonly record struct SctpPeer(
     uint Tag, uint InitialTsn, uint Window, ushort OutStreams, ushort InStreams, bool ForwardTsn, bool ReConfig, bool ZeroChecksum);
 
 /// <summary>
-/// What an INIT-ACK hands out so that nothing need be kept until COOKIE-ECHO brings it back.
+/// Writes and verifies the state cookie of an INIT-ACK, which avoids keeping state until the COOKIE-ECHO arrives.
 /// <code>made 8 | own tag 4 | tag 4 | TSN 4 | window 4 | out 2 | in 2 | flags 4 | HMAC-SHA256 32</code>
 /// </summary>
 internal static class SctpCookie
 {
-    /// <summary>Of one that this side makes.</summary>
+    /// <summary>The size of a local cookie.</summary>
     public const int Bytes = BodyBytes + HMACSHA256.HashSizeInBytes;
 
-    /// <summary>Of the longest one of the other side that is taken.</summary>
+    /// <summary>The maximum size of a peer's cookie.</summary>
     public const int MaxBytes = 1024;
 
     private const int BodyBytes = 32;

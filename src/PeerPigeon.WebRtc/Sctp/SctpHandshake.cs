@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Opens an association: INIT, INIT-ACK, COOKIE-ECHO, COOKIE-ACK. Both sides of WebRTC begin; so INIT and INIT-ACK
-/// bear one tag and one TSN (RFC 9260 section 5.2.1).
+/// The SCTP four-way handshake: INIT, INIT-ACK, COOKIE-ECHO, COOKIE-ACK. In WebRTC both sides initiate it, so the local INIT and INIT-ACK carry the
+/// same tag and TSN (RFC 9260 section 5.2.1).
 /// </summary>
 internal sealed class SctpHandshake
 {
@@ -33,10 +33,10 @@ internal sealed class SctpHandshake
         FirstTsn = options.ExchangedInits?.Local.InitialTsn ?? random.Draw();
     }
 
-    /// <summary>What packets to this side have to bear.</summary>
+    /// <summary>The verification tag that incoming packets must carry.</summary>
     public uint Tag { get; }
 
-    /// <summary>Of this side's first chunk.</summary>
+    /// <summary>The local initial TSN.</summary>
     public uint FirstTsn { get; }
 
     public long Deadline => _retry.Deadline;
@@ -75,7 +75,7 @@ internal sealed class SctpHandshake
 
     public void Stop() => _retry.Stop();
 
-    /// <summary>Writes the packet that is owed.</summary>
+    /// <summary>Writes the pending INIT or COOKIE-ECHO packet.</summary>
     /// <param name="packet">At least <see cref="SctpOptions.BufferBytes"/>.</param>
     /// <returns>Its length.</returns>
     public int WritePacket(Span<byte> packet)
@@ -193,7 +193,7 @@ internal sealed class SctpHandshake
 
     private void RefuseStale(in SctpPeer peer, long late)
     {
-        // Without its tag it could not be told. Whether it does without checksums is agreed on later.
+        // The error must carry the peer's tag. Zero checksum is negotiated later.
         if (_life.Peer.Tag == 0)
             _life.Meet(peer with { ZeroChecksum = false });
         Span<byte> cause = stackalloc byte[8];

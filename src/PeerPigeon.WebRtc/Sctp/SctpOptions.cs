@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Every limit and time of an SCTP association.</summary>
+/// <summary>Limits and timers of an SCTP association.</summary>
 internal sealed record SctpOptions
 {
     /// <summary>
@@ -9,7 +9,7 @@ internal sealed record SctpOptions
     public int MaxPacketBytes { get; init; } = 1188;
 
     /// <summary>
-    /// Bytes of the buffer that holds any packet. A cookie goes back as long as it came, in one piece, however short packets are kept.
+    /// The buffer size that fits any outgoing packet. A peer's cookie must be echoed in one piece, even if it exceeds the packet size limit.
     /// </summary>
     public int BufferBytes => Math.Max(MaxPacketBytes, PacketWriter.HeaderBytes + 4 + SctpCookie.MaxBytes);
 
@@ -35,7 +35,7 @@ internal sealed record SctpOptions
     /// </summary>
     public int SendMessages { get; init; } = 32_768;
 
-    /// <summary>Buffered bytes at or below which <see cref="ISctpObserver.OnBufferedLow"/> is told. Default 256 KiB.</summary>
+    /// <summary>The buffered amount at or below which <see cref="ISctpObserver.OnBufferedLow"/> is called. Default 256 KiB.</summary>
     public long BufferedLow { get; init; } = 256 * 1024;
 
     /// <summary>Streams offered each way. Default 65,535.</summary>
@@ -50,10 +50,10 @@ internal sealed record SctpOptions
     /// <summary>Bytes in flight at most, whatever the congestion window says. Default 1 MiB.</summary>
     public int CongestionCap { get; init; } = 1024 * 1024;
 
-    /// <summary>Packets in flight at most towards a peer that wants checksums, so a browser: its UDP socket holds about 56. Default 48.</summary>
+    /// <summary>The most packets in flight to a browser (a peer that requires checksums), whose UDP socket buffers about 56. Default 48.</summary>
     /// <remarks>
-    /// What the path itself holds comes on top (<see cref="BrowserPacketsPerMillisecond"/>), or a long path would be slow
-    /// for the sake of a short one.
+    /// An allowance for the path itself is added (<see cref="BrowserPacketsPerMillisecond"/>), so that this limit does not slow down high-latency
+    /// paths.
     /// </remarks>
     public int BrowserPackets { get; init; } = 48;
 
@@ -91,16 +91,16 @@ internal sealed record SctpOptions
     public long AckDelay { get; init; } = 2_000;
 
     /// <summary>
-    /// Microseconds that a peer that wants checksums, so a browser, may keep back the acknowledgement of a lone packet.
-    /// Default 200 ms, as Chromium does.
+    /// How long a browser (a peer that requires checksums) may delay the acknowledgement of a single packet, in microseconds. Default 200 ms, as in
+    /// Chromium.
     /// </summary>
     /// <remarks>
-    /// It is asked not to (RFC 7053). Once it has answered at once sixteen times in a row, what is lost is sent again without this wait.
+    /// The I bit asks it not to delay (RFC 7053). After sixteen immediate acknowledgements in a row, retransmissions no longer wait for this delay.
     /// </remarks>
     public long BrowserAckDelay { get; init; } = 200_000;
 
     /// <summary>
-    /// Microseconds between packets of a peer that wants checksums, so a browser, below which each is acknowledged at once. Default 1 ms.
+    /// If a browser's packets arrive less than this many microseconds apart, each is acknowledged immediately. Default 1 ms.
     /// </summary>
     public long StreamGap { get; init; } = 1_000;
 

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What is known of the path to the other side: how long it takes, and how much may be on it.</summary>
+/// <summary>The round-trip estimate and the congestion window of the current network path.</summary>
 internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics)
 {
     public RoundTrip RoundTrip { get; private set; } = new(options);
@@ -10,7 +10,7 @@ internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics)
     /// <summary>Forgets all measurements, which do not hold for another network path.</summary>
     public void Reset() => (RoundTrip, Congestion) = (new(options), new(options));
 
-    /// <summary>An answer came <paramref name="rtt"/> microseconds after what asked for it.</summary>
+    /// <summary>Records a round-trip sample of <paramref name="rtt"/> microseconds.</summary>
     public void Measured(long now, long rtt)
     {
         RoundTrip.Measured(rtt);

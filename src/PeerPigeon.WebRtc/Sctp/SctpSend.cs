@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What became of a message handed to <see cref="SctpAssociation.TrySend"/>.</summary>
+/// <summary>The result of <see cref="SctpAssociation.TrySend"/>.</summary>
 internal enum SctpSend
 {
     /// <summary>Taken. Its bytes belong to the association until they are acknowledged or given up.</summary>
@@ -19,13 +19,13 @@ internal enum SctpSend
     TooLarge,
 }
 
-/// <summary>How a message is to be delivered; the default is in order and without fail.</summary>
+/// <summary>The ordering and reliability of a message; the default is ordered and reliable.</summary>
 /// <param name="Unordered">Whether it may overtake and be overtaken.</param>
 /// <param name="MaxRetransmits">How often it is sent again before it is given up; null never gives up.</param>
 /// <param name="LifetimeMilliseconds">How long it may be tried before it is given up; null never gives up.</param>
 internal readonly record struct SctpDelivery(bool Unordered = false, int? MaxRetransmits = null, int? LifetimeMilliseconds = null);
 
-/// <summary>Where an association is (RFC 9260 section 4).</summary>
+/// <summary>The state of an association (RFC 9260 section 4).</summary>
 internal enum SctpState
 {
     /// <summary>Not begun, or over.</summary>

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The end in order: SHUTDOWN, SHUTDOWN-ACK and SHUTDOWN-COMPLETE, once everything is acknowledged.</summary>
+/// <summary>The graceful SCTP shutdown: SHUTDOWN, SHUTDOWN-ACK and SHUTDOWN-COMPLETE, once all data is acknowledged.</summary>
 internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, ControlQueue control)
 {
     private readonly RetryTimer _retry = new(options, life);
@@ -28,7 +28,7 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
         }
     }
 
-    /// <summary>Goes on if one side wants to end and this one is done.</summary>
+    /// <summary>Advances a pending shutdown once all local data is acknowledged.</summary>
     public void Continue(long now, bool isDrained)
     {
         if (!isDrained)
@@ -43,7 +43,7 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
 
     public void Stop() => _retry.Stop();
 
-    /// <summary>Data came after SHUTDOWN: the other side has to be told how far it came.</summary>
+    /// <summary>Schedules SHUTDOWN again, to acknowledge data that arrived after it.</summary>
     public void Repeat() => IsOwed = true;
 
     /// <summary>The other side wants to end.</summary>
@@ -73,8 +73,8 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
             life.End(null);
     }
 
-    /// <summary>Writes what is owed.</summary>
-    /// <param name="received">The last TSN in sequence that came.</param>
+    /// <summary>Writes the pending SHUTDOWN or SHUTDOWN-ACK.</summary>
+    /// <param name="received">The cumulative TSN.</param>
     /// <param name="writer">Of the next packet.</param>
     public void Write(uint received, ref PacketWriter writer)
     {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Numbers of chunks (RFC 9260 section 3.2, 6525, 3758, 4820).</summary>
+/// <summary>SCTP chunk types (RFC 9260 section 3.2, 6525, 3758, 4820).</summary>
 internal static class ChunkType
 {
     public const byte Data = 0;
@@ -31,7 +31,7 @@ internal static class ChunkFlags
     public const byte Unordered = 4;
     public const byte AckNow = 8;
 
-    /// <summary>The packet bears the tag of its sender, who knows no other.</summary>
+    /// <summary>The T bit: the packet carries its sender's own verification tag.</summary>
     public const byte TagReflected = 1;
 }
 
@@ -42,7 +42,7 @@ internal static class FixedBytes
     public const int Sack = 12;
 }
 
-/// <summary>Numbers of parameters.</summary>
+/// <summary>SCTP parameter types.</summary>
 internal static class ParameterType
 {
     public const ushort HeartbeatInfo = 1;
@@ -59,7 +59,7 @@ internal static class ParameterType
     public const ushort ForwardTsnSupported = 0xC000;
 }
 
-/// <summary>What became of a request to reset streams (RFC 6525 section 4.4).</summary>
+/// <summary>The result codes of a stream reset request (RFC 6525 section 4.4).</summary>
 internal static class ResetResult
 {
     public const uint NothingToDo = 0;
@@ -91,7 +91,7 @@ internal ref struct PacketWriter
     public const int HeaderBytes = 12;
     public const int DataHeaderBytes = 16;
 
-    /// <summary>That of this side, and of a peer that names no other (RFC 8841 section 5).</summary>
+    /// <summary>The local SCTP port, and the default for the peer (RFC 8841 section 5).</summary>
     public const ushort DefaultPort = 5000;
 
     private readonly Span<byte> _packet;

@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// How much is queued or not yet acknowledged: when it is too much, and when it is little again. Keeps used messages for the next ones.
+/// Accounts for queued and unacknowledged data against the send limit and the low-water mark, and pools message objects.
 /// </summary>
 internal sealed class SendBuffer(SctpOptions options, ISctpObserver observer)
 {
@@ -18,7 +18,7 @@ internal sealed class SendBuffer(SctpOptions options, ISctpObserver observer)
     /// <summary>Whether a message of <paramref name="bytes"/> is too much. An empty buffer takes any.</summary>
     public bool IsFullFor(int bytes) => (Bytes > 0 && Bytes + bytes > options.SendLimit) || Messages >= options.SendMessages;
 
-    /// <summary>A message was refused: its sender waits to be told.</summary>
+    /// <summary>Records a refused send, so that the observer is notified when the buffer is low again.</summary>
     public void OnRefused() => _wasAboveLow = true;
 
     /// <summary>An empty message, to be filled and added.</summary>

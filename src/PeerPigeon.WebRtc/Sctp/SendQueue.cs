@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Messages that are not sent yet. They queue by stream, and the streams take turns message by message.</summary>
+/// <summary>The per-stream queues of unsent messages, served round-robin, one message at a time.</summary>
 internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendBuffer buffer, SctpStatistics statistics)
 {
     private readonly Dictionary<ushort, OutStream> _streams = [];
@@ -16,7 +16,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
 
     public bool IsEmpty => Begun is null && _readyHead is null;
 
-    /// <summary>Whether no message follows. A reset is none.</summary>
+    /// <summary>Whether no message follows; reset markers do not count.</summary>
     public bool HasNoMessage => Begun is null && _readyHead is null or { Head.IsReset: true };
 
     public long BufferedOn(ushort id) => _streams.TryGetValue(id, out OutStream? stream) ? stream.Buffered : 0;

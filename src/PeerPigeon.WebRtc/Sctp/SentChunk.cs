@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What is known of a chunk that was sent.</summary>
+/// <summary>The state of a sent DATA chunk.</summary>
 internal enum ChunkState : byte
 {
     /// <summary>On its way.</summary>
@@ -16,7 +16,7 @@ internal enum ChunkState : byte
     Abandoned,
 }
 
-/// <summary>A fragment that has a TSN: which bytes of which message, and how it fares.</summary>
+/// <summary>A sent DATA chunk: its fragment of a message, and its transmission state.</summary>
 internal struct SentChunk
 {
     public OutMessage Message;
@@ -45,7 +45,7 @@ internal struct SentChunk
     public readonly int Cost => Length + PacketWriter.DataHeaderBytes;
 }
 
-/// <summary>A list through the entries of a ring, in the order they were added. Every chunk is in one list at most.</summary>
+/// <summary>A doubly linked list through the entries of a TSN ring, in insertion order. A chunk is in at most one list.</summary>
 internal sealed class ChunkList(TsnRing<SentChunk> ring)
 {
     public int Count { get; private set; }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Entries of consecutive TSNs, found by TSN in one step. Grows by doubling, begins with nothing.</summary>
+/// <summary>A ring buffer indexed by TSN. It starts empty and grows by doubling.</summary>
 internal sealed class TsnRing<T>(uint first)
     where T : struct
 {

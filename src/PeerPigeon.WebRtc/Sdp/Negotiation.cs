@@ -4,14 +4,14 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What the other side's description says, as the transport needs it.</summary>
+/// <summary>The transport parameters negotiated from the remote description.</summary>
 /// <param name="Ice">User name fragment and password.</param>
-/// <param name="Fingerprint">Of the certificate that it must show.</param>
+/// <param name="Fingerprint">The fingerprint of the certificate that the remote peer must present.</param>
 /// <param name="WeAreClient">Whether we open the DTLS handshake.</param>
-/// <param name="MaxMessageBytes">The largest message that it takes.</param>
-/// <param name="SctpPort">Where it takes SCTP.</param>
+/// <param name="MaxMessageBytes">The largest message that the remote peer accepts.</param>
+/// <param name="SctpPort">The remote SCTP port.</param>
 /// <param name="Candidates">The candidates inside the description.</param>
-/// <param name="IsRestart">Whether ICE begins anew on a connection that has one.</param>
+/// <param name="IsRestart">Whether this is an ICE restart.</param>
 internal sealed record RemoteTerms(
     IceCredentials Ice, DtlsFingerprint Fingerprint, bool WeAreClient, int MaxMessageBytes, ushort SctpPort, ImmutableArray<string> Candidates,
     bool IsRestart)
@@ -23,7 +23,9 @@ internal sealed record RemoteTerms(
     public (SctpPeer Local, SctpPeer Remote)? SctpInits { get; init; }
 }
 
-/// <summary>Offers and answers of one connection (RFC 8829 §3.5.1), without glare: one side offers, the other answers.</summary>
+/// <summary>
+/// The SDP offer/answer state machine of one connection (RFC 8829 §3.5.1). It does not resolve glare: one side offers, the other answers.
+/// </summary>
 /// <remarks>
 /// The offer or answer of a renegotiation keeps user name fragment, password, certificate and DTLS role, so that what is
 /// open stays open; an offer with other ICE credentials restarts ICE.
@@ -40,7 +42,7 @@ internal sealed class Negotiation
     private RemoteTerms? _remote;
     private SdpExtensions? _extensions;
 
-    /// <summary>Draws the session id and the credentials.</summary>
+    /// <summary>Generates the session id and the ICE credentials.</summary>
     public Negotiation(RandomFill random, DtlsFingerprint certificate, int maxMessageBytes, SdpExtensions? extensions = null)
     {
         _extensions = extensions;
@@ -56,7 +58,7 @@ internal sealed class Negotiation
     /// <summary>Our credentials.</summary>
     public IceCredentials Local { get; private set; }
 
-    /// <summary>Where our candidates belong to.</summary>
+    /// <summary>The media section that local candidates belong to.</summary>
     public (string Mid, int MLineIndex) Section { get; private set; } = SdpWriter.TransportSection(null);
 
     /// <summary>An offer; on an open connection it restarts ICE.</summary>

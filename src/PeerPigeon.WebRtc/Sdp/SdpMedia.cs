@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>One media section of a session description, as far as a data channel and an honest refusal of media need it.</summary>
+/// <summary>One media section of a session description, with the fields needed to accept a data channel or decline media.</summary>
 internal sealed record SdpMedia
 {
     /// <summary><c>audio</c>, <c>video</c>, <c>application</c> or whatever else stands after <c>m=</c>.</summary>
@@ -32,13 +32,13 @@ internal sealed record SdpMedia
     /// <summary>The section's own or the session's; null if neither has one of a known hash.</summary>
     public DtlsFingerprint? Fingerprint { get; init; }
 
-    /// <summary>Who speaks first in DTLS; null where nothing is said.</summary>
+    /// <summary>The DTLS role (<c>a=setup</c>); null if absent.</summary>
     public SdpSetup? Setup { get; init; }
 
-    /// <summary>SCTP port (RFC 8841 §5); 5000 where nothing is said.</summary>
+    /// <summary>The SCTP port (RFC 8841 §5); 5000 if absent.</summary>
     public ushort SctpPort { get; init; } = PacketWriter.DefaultPort;
 
-    /// <summary>Bytes (RFC 8841 §6): 65,536 where nothing is said, 0 for no limit.</summary>
+    /// <summary>The maximum message size in bytes (RFC 8841 §6): 65,536 if absent, 0 for no limit.</summary>
     public long MaxMessageSize { get; init; } = 65_536;
 
     /// <summary>Candidate lines without <c>a=</c>.</summary>

@@ -47,7 +47,7 @@ internal sealed record SdpSession
         return session is not null;
     }
 
-    /// <summary>What keeps a description from making a connection with a data channel; null if nothing does.</summary>
+    /// <summary>Returns why the description cannot be used for a data channel connection; null if it can.</summary>
     public string? Usable()
     {
         if (DataChannel is null)

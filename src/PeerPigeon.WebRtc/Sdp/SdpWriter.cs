@@ -20,7 +20,7 @@ internal static class SdpWriter
         return sdp.ToString();
     }
 
-    /// <summary>The answer to <paramref name="offer"/>, which is <see cref="SdpSession.Usable"/>.</summary>
+    /// <summary>Writes the answer to <paramref name="offer"/>, which must have passed <see cref="SdpSession.Usable"/>.</summary>
     public static string Answer(SdpTerms terms, SdpSession offer)
     {
         SdpMedia accepted = offer.DataChannel!;

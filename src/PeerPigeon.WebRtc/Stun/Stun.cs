@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What STUN messages have in common (RFC 8489).</summary>
+/// <summary>Constants and helpers of the STUN message format (RFC 8489).</summary>
 /// <remarks>
 /// <code>
 ///  0                   1                   2                   3
@@ -29,8 +29,8 @@ internal static class Stun
     public static bool LooksLikeStun(ReadOnlySpan<byte> datagram) =>
         datagram.Length >= HeaderBytes && datagram[0] < 4 && BinaryPrimitives.ReadUInt32BigEndian(datagram[4..]) == Cookie;
 
-    /// <summary>Finds for whom a binding request is: the first half of its user name.</summary>
-    /// <param name="datagram">Anything.</param>
+    /// <summary>Reads the recipient's username fragment from a Binding request: the first half of its USERNAME.</summary>
+    /// <param name="datagram">Untrusted bytes.</param>
     /// <param name="ufrag">The user fragment of the receiver; lies inside <paramref name="datagram"/>.</param>
     public static bool TryReadUsername(ReadOnlySpan<byte> datagram, out ReadOnlySpan<byte> ufrag)
     {

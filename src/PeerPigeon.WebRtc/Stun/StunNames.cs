@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What a STUN message is (RFC 8489 §5).</summary>
+/// <summary>The class of a STUN message (RFC 8489 §5).</summary>
 internal enum StunClass
 {
     Request = 0,
@@ -9,7 +9,7 @@ internal enum StunClass
     Error = 3,
 }
 
-/// <summary>What a STUN message is about: binding for ICE, the rest for TURN (RFC 8656 §17).</summary>
+/// <summary>The method of a STUN message: Binding for ICE, the rest for TURN (RFC 8656 §17).</summary>
 internal enum StunMethod
 {
     Binding = 1,

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Asks a STUN server how it sees our socket (server-reflexive candidate), and keeps asking so that the mapping stays. One per server and socket.
+/// Sends Binding requests to one STUN server to learn the socket's server-reflexive address, and repeats them to keep the NAT mapping alive.
 /// </summary>
 internal sealed class StunProbe(UdpAddress server, RandomFill random)
 {
@@ -24,13 +24,13 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     /// <summary>Our address as the server sees it; null before it answered. May change while running.</summary>
     public UdpAddress? Mapped { get; private set; }
 
-    /// <summary>Why there is no answer, in words; it goes on asking once a minute.</summary>
+    /// <summary>The reason for the last failure. After a timeout, requests are retried once a minute.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>When <see cref="Poll"/> has something, microseconds.</summary>
     public long Deadline { get; private set; } = WebRtc.Deadline.None;
 
-    /// <summary>Whether <see cref="Failure"/> is another than was taken last.</summary>
+    /// <summary>Returns <see cref="Failure"/> if it has changed since the last call.</summary>
     public bool TryTakeFailure([NotNullWhen(true)] out string? failure)
     {
         failure = Failure;
@@ -39,7 +39,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         return isNew;
     }
 
-    /// <summary>Whether the server failed since this was last asked: its name may stand for another address by now.</summary>
+    /// <summary>Whether the server has failed since the last call, so that its name should be resolved again.</summary>
     public bool TakeDoubt()
     {
         bool was = _isInDoubt;
@@ -47,7 +47,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         return was;
     }
 
-    /// <summary>Asks another address from now on; the same one is left its pause.</summary>
+    /// <summary>Switches to another server address. If the address is unchanged, the current backoff stays.</summary>
     public void Move(long now, UdpAddress server)
     {
         if (server == Server)

@@ -29,7 +29,7 @@ internal readonly ref struct StunReader
     /// <summary>Whether it had a FINGERPRINT; a wrong one does not parse at all.</summary>
     public bool HasFingerprint { get; }
 
-    /// <summary>Whether it is signed, rightly or not.</summary>
+    /// <summary>Whether it has a message integrity attribute, valid or not.</summary>
     public bool HasIntegrity => _integrity > 0 || _integrity256 > 0;
 
     /// <summary>The code of an ERROR-CODE attribute, 300 to 699; 0 without one.</summary>
@@ -120,7 +120,7 @@ internal readonly ref struct StunReader
     public bool TryGetXorAddress(StunAttribute attribute, out UdpAddress address) =>
         TryGetAddress(attribute, (ushort)(Stun.Cookie >> 16), BinaryPrimitives.ReadUInt128BigEndian(_message[4..]), out address);
 
-    /// <summary>Reads an address that stands there as it is.</summary>
+    /// <summary>Reads an address that is not XOR-encoded.</summary>
     public bool TryGetAddress(StunAttribute attribute, out UdpAddress address) => TryGetAddress(attribute, 0, 0, out address);
 
     private bool TryGetAddress(StunAttribute attribute, ushort portMask, UInt128 mask, out UdpAddress address)
@@ -142,7 +142,7 @@ internal readonly ref struct StunReader
         }
     }
 
-    /// <summary>The first attributes that must be understood and are not.</summary>
+    /// <summary>Finds unknown comprehension-required attributes.</summary>
     /// <returns>How many were written to <paramref name="unknown"/>.</returns>
     public int FindUnknown(Span<ushort> unknown)
     {
@@ -159,7 +159,7 @@ internal readonly ref struct StunReader
     }
 
     /// <summary>
-    /// Whether the message was signed with this key. SHA-1 decides where both signatures are there, as nobody promised the newer one.
+    /// Verifies the message integrity with this key. If both attributes are present, SHA-1 is checked, because SHA-256 was not negotiated.
     /// </summary>
     public bool IsSignedWith(ReadOnlySpan<byte> key)
     {

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>MESSAGE-INTEGRITY of either kind.</summary>
+/// <summary>Computes the HMAC of MESSAGE-INTEGRITY or MESSAGE-INTEGRITY-SHA256.</summary>
 internal static class StunSignature
 {
     public static void Compute(ReadOnlySpan<byte> key, ReadOnlySpan<byte> signed, Span<byte> hash, bool isSha256)

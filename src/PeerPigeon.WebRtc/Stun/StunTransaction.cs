@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The id by which an answer finds its request, as a value. Zero is none.</summary>
+/// <summary>A 96-bit STUN transaction id as a value type. Zero means none.</summary>
 internal readonly record struct StunTransaction(ulong High, uint Low)
 {
     /// <param name="id"><see cref="Stun.TransactionBytes"/> bytes.</param>

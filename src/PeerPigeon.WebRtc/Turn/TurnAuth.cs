@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Long-term credentials of STUN (RFC 8489 §9.2): what the server asked for, and the key made of it.</summary>
+/// <summary>STUN long-term credentials (RFC 8489 §9.2): the server's realm and nonce, and the key derived from them.</summary>
 internal sealed class TurnAuth(string username, string credential)
 {
     private const int MaxNonceBytes = 764;

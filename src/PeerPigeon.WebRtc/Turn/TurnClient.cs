@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Where a TURN allocation is.</summary>
+/// <summary>The state of a TURN allocation.</summary>
 internal enum TurnState
 {
     New,
@@ -12,8 +12,8 @@ internal enum TurnState
 }
 
 /// <summary>
-/// One allocation on a TURN server (RFC 8656), shared by all connections of a socket. No threads, no sockets, no clock:
-/// the caller moves datagrams (or, over TCP, the frames of <see cref="TurnStream"/>) and passes microseconds.
+/// A TURN client (RFC 8656) for one allocation, shared by all connections of a socket. It is sans-I/O: the caller moves the datagrams (over TCP, the
+/// frames of <see cref="TurnStream"/>) and passes in the time in microseconds.
 /// </summary>
 internal sealed class TurnClient
 {
@@ -44,7 +44,7 @@ internal sealed class TurnClient
     /// <param name="server">Its address; only datagrams from there may be given in.</param>
     /// <param name="username">Of the long-term credentials.</param>
     /// <param name="credential">The password.</param>
-    /// <param name="isStream">Over TCP: nothing is repeated, and channel data is padded.</param>
+    /// <param name="isStream">True over TCP: requests are not retransmitted, and ChannelData is padded.</param>
     /// <param name="random">For transaction ids.</param>
     public TurnClient(UdpAddress server, string username, string credential, bool isStream, RandomFill random)
     {
@@ -58,19 +58,19 @@ internal sealed class TurnClient
 
     public TurnState State { get; private set; }
 
-    /// <summary>Why <see cref="State"/> is failed, in words.</summary>
+    /// <summary>The reason why <see cref="State"/> is failed.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>What would help, when <see cref="State"/> is failed.</summary>
+    /// <summary>How to recover when <see cref="State"/> is failed.</summary>
     public TurnRemedy Remedy { get; private set; }
 
-    /// <summary>Where the server sent us, if it did.</summary>
+    /// <summary>The ALTERNATE-SERVER address, after a redirect.</summary>
     public UdpAddress Alternate { get; private set; }
 
     /// <summary>The address at which others reach us. Only when allocated; another after <see cref="Generation"/> changed.</summary>
     public UdpAddress Relayed { get; private set; }
 
-    /// <summary>Our address as the server sees it, if it said so: a server-reflexive candidate for nothing.</summary>
+    /// <summary>The server-reflexive address, if the server reported it.</summary>
     public UdpAddress? Mapped { get; private set; }
 
     /// <summary>Counts allocations: the server may lose one, and another is made.</summary>
@@ -98,7 +98,7 @@ internal sealed class TurnClient
             (_refreshAt, _verifyBy) = (now, now + VerifyTimeout);
     }
 
-    /// <summary>Gives the allocation back; the request waits in <see cref="Poll"/>, an answer is not waited for long.</summary>
+    /// <summary>Releases the allocation. <see cref="Poll"/> returns the request, and the response is awaited only briefly.</summary>
     public void Close(long now)
     {
         bool isThere = State == TurnState.Allocated;
@@ -108,9 +108,9 @@ internal sealed class TurnClient
             _requests.Add(now, StunMethod.Refresh, lifetime: 0);
     }
 
-    /// <summary>Gives up: the server or the connection to it is of no use. Another client may try again.</summary>
-    /// <param name="reason">What the server did, in words that follow its name.</param>
-    /// <param name="remedy">What would help.</param>
+    /// <summary>Enters the failed state, because the server or the connection to it is unusable. A new client may retry.</summary>
+    /// <param name="reason">The error text, which follows the server's name.</param>
+    /// <param name="remedy">How to recover.</param>
     public void Fail(string reason, TurnRemedy remedy = TurnRemedy.Patience)
     {
         if (State is TurnState.Failed or TurnState.Closed)
@@ -123,7 +123,7 @@ internal sealed class TurnClient
         (Failure, Remedy) = ($"TURN server {Server}: {reason}", remedy);
     }
 
-    /// <summary>Moves on what is due. Early calls do no harm.</summary>
+    /// <summary>Handles expired timers. Calling it early is harmless.</summary>
     public void OnDeadline(long now)
     {
         if (now >= _verifyBy)
@@ -135,7 +135,7 @@ internal sealed class TurnClient
         }
 
         _peers.OnDeadline(now);
-        // One that nobody answered may end them all.
+        // Take them one by one, because a timeout may clear all requests.
         while (_requests.TakeUnanswered(now) is { } unanswered)
             OnTimeout(now, unanswered);
     }
@@ -150,8 +150,8 @@ internal sealed class TurnClient
 
     /// <summary>Makes the message that has the server pass <paramref name="data"/> on to <paramref name="peer"/>.</summary>
     /// <param name="now">Microseconds.</param>
-    /// <param name="peer">Whom.</param>
-    /// <param name="data">What.</param>
+    /// <param name="peer">The destination.</param>
+    /// <param name="data">The payload.</param>
     /// <param name="datagram">At least <see cref="MaxOverhead"/> bytes more than <paramref name="data"/>.</param>
     /// <returns>
     /// Its length. 0: the data waits for the server's permission (the last one does, and comes out of <see cref="Poll"/>) or was dropped.
@@ -195,7 +195,7 @@ internal sealed class TurnClient
     {
         bool wasRefused = request.IsSigned && message.ErrorCode == StunError.Unauthorized;
         if (wasRefused && request.Peer is { } peer && !message.Has(StunAttribute.Nonce))
-            TurnPeers.Refuse(now, request.Method, peer);   // so says pion that it relays to others, and not to this one
+            TurnPeers.Refuse(now, request.Method, peer);   // this is how pion refuses a single peer
         else if (wasRefused)
             FailCredentials("401");
         else if (request.Challenges >= MaxChallenges)
@@ -271,7 +271,7 @@ internal sealed class TurnClient
                 State = TurnState.Closed;
                 break;
             case StunMethod.Refresh when State == TurnState.Allocating && code != StunError.AllocationMismatch:
-                OnRefused(StunError.AllocationMismatch, default);   // what is left over is not ours to give back
+                OnRefused(StunError.AllocationMismatch, default);   // the stale allocation belongs to another user
                 break;
             case StunMethod.Refresh:
                 Forget();
@@ -293,7 +293,7 @@ internal sealed class TurnClient
 
     private void FailCredentials(string error)
     {
-        // Where an allocation stood they were right, and the server may only have forgotten its users for a while.
+        // If an allocation existed, the credentials were valid, and the server may have lost its users only temporarily.
         bool wereRight = State != TurnState.Allocating;
         Fail(
             $"user \"{_auth.Username}\" or the credential was refused ({error}); check Username and Credential of the ICE server{(wereRight ? "" : ", which is not asked again with these")}",

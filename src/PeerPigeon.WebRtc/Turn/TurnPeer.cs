@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What the server knows about one peer of an allocation.</summary>
+/// <summary>The permission and channel binding state of one peer of a TURN allocation.</summary>
 internal sealed class TurnPeer(UdpAddress address)
 {
     public UdpAddress Address { get; } = address;
@@ -8,10 +8,10 @@ internal sealed class TurnPeer(UdpAddress address)
     /// <summary>Until when the server lets this peer in, microseconds; 0 if it does not.</summary>
     public long PermittedUntil { get; set; }
 
-    /// <summary>The number that stands for the peer, 0 if none.</summary>
+    /// <summary>The channel number; 0 if none.</summary>
     public ushort Channel { get; set; }
 
-    /// <summary>Until when the channel stands; 0 before the server agreed.</summary>
+    /// <summary>When the channel binding expires; 0 before the server confirmed it.</summary>
     public long BoundUntil { get; set; }
 
     /// <summary>The server refused this peer; not asked again before then.</summary>
@@ -22,6 +22,6 @@ internal sealed class TurnPeer(UdpAddress address)
 
     public long LastUsed { get; set; }
 
-    /// <summary>The last datagram that waits for the permission. One, as ICE repeats itself.</summary>
+    /// <summary>The latest datagram that waits for the permission. One is enough, because ICE retransmits.</summary>
     public byte[]? Held { get; set; }
 }

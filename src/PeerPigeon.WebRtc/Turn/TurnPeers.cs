@@ -36,10 +36,10 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
     /// <summary>When <see cref="OnDeadline"/> or <see cref="Poll"/> is due; 0 at once.</summary>
     public long Due => _released.Count > 0 ? 0 : _sweepAt;
 
-    /// <summary>There is an allocation.</summary>
+    /// <summary>Starts the refresh sweep for a new allocation.</summary>
     public void Begin(long now) => _sweepAt = now + SweepInterval;
 
-    /// <summary>There is none any more.</summary>
+    /// <summary>Removes all peers, after the allocation has ended.</summary>
     public void Clear()
     {
         _peers.Clear();
@@ -112,7 +112,7 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
         return WriteIndication(peer.Address, held, datagram);
     }
 
-    /// <summary>The server lets a peer in.</summary>
+    /// <summary>Records that the server installed a permission.</summary>
     public void Permit(long now, TurnPeer peer)
     {
         peer.PermittedUntil = now + PermissionLife;
@@ -121,14 +121,14 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
             _released.Enqueue(peer);
     }
 
-    /// <summary>The server gave a peer its channel, and so lets it in.</summary>
+    /// <summary>Records that the server bound a channel, which also installs a permission.</summary>
     public void Bind(long now, TurnPeer peer)
     {
         peer.BoundUntil = now + ChannelLife;
         Permit(now, peer);
     }
 
-    /// <summary>The server refused a peer, or its channel alone.</summary>
+    /// <summary>Records that the server refused a peer, or only its channel.</summary>
     public static void Refuse(long now, StunMethod method, TurnPeer peer)
     {
         if (method == StunMethod.ChannelBind && peer.PermittedUntil > now)

@@ -1,11 +1,11 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Why there is no allocation, in words that follow the server's name, and what would help.</summary>
+/// <summary>The error text for a refused TURN allocation, which follows the server's name, and how to recover.</summary>
 internal readonly record struct TurnRefusal(string Reason, TurnRemedy Remedy)
 {
     /// <summary>What an error in answer to an Allocate request means (RFC 8656 §7.4).</summary>
     /// <param name="code">The error.</param>
-    /// <param name="username">Whom it was for.</param>
+    /// <param name="username">The user name of the request.</param>
     /// <param name="alternate">The server that was named instead; port 0 if none was.</param>
     public static TurnRefusal Of(int code, string username, UdpAddress alternate) => code switch
     {

@@ -1,18 +1,18 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>What would help after an allocation failed.</summary>
+/// <summary>How to recover after a TURN allocation failed.</summary>
 internal enum TurnRemedy
 {
-    /// <summary>Another try later, and later each time.</summary>
+    /// <summary>Retry with exponential backoff.</summary>
     Patience,
 
-    /// <summary>Another try in a minute: somebody else may have left.</summary>
+    /// <summary>Retry in a minute, when the server may have capacity again.</summary>
     Room,
 
     /// <summary>Another user or password: the server would refuse the same again.</summary>
     Credentials,
 
-    /// <summary>Another local port: the server holds an allocation of this one that is not ours to end.</summary>
+    /// <summary>Use another local port: the server holds another user's allocation for this one.</summary>
     AnotherPort,
 
     /// <summary><see cref="TurnClient.Alternate"/>.</summary>

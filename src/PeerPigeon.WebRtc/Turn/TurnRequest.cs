@@ -15,7 +15,7 @@ internal sealed class TurnRequest(StunMethod method, TurnPeer? peer, uint lifeti
 
     public int Attempts { get; set; }
 
-    /// <summary>The last error that came in answer without a signature of the server, 0 if none did: anybody may have sent it.</summary>
+    /// <summary>The last unauthenticated error response, which may be forged; 0 if there was none.</summary>
     public int UnsignedError { get; set; }
 
     /// <summary>How often the server asked for other credentials.</summary>

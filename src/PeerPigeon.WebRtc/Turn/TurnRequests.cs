@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The requests to one TURN server that are under way: signs them, repeats them, and finds the one that an answer is for.</summary>
+/// <summary>The pending requests to one TURN server: signs them, retransmits them, and matches responses to them.</summary>
 internal sealed class TurnRequests(TurnAuth auth, bool isStream, RandomFill random)
 {
     /// <summary>RFC 8489 §6.2.1 says 500 ms at least. A lost permission would hold up the first check through the relay for as long.</summary>
@@ -47,7 +47,7 @@ internal sealed class TurnRequests(TurnAuth auth, bool isStream, RandomFill rand
     /// <param name="now">Microseconds.</param>
     /// <param name="answer">A success or an error.</param>
     /// <param name="request">
-    /// Null if the answer is an error that nobody signed: the request goes on, and the error counts when nothing better comes.
+    /// Null for an unauthenticated error: the request continues, and the error counts only if no authenticated response arrives.
     /// </param>
     /// <returns>Whether the answer belongs to a request.</returns>
     public bool TryEnd(long now, in StunReader answer, out TurnRequest? request)
@@ -98,7 +98,7 @@ internal sealed class TurnRequests(TurnAuth auth, bool isStream, RandomFill rand
 
     public void Clear() => _open.Clear();
 
-    // An error that nobody signed is believed once nothing better came; that is not waited for as long as for any answer.
+    // After an unauthenticated error, wait for a better response, but for fewer attempts than usual.
     private int MaxAttempts(TurnRequest request) => isStream ? 1 : request.UnsignedError == 0 ? 8 : 4;
 
     private int Find(in StunReader answer)

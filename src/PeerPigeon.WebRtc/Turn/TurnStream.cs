@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Cuts the bytes of a TCP connection to a TURN server into messages (RFC 8656 §12.5: channel data is padded to 4).</summary>
+/// <summary>Splits the byte stream of a TCP connection to a TURN server into messages (RFC 8656 §12.5: ChannelData is padded to 4 bytes).</summary>
 internal sealed class TurnStream
 {
     /// <summary>The largest message in bytes: a full datagram and its header.</summary>

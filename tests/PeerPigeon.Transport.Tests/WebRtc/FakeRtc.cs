@@ -4,8 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>A WebRTC stack in memory: descriptions name an ufrag and a certificate, and two connections whose descriptions met are one.</summary>
-/// <remarks>What the stack would tell on its own thread waits until the test lets it
+/// <summary>
+/// An in-memory WebRTC stack. Descriptions carry a ufrag and a certificate, and two connections are joined once they exchange descriptions.
+/// </summary>
+/// <remarks>Events that a real stack would raise on its own thread are queued until the test runs them
 /// (<see cref="FakeRtcConnection.Run"/>), so that every order can be tried.</remarks>
 internal sealed class FakeRtc : IRtcStack
 {
@@ -130,7 +132,7 @@ internal sealed class FakeRtcConnection(FakeRtc stack, IRtcObserver observer, st
         Run();
     }
 
-    /// <summary>Tells the observer what is due.</summary>
+    /// <summary>Delivers the queued events to the observer.</summary>
     public void Run()
     {
         while (!IsDisposed)
@@ -147,7 +149,7 @@ internal sealed class FakeRtcConnection(FakeRtc stack, IRtcObserver observer, st
     }
 }
 
-/// <summary>What an attempt told.</summary>
+/// <summary>Records the events of a link attempt.</summary>
 internal sealed class RtcSide : ILinkAttemptObserver
 {
     private readonly TaskCompletionSource<string> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);

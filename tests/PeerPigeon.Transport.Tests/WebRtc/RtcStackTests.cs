@@ -13,7 +13,7 @@ public sealed class RtcStackTests
     private static readonly PeerId Bert = PeerId.Parse(new string('b', 40));
 
     [Fact]
-    public async Task A_taken_port_is_said_at_once_with_address_and_remedy()
+    public async Task Port_in_use_is_reported_immediately_with_address_and_remedy()
     {
         await using var endpoint = new WebRtc.RtcEndpoint(new() { Bind = IPAddress.Loopback });
         int port = endpoint.LocalEndPoint.Port;
@@ -25,7 +25,7 @@ public sealed class RtcStackTests
     }
 
     [Fact]
-    public async Task Two_links_between_the_same_peers_at_once_cross_nothing()
+    public async Task Two_concurrent_links_between_the_same_peers_do_not_mix_messages()
     {
         await using var annas = new RtcStack(new() { Bind = IPAddress.Loopback });
         await using var berts = new RtcStack(new() { Bind = IPAddress.Loopback });

@@ -20,7 +20,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task An_offer_reads_as_a_browser_sends_it()
+    public async Task Offer_has_the_format_that_a_browser_sends()
     {
         await using var pair = new RtcPair();
         RawJson offer = pair.Offer(pair.OfB with { Component = pair.KeyA.Id, Need = "Links" });
@@ -49,7 +49,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task Who_must_prove_itself_and_does_not_gets_no_link()
+    public async Task Peer_without_a_required_proof_gets_no_link()
     {
         await using var pair = new RtcPair();
         pair.Answer(RtcPair.Without(pair.Offer(), "key", "proof"));
@@ -62,7 +62,7 @@ public sealed class WebRtcHandshakeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_certificate_put_in_on_the_way_is_noticed(bool ofTheAnswer)
+    public async Task Certificate_substituted_in_signaling_is_detected(bool ofTheAnswer)
     {
         await using var pair = new RtcPair();
         RawJson offer = pair.Offer();
@@ -83,7 +83,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task Another_certificate_than_the_signed_one_opens_nothing()
+    public async Task Certificate_other_than_the_signed_one_opens_no_link()
     {
         await using var pair = new RtcPair();
         pair.Answer(pair.Offer());
@@ -96,7 +96,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task The_proof_of_another_network_does_not_hold()
+    public async Task Proof_for_another_network_is_rejected()
     {
         await using var pair = new RtcPair();
         pair.Answer(pair.Offer(), pair.OfA with { Network = NetworkName.Parse("work") });
@@ -125,7 +125,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task No_more_candidates_wait_than_may()
+    public async Task Queued_candidates_are_limited()
     {
         await using var pair = new RtcPair(new() { MaxQueuedCandidates = 2 });
         pair.Offer();
@@ -164,7 +164,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task A_handshake_that_nobody_answers_ends_after_ten_seconds()
+    public async Task Unanswered_handshake_times_out_after_ten_seconds()
     {
         await using var pair = new RtcPair();
         pair.Offer();
@@ -203,7 +203,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task A_channel_of_another_name_is_no_link()
+    public async Task Channel_with_another_label_opens_no_link()
     {
         await using var pair = new RtcPair();
         pair.Answer(pair.Offer());
@@ -225,7 +225,7 @@ public sealed class WebRtcHandshakeTests
     }
 
     [Fact]
-    public async Task One_handshake_more_than_may_run_fails()
+    public async Task Handshake_beyond_the_attempt_limit_fails()
     {
         await using var pair = new RtcPair(new() { MaxAttempts = 1 });
         pair.Offer();

@@ -44,7 +44,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task What_is_released_opens_the_receive_window_again()
+    public async Task Releasing_frames_reopens_the_receive_window()
     {
         await using var pair = new RtcPair();
         (ILink a, ILink b) = pair.Open();
@@ -99,7 +99,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task A_close_is_known_on_both_sides_once()
+    public async Task Close_is_reported_once_on_both_sides()
     {
         await using var pair = new RtcPair();
         (ILink a, ILink b) = pair.Open();
@@ -119,7 +119,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task Renegotiations_are_answered_in_their_order_and_the_refused_one_not()
+    public async Task Renegotiations_are_answered_in_order_except_refused_ones()
     {
         await using var pair = new RtcPair();
         (ILink a, _) = pair.Open();
@@ -136,7 +136,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task Refused_renegotiations_take_no_place()
+    public async Task Refused_renegotiations_do_not_count_against_the_limit()
     {
         await using var pair = new RtcPair();
         (ILink a, _) = pair.Open();
@@ -154,7 +154,7 @@ public sealed class WebRtcLinkTests
     }
 
     [Fact]
-    public async Task A_transport_that_ends_takes_its_links_attempts_and_stack_along()
+    public async Task Disposing_the_transport_closes_its_links_attempts_and_stack()
     {
         var pair = new RtcPair();
         (_, ILink b) = pair.Open();

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>Alone in the process, as it counts what the whole process holds.</summary>
+/// <summary>Runs without parallel tests, because it measures the resources of the whole process.</summary>
 [CollectionDefinition(nameof(ChurnTests), DisableParallelization = true)]
 public sealed class ChurnCollection;
 
@@ -17,11 +17,11 @@ public sealed class ChurnTests
     private const long MaxMoreResidentBytes = 32_000_000;
 
     [Fact]
-    public async Task A_thousand_connections_opened_and_closed_leave_the_process_as_it_was()
+    public async Task A_thousand_connections_opened_and_closed_leak_no_resources()
     {
         await using var one = new RtcEndpoint(new() { Bind = IPAddress.Loopback });
         await using var two = new RtcEndpoint(new() { Bind = IPAddress.Loopback });
-        await CycleAsync(one, two, Cycles / 5);   // what is made once is made by then
+        await CycleAsync(one, two, Cycles / 5);   // warms up one-time allocations
         Footprint before = Footprint.Now();
 
         await CycleAsync(one, two, Cycles);
@@ -67,7 +67,7 @@ public sealed class ChurnTests
             (DataChannel atA, _) = await Side.ConnectAsync(a, b);
             await atA.SendAsync(new byte[1_000], isBinary: true);
             await b.MessageAsync();
-            // Each way to end has its turn: in order, cut off, and by the other side.
+            // Alternates between a graceful close, an abort, and a close by the remote side.
             Side ending = i % 3 == 2 ? b : a;
             if (i % 3 == 1)
                 ending.Connection.Dispose();

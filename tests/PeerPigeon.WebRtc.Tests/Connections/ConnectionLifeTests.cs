@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>Ends of connections and endpoints at every moment, and observers that misbehave.</summary>
+/// <summary>Closing connections and endpoints in every phase, and observers that misbehave.</summary>
 public sealed class ConnectionLifeTests : IAsyncLifetime
 {
     private static readonly RtcOptions Loopback = new() { Bind = IPAddress.Loopback };
@@ -20,7 +20,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_connection_that_never_began_frees_its_place()
+    public async Task Connection_that_never_started_frees_its_slot()
     {
         await using var endpoint = new RtcEndpoint(Loopback with { MaxConnections = 2 });
         for (var i = 0; i < 10; i++)
@@ -38,7 +38,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_connection_too_many_is_refused_with_the_bound()
+    public async Task Connection_beyond_the_limit_is_refused_with_the_limit_in_the_error()
     {
         await using var endpoint = new RtcEndpoint(Loopback with { MaxConnections = 1 });
         _ = new Side(endpoint);
@@ -50,7 +50,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_endpoint_that_ends_tells_connections_in_every_phase()
+    public async Task Disposing_an_endpoint_notifies_connections_in_every_phase()
     {
         var endpoint = new RtcEndpoint(Loopback);
         (Side unborn, Side offering, Side open, Side other) = (new(endpoint), new(endpoint), new(endpoint), new(_one));
@@ -94,7 +94,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answers_from_inside_the_observer_find_room_beside_a_flood()
+    public async Task Replies_sent_from_the_observer_get_buffer_space_during_a_flood()
     {
         const int rounds = 2_000;
         await using var narrow = new RtcEndpoint(Loopback with { SendLimit = 16_384, LowWater = 16_000 });
@@ -103,7 +103,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
         Side? a = null;
         a = new Side(narrow)
         {
-            // The engine's own thread asks for room here, and it alone can make some: it must never go round in a wait that is over.
+            // The engine thread itself waits for space here, and only it can free any, so it must never spin on a completed wait.
             OnReceived = channel =>
             {
                 if (++answers < rounds)
@@ -132,7 +132,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ends_from_inside_the_observer_are_harmless()
+    public async Task Closing_from_inside_the_observer_is_safe()
     {
         Side? a = null;
         a = new Side(_one)
@@ -158,7 +158,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_that_throws_loses_its_connection_and_nobody_elses()
+    public async Task Observer_that_throws_closes_only_its_own_connection()
     {
         (Side good, Side friend) = (new(_one), new(_two));
         (DataChannel channel, _) = await Side.ConnectAsync(good, friend);
@@ -191,7 +191,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_disposed_connection_says_nothing_more()
+    public async Task Disposed_connection_raises_no_more_events()
     {
         var side = new Side(_one) { IsAlone = true };
         Side.Introduce(side, side);
@@ -219,7 +219,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_channel_too_many_is_closed_instead_of_forgotten()
+    public async Task Channel_beyond_the_limit_is_reported_as_closed()
     {
         await using var endpoint = new RtcEndpoint(Loopback with { MaxChannels = 1 });
         var a = new Side(endpoint);
@@ -230,7 +230,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_label_that_no_channel_can_have_is_refused_at_once()
+    public void Oversized_label_is_refused_immediately()
     {
         PeerConnection connection = new Side(_one).Connection;
 
@@ -240,7 +240,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_port_that_is_taken_or_a_server_that_is_wrong_keeps_no_socket()
+    public void Failed_construction_leaks_no_socket_for_a_taken_port_or_invalid_server()
     {
         int port = _one.LocalEndPoint.Port;
         Assert.Throws<SocketException>(() => new RtcEndpoint(Loopback with { Port = port }));
@@ -255,7 +255,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Relays_alone_without_a_relay_is_refused_at_once()
+    public void RelayOnly_without_a_TURN_server_is_refused()
     {
         ArgumentException refused = Assert.Throws<ArgumentException>(() => new RtcEndpoint(Loopback with
         {
@@ -283,7 +283,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Endless_restarts_leave_two_names_of_each_connection()
+    public async Task Repeated_ICE_restarts_keep_two_ufrags_per_connection()
     {
         (Side a, Side b) = (new(_one), new(_two));
         await Side.ConnectAsync(a, b);

@@ -122,7 +122,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_was_accepted_before_an_orderly_close_still_arrives()
+    public async Task Accepted_messages_arrive_before_a_graceful_close()
     {
         (Side a, Side b) = (new(_one), new(_two));
         (DataChannel atA, _) = await Side.ConnectAsync(a, b);
@@ -139,7 +139,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_certificate_that_was_not_promised_is_refused()
+    public async Task Certificate_that_does_not_match_the_fingerprint_is_refused()
     {
         (Side a, Side b) = (new(_one) { Tamper = ForgeFingerprint }, new(_two));
         Side.Introduce(a, b);
@@ -187,7 +187,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_closed_channel_is_known_on_both_sides_and_the_connection_stands()
+    public async Task Channel_close_reaches_both_sides_and_the_connection_stays_open()
     {
         (Side a, Side b) = (new(_one), new(_two));
         (DataChannel first, _) = await Side.ConnectAsync(a, b);
@@ -234,7 +234,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_endpoint_that_ends_says_so_to_everybody()
+    public async Task Disposing_an_endpoint_notifies_all_remote_peers()
     {
         var three = new RtcEndpoint(Loopback);
         (Side a, Side b) = (new(_one), new(three));

@@ -115,7 +115,7 @@ public sealed class PeerSessionTests
     }
 
     [Fact]
-    public void An_orderly_close_is_known_to_the_other_side_one_way_later()
+    public void Graceful_close_reaches_the_remote_side_after_one_one_way_delay()
     {
         var wire = new VirtualWire(1, new());
         (VirtualWire.End a, VirtualWire.End b) = Open(wire);
@@ -126,7 +126,7 @@ public sealed class PeerSessionTests
     }
 
     [Fact]
-    public void Without_an_answer_the_connection_is_given_up_in_words()
+    public void Connection_times_out_with_a_reason_when_there_is_no_response()
     {
         var wire = new VirtualWire(1, new()) { IsCut = true };
 

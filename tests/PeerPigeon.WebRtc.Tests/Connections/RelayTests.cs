@@ -11,7 +11,7 @@ public sealed class RelayTests
     [Trait("Category", "Long")]
     [InlineData("udp")]
     [InlineData("tcp")]
-    public async Task Two_ends_that_hide_their_addresses_meet_at_the_relay(string transport)
+    public async Task Two_relay_only_peers_connect_through_TURN(string transport)
     {
         using var coturn = new Coturn();
         RtcOptions options = Through(coturn, $"turn:127.0.0.1:{coturn.Address.Port}?transport={transport}") with { RelayOnly = true };
@@ -32,7 +32,7 @@ public sealed class RelayTests
 
     [CoturnTheory, InlineData("udp"), InlineData("tcp")]
     [Trait("Category", "Long")]
-    public async Task A_server_that_names_another_is_left_for_that(string transport)
+    public async Task Alternate_server_redirect_is_followed(string transport)
     {
         using var second = new Coturn("--min-port=61000", "--max-port=61099");
         using var first = new Coturn($"--alternate-server=127.0.0.1:{second.Address.Port}", "--min-port=62000", "--max-port=62099");
@@ -46,7 +46,7 @@ public sealed class RelayTests
 
     [CoturnFact]
     [Trait("Category", "Long")]
-    public async Task What_another_user_left_over_on_our_port_is_waited_out_on_another()
+    public async Task Stale_allocation_of_another_user_is_avoided_by_using_another_port()
     {
         using var coturn = new Coturn("-u", "earlier:secret");
         using var crashed = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
@@ -72,7 +72,7 @@ public sealed class RelayTests
 
     [CoturnFact]
     [Trait("Category", "Long")]
-    public async Task A_STUN_server_tells_the_address_that_others_see()
+    public async Task STUN_server_provides_a_server_reflexive_candidate()
     {
         using var coturn = new Coturn();
         await using var one = new RtcEndpoint(Through(coturn, $"stun:127.0.0.1:{coturn.Address.Port}"));

@@ -6,7 +6,7 @@ public class SendBudgetTests
     private const long Low = 250;
 
     [Fact]
-    public void A_task_that_is_done_never_comes_back()
+    public void Completed_wait_task_is_never_returned_again()
     {
         const int turns = 2_000_000;
         var budget = new SendBudget(Limit, Low);
@@ -27,7 +27,7 @@ public class SendBudgetTests
             {
                 bool wasDone = last.IsCompleted;
                 Task next = budget.RoomAsync();
-                // Whoever waits for it would go round and round, and on the engine's thread nothing could make room any more.
+                // Its waiter would spin, and on the engine thread nothing could free space any more.
                 Assert.False(wasDone && ReferenceEquals(last, next), $"turn {turn}: the task of an earlier turn was done, and is waited for again");
                 last = next;
             }
@@ -40,9 +40,9 @@ public class SendBudgetTests
     }
 
     [Fact]
-    public void Whoever_is_refused_while_room_is_made_hears_of_it()
+    public void Sender_refused_while_space_is_freed_is_notified()
     {
-        // Less than the low-water mark waits, and yet the next message is refused: only its refusal tells that somebody wants to know.
+        // Less than the low-water mark is buffered, yet the next message is refused: only that refusal shows that a sender is waiting.
         const long waiting = 200, message = 900;
         var budget = new SendBudget(Limit, Low);
         long settled = 0;
@@ -61,7 +61,7 @@ public class SendBudgetTests
             });
     }
 
-    /// <summary>Takes both steps at nearly the same moment, again and again, a little earlier or later each time, and looks after each.</summary>
+    /// <summary>Races the two steps repeatedly with varying offsets, and checks the result each time.</summary>
     private static void Race(int rounds, Action one, Action other, Action look)
     {
         const int over = int.MaxValue;

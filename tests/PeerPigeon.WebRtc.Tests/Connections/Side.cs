@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>One end of a connection between real endpoints, with its news as tasks.</summary>
+/// <summary>One end of a connection between real endpoints, with its events exposed as tasks.</summary>
 internal sealed class Side : IPeerConnectionObserver
 {
     /// <summary>Guards against a hang; no test depends on it.</summary>
@@ -23,7 +23,7 @@ internal sealed class Side : IPeerConnectionObserver
 
     public List<string> Descriptions { get; } = [];
 
-    /// <summary>Candidates told so far.</summary>
+    /// <summary>The local candidates reported so far.</summary>
     public ConcurrentQueue<string> Candidates { get; } = new();
 
     /// <summary>Whether messages are kept unreleased, as by a reader that is slow.</summary>
@@ -36,18 +36,18 @@ internal sealed class Side : IPeerConnectionObserver
 
     public int Lows;
 
-    /// <summary>Whether what it says reaches nobody.</summary>
+    /// <summary>Whether its signaling messages are dropped.</summary>
     public bool IsAlone { get; set; }
 
-    /// <summary>Done inside the news of an open channel.</summary>
+    /// <summary>Runs inside the channel-open callback.</summary>
     public Action<DataChannel>? OnOpen { get; init; }
 
-    /// <summary>Done inside the news of a message.</summary>
+    /// <summary>Runs inside the message callback.</summary>
     public Action<DataChannel>? OnReceived { get; init; }
 
     public bool IsClosed => _closed.Task.IsCompleted;
 
-    /// <summary>Asks again until it is true: for what the thread of an endpoint changes, and tells nobody.</summary>
+    /// <summary>Polls until a condition is true; for state that an endpoint's thread changes without notification.</summary>
     public static async Task Settle(Func<bool> isTrue, [CallerArgumentExpression(nameof(isTrue))] string condition = "")
     {
         using var patience = new CancellationTokenSource(Patience);

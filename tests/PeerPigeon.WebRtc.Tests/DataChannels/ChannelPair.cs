@@ -20,7 +20,7 @@ internal sealed class ChannelPair
 
     public long Now { get; private set; } = 1;
 
-    /// <summary>Whether the client says of every reset of the server's that it is in progress, for good.</summary>
+    /// <summary>Whether the client answers every reset of the server with "in progress", forever.</summary>
     public bool ClientPutsResetsOff { get; set; }
 
     public void Start()
@@ -69,7 +69,7 @@ internal sealed class ChannelPair
     }
 }
 
-/// <summary>One side, and what it was told.</summary>
+/// <summary>One side's data channels and their recorded events.</summary>
 internal sealed class ChannelSide : IDataChannelObserver
 {
     public ChannelSide(int seed, DataChannelOptions options) =>

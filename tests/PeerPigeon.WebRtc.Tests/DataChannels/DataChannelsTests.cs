@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc.Tests.DataChannels;
 public sealed class DataChannelsTests
 {
     [Fact]
-    public void Open_survives_its_wire_form()
+    public void Open_message_round_trips()
     {
         var open = new ChannelOpen("läbel", "chat", 512, new(Unordered: true, MaxRetransmits: 3));
         Assert.Equal(open, Dcep.TryReadOpen(Dcep.Write(open)));
@@ -29,7 +29,7 @@ public sealed class DataChannelsTests
     }
 
     [Fact]
-    public void Channels_open_talk_and_close_on_both_sides()
+    public void Channels_open_exchange_messages_and_close_on_both_sides()
     {
         var pair = new ChannelPair(1);
         ChannelEnd early = pair.Client.Channels.Open(new("early"))!;
@@ -97,7 +97,7 @@ public sealed class DataChannelsTests
     }
 
     [Fact]
-    public async Task Channels_are_refused_once_the_other_side_has_taken_every_stream_of_ours()
+    public async Task Open_fails_when_the_remote_side_occupies_every_local_stream()
     {
         const int streams = 512;
         var pair = new ChannelPair(5);
@@ -108,13 +108,13 @@ public sealed class DataChannelsTests
             raw.TrySend(pair.Now, id, PayloadProtocol.Dcep, Dcep.Write(new("not yours to open")));
         pair.Run();
         Assert.Equal(streams, pair.Server.Channels.Statistics.OpensRefused);
-        // On a thread of its own: a search that goes round for ever must not take the test with it.
+        // On its own thread, so that an infinite loop does not hang the test.
         Assert.Null(await Task.Run(() => pair.Server.Channels.Open(new("mine"))).WaitAsync(Side.Patience));
         Assert.Equal(0, pair.Server.Channels.Count);
     }
 
     [Fact]
-    public void A_stream_that_is_used_again_and_again_before_its_reset_is_answered_piles_up_nothing()
+    public void Repeated_stream_reuse_before_the_reset_is_answered_accumulates_no_state()
     {
         var pair = new ChannelPair(6);
         pair.Start();

@@ -7,7 +7,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class PlainDatagramSocketTests() : DatagramSocketTests(DatagramSocketKind.Plain)
 {
     [Fact]
-    public async Task A_wake_up_that_the_system_lost_keeps_no_later_one_away()
+    public async Task Lost_wake_up_does_not_block_later_ones()
     {
         using var socket = (PlainDatagramSocket)DatagramSockets.Bind(new(IPAddress.Loopback, 0), DatagramSocketKind.Plain);
         var nobody = new NoSink();
@@ -59,7 +59,7 @@ public sealed class SegmentedDatagramSocketTests() : DatagramSocketTests(Datagra
     {
         const int SolSocket = 1, SoNoCheck = 11;
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
-        socket.SetRawSocketOption(SolSocket, SoNoCheck, BitConverter.GetBytes(1));   // without checksums the kernel cuts nothing
+        socket.SetRawSocketOption(SolSocket, SoNoCheck, BitConverter.GetBytes(1));   // without checksums the kernel does not segment
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         using var here = new LinuxDatagramSocket(socket, segmenting: true);
         using IDatagramSocket there = DatagramSockets.Bind(new(IPAddress.Loopback, 0));
@@ -75,7 +75,7 @@ public sealed class SegmentedDatagramSocketTests() : DatagramSocketTests(Datagra
     }
 }
 
-/// <summary>Every kind of socket keeps the same promises; where a system has only one kind, it is tested three times.</summary>
+/// <summary>The contract of every socket kind. On a system with only one kind, that one is tested three times.</summary>
 public abstract class DatagramSocketTests
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
@@ -105,7 +105,7 @@ public abstract class DatagramSocketTests
     }
 
     [Theory, MemberData(nameof(Addresses))]
-    public void A_datagram_goes_there_and_back(string address)
+    public void Datagram_makes_a_round_trip(string address)
     {
         using IDatagramSocket here = Bind(address), there = Bind(address);
         here.Send(there.Local, [1, 2, 3], 3);
@@ -183,7 +183,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public async Task No_wake_is_lost_when_many_threads_ring()
+    public async Task No_wake_up_is_lost_when_many_threads_call_Wake()
     {
         const int PerThread = 5_000;
         using IDatagramSocket socket = Bind();
@@ -207,7 +207,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void Looking_without_a_wait_finds_nothing()
+    public void Receive_with_zero_timeout_returns_nothing_when_idle()
     {
         using IDatagramSocket socket = Bind();
         Assert.Equal(0, socket.Receive(new Taken(), 0));
@@ -215,7 +215,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void A_destination_that_nobody_listens_at_is_no_error()
+    public void Sending_to_a_closed_port_is_not_an_error()
     {
         using IDatagramSocket here = Bind();
         UdpAddress gone;
@@ -240,7 +240,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void Nobody_is_starved_by_a_flood()
+    public void Receive_returns_a_bounded_batch_during_a_flood()
     {
         using IDatagramSocket here = Bind(), there = Bind();
         for (int i = 0; i < 200; i++)
@@ -253,7 +253,7 @@ public abstract class DatagramSocketTests
     }
 
     [Fact]
-    public void An_empty_datagram_is_a_datagram()
+    public void Empty_datagram_is_delivered()
     {
         using IDatagramSocket there = Bind();
         using var here = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);

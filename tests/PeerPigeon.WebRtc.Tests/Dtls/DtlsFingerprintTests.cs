@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class DtlsFingerprintTests
 {
     [Fact]
-    public void Certificates_have_nothing_in_common()
+    public void Generated_certificates_are_distinct()
     {
         using var one = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
         using var other = DtlsCertificate.Create(DateTimeOffset.UnixEpoch);
@@ -23,5 +23,5 @@ public sealed class DtlsFingerprintTests
     [InlineData("sha-256 AA:BB")]
     [InlineData("sha-256 G0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0")]
     [InlineData("sha-256 B0-B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0:B0")]
-    public void Malformed_fingerprints_are_not_taken(string text) => Assert.False(DtlsFingerprint.TryParse(text, out _));
+    public void Malformed_fingerprints_are_rejected(string text) => Assert.False(DtlsFingerprint.TryParse(text, out _));
 }

@@ -18,7 +18,7 @@ public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider serve
     }
 
     [Fact]
-    public void Both_know_who_the_other_is_and_how_it_is_sealed()
+    public void Both_sides_report_the_remote_fingerprint_and_the_cipher()
     {
         using DtlsPair pair = new DtlsPair(client, server).Connect();
 
@@ -71,7 +71,7 @@ public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider serve
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void A_certificate_that_was_not_promised_is_refused_on_both_sides(bool byClient)
+    public void Certificate_that_does_not_match_the_fingerprint_is_refused_on_both_sides(bool byClient)
     {
         using var pair = new DtlsPair(client, server);
         DtlsFingerprint own = byClient ? pair.ClientContext.Fingerprint : pair.ServerContext.Fingerprint;
@@ -87,7 +87,7 @@ public abstract class DtlsHandshakeTests(DtlsProvider client, DtlsProvider serve
     }
 
     [Theory, InlineData("sha-256"), InlineData("sha-384"), InlineData("SHA-512")]
-    public void Fingerprints_of_longer_hashes_are_taken(string algorithm)
+    public void Fingerprints_with_longer_hashes_are_accepted(string algorithm)
     {
         using var pair = new DtlsPair(client, server);
         string hex = string.Join(':', Enumerable.Repeat("ab", algorithm[^3..] switch { "256" => 32, "384" => 48, _ => 64 }));

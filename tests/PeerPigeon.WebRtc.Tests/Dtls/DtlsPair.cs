@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>Two DTLS ends on a wire in memory that loses, doubles and reorders what a seed says; virtual time.</summary>
+/// <summary>Two DTLS ends on an in-memory wire with seeded loss, duplication and reordering, in virtual time.</summary>
 /// <remarks>
 /// DTLS draws its own randomness and has its own clock, so a seed fixes the faults and not the bytes: what is
 /// tested is the outcome. The first timeout is short because a lost flight has to be waited for.
@@ -34,7 +34,7 @@ internal sealed class DtlsPair : IDisposable
 
     public Packets AtServer { get; } = new();
 
-    /// <summary>Losses, doubles and swaps, each in percent of the datagrams.</summary>
+    /// <summary>The rate of loss, duplication and reordering, each in percent of the datagrams.</summary>
     public (int Loss, int Double, int Swap) Faults { get; set; }
 
     /// <summary>Decides about the faults.</summary>

@@ -91,7 +91,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
     }
 
     [Fact]
-    public void Sealing_before_the_handshake_is_over_is_refused_in_words()
+    public void Seal_before_the_handshake_completes_throws_a_descriptive_error()
     {
         using DtlsPair pair = new DtlsPair(client, server).Start();
         Assert.Contains(
@@ -129,7 +129,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
     }
 
     [Fact]
-    public void What_comes_before_the_start_is_ignored()
+    public void Datagrams_before_Start_are_ignored()
     {
         using DtlsPair early = new(client, server), pair = new DtlsPair(client, server).Start();
         byte[] hello = new byte[2_048];
@@ -142,7 +142,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
     }
 
     [Fact]
-    public void A_close_that_goes_unheard_can_be_followed_by_anything()
+    public void Input_after_an_undelivered_close_is_harmless()
     {
         using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] late = DtlsPair.Seal(pair.Server, [1]);

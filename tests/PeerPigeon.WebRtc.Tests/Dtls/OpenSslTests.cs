@@ -21,7 +21,7 @@ public sealed class OpenSslTests
     }
 
     [OpenSslFact]
-    public void Disposing_in_the_middle_of_a_handshake_frees_everything_and_what_comes_later_is_ignored()
+    public void Disposing_during_a_handshake_frees_everything_and_later_input_is_ignored()
     {
         var pair = new DtlsPair(DtlsProvider.OpenSsl, DtlsProvider.OpenSsl).Start();
         byte[] hello = new byte[2_048];
@@ -54,7 +54,7 @@ public sealed class OpenSslTests
     }
 
     [Fact]
-    public void A_machine_without_openssl_is_told_what_to_do()
+    public void Missing_OpenSSL_error_includes_the_remedy()
     {
         string missing = Assert.Throws<OpenSslMissingException>(() => OpenSslLibraries.LoadFirst("libssl.so.none")).Message;
         string old = Assert.Throws<OpenSslMissingException>(() => OpenSslLibraries.RequireVersion(0x1010_117F)).Message;
@@ -80,7 +80,7 @@ public sealed class OpenSslTests
     }
 
     [OpenSslFact]
-    public void Both_libraries_are_of_one_release()
+    public void Both_libraries_are_loaded_from_the_same_release()
     {
         DirectoryInfo half = Directory.CreateTempSubdirectory("half");
         try

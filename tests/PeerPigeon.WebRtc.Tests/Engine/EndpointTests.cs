@@ -7,9 +7,9 @@ public class EndpointTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    // The moments after the start are gone through in steps of a microsecond: at some of them the thread is between two looks at what is wished.
+    // Steps through the moments after the start by microseconds; at some of them the thread is between two reads of its inbox.
     [Fact]
-    public async Task An_endpoint_ends_whenever_it_is_told_to()
+    public async Task Endpoint_stops_whenever_it_is_disposed()
     {
         for (var step = 0; step < 1000; step++)
         {

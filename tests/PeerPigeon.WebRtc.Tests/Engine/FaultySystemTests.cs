@@ -3,7 +3,7 @@ using System.Net.NetworkInformation;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>Endpoints on a system that is out of something.</summary>
+/// <summary>Endpoints on a system that has run out of resources.</summary>
 public sealed class FaultySystemTests
 {
     private static readonly RtcOptions Loopback = new() { Bind = IPAddress.Loopback };
@@ -21,7 +21,7 @@ public sealed class FaultySystemTests
     }
 
     [Fact]
-    public async Task An_endpoint_goes_on_after_the_system_could_not_wait()
+    public async Task Endpoint_continues_after_a_socket_wait_fails()
     {
         await using var tired = new RtcEndpoint(Loopback with { AroundSocket = static socket => new DeafSocket(socket) { Failures = 3 } });
         await using var other = new RtcEndpoint(Loopback);
@@ -32,7 +32,7 @@ public sealed class FaultySystemTests
     }
 
     [Fact]
-    public async Task Whoever_never_could_list_its_addresses_gives_up_instead_of_waiting_for_good()
+    public async Task Connection_times_out_when_addresses_can_never_be_listed()
     {
         var troubles = new List<string>();
         await using var blind = new RtcEndpoint(new()
@@ -54,7 +54,7 @@ public sealed class FaultySystemTests
     }
 
     [Fact]
-    public void Addresses_that_were_listed_once_stay_while_they_cannot_be_listed()
+    public void Cached_addresses_are_used_while_listing_fails()
     {
         const long minute = 60_000_000;
         var isBroken = false;
@@ -89,7 +89,7 @@ public sealed class FaultySystemTests
     /// <summary>A real socket whose wake-ups are lost, all of them.</summary>
     private sealed class DeafSocket(IDatagramSocket socket) : IDatagramSocket
     {
-        /// <summary>Waits that fail before the first that does not.</summary>
+        /// <summary>The number of waits that fail before one succeeds.</summary>
         public int Failures { get; set; }
 
         public UdpAddress Local => socket.Local;

@@ -50,7 +50,7 @@ public sealed partial class IceServersTests
     }
 
     [Fact]
-    public void A_provided_TURN_server_keeps_its_allocation_when_credentials_change_and_gives_it_back_when_removed()
+    public void Provided_TURN_server_keeps_its_allocation_on_new_credentials_and_releases_it_when_removed()
     {
         Start("stun:127.0.0.3");
         Provide("turn:127.0.0.1", credential: "expired");
@@ -89,7 +89,7 @@ public sealed partial class IceServersTests
     }
 
     [Fact]
-    public void A_machine_with_only_IPv6_asks_the_IPv6_address_of_a_name()
+    public void IPv6_only_machine_uses_the_IPv6_address_of_a_server()
     {
         IsIPv6Only = true;
         _names["stun.test"] = [IPAddress.Parse("192.0.2.1"), IPAddress.Parse("2001:db8::1")];

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>What becomes of a relay when its server, or the way to it, is lost; in virtual time.</summary>
+/// <summary>How TURN allocations recover when the server or the path to it is lost, in virtual time.</summary>
 public sealed partial class IceServersTests : IServerPort, IDisposable
 {
     private const long Second = 1_000_000;
@@ -32,7 +32,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_server_that_does_not_answer_is_tried_again_after_growing_pauses()
+    public void Unresponsive_server_is_retried_with_backoff()
     {
         _turn.Loses = _ => true;
         Start("turn:127.0.0.1");
@@ -47,7 +47,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void An_allocation_that_is_lost_is_made_anew_and_told()
+    public void Lost_allocation_is_recreated_and_announced()
     {
         Start("turn:127.0.0.1");
         Run(0);
@@ -67,7 +67,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_relay_that_stood_is_asked_again_a_second_after_it_failed()
+    public void Stable_allocation_is_retried_one_second_after_it_fails()
     {
         Start("turn:127.0.0.1");
         Run(60 * Second);
@@ -108,7 +108,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Theory, InlineData(486), InlineData(508)]
-    public void A_server_without_room_is_asked_again_every_minute(int error)
+    public void Server_without_capacity_is_retried_every_minute(int error)
     {
         _turn.Refuses = (_, _) => error;
         Start("turn:127.0.0.1");
@@ -120,7 +120,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_server_that_names_another_is_left_for_that()
+    public void Alternate_server_redirect_is_followed()
     {
         (_turn.Refuses, _turn.Alternate) = ((_, _) => StunError.TryAlternate, _other.Address);
         Start("turn:127.0.0.1");
@@ -132,7 +132,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void Servers_that_name_each_other_are_not_followed_in_a_circle()
+    public void Redirect_loop_is_not_followed()
     {
         (_turn.Refuses, _turn.Alternate) = ((_, _) => StunError.TryAlternate, _other.Address);
         (_other.Refuses, _other.Alternate) = ((_, _) => StunError.TryAlternate, _turn.Address);
@@ -150,7 +150,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     [InlineData("169.254.1.1")]
     [InlineData("0.0.0.0")]
     [InlineData("224.0.0.1")]
-    public void A_server_does_not_send_us_where_no_server_is(string alternate)
+    public void Redirect_to_an_unacceptable_address_is_not_followed(string alternate)
     {
         var server = new FakeTurn(UdpAddress.From(IPAddress.Parse("192.0.2.1"), 3_478))
         {
@@ -166,7 +166,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_left_over_allocation_is_waited_out_on_another_port()
+    public void Stale_allocation_is_avoided_by_using_another_port()
     {
         using var server = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
         {
@@ -215,7 +215,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_name_of_several_servers_is_asked_for_another_when_one_fails()
+    public void Another_address_of_the_host_name_is_tried_when_one_fails()
     {
         _turn.Loses = _ => true;
         _names["turn.example"] = [IPAddress.Parse("2001:db8::1"), _turn.Address.ToIP(), _other.Address.ToIP()];
@@ -227,7 +227,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_lost_TCP_connection_is_made_anew()
+    public void Lost_TCP_connection_is_reopened()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -253,7 +253,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public async Task An_allocation_over_TCP_is_given_back_at_the_end()
+    public async Task Allocation_over_TCP_is_released_on_close()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -284,7 +284,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
     }
 
     [Fact]
-    public void A_TCP_server_that_is_not_there_is_said_and_tried_again()
+    public void Unreachable_TCP_server_is_reported_and_retried()
     {
         int port;
         using (var free = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))
@@ -323,7 +323,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
 
     void IServerPort.Relayed(IcePath path, Span<byte> datagram)
     {
-        // Nobody relays in these stories.
+        // These tests relay no data.
     }
 
     void IServerPort.Announce(long now) => _announced++;
@@ -359,7 +359,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
             action(_now);
     }
 
-    /// <summary>Takes what other threads post, until something holds.</summary>
+    /// <summary>Runs the work that other threads post until a condition is true.</summary>
     private void Next(Func<bool> until)
     {
         while (!until())
@@ -383,7 +383,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
         _now = end;
     }
 
-    /// <summary>Answers requests over a connection until something holds.</summary>
+    /// <summary>Answers requests over a connection until a condition is true.</summary>
     private void Serve(Socket client, Func<bool> until)
     {
         var stream = new TurnStream();

@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class TimerQueueTests
 {
     [Fact]
-    public void Times_come_up_in_order_however_they_move()
+    public void Deadlines_fire_in_order_after_rescheduling()
     {
         var chance = new SplitMix(3);
         var queue = new TimerQueue<Thing>();

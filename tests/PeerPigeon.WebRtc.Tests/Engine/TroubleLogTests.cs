@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc.Tests;
 public sealed class TroubleLogTests
 {
     [Fact]
-    public void The_host_is_told_each_trouble_once_and_64_at_most()
+    public void Each_warning_is_reported_once_up_to_64()
     {
         var told = new List<string>();
         var log = new TroubleLog(told.Add, new());
@@ -15,7 +15,7 @@ public sealed class TroubleLogTests
     }
 
     [Fact]
-    public void A_host_that_throws_is_remembered_and_harms_nobody()
+    public void Exception_from_the_callback_is_recorded_and_not_propagated()
     {
         var counters = new RtcCounters();
         var fault = new InvalidOperationException("the host's own");

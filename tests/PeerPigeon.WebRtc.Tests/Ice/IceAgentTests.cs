@@ -62,7 +62,7 @@ public sealed class IceAgentTests
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void Two_of_the_same_role_settle_who_controls(bool role)
+    public void Role_conflict_is_resolved(bool role)
     {
         for (int seed = 0; seed < 20; seed++)
         {
@@ -76,7 +76,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void Without_any_candidate_of_one_side_its_checks_reveal_it()
+    public void Side_without_candidates_is_discovered_as_peer_reflexive()
     {
         var world = new IceWorld(3);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
@@ -143,7 +143,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void Through_a_full_cone_and_to_a_symmetric_translator_the_mapped_addresses_are_found()
+    public void Mapped_addresses_are_found_between_a_full_cone_and_a_symmetric_NAT()
     {
         var world = new IceWorld(6);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000", NatKind.FullCone, "203.0.113.1:1000");
@@ -160,7 +160,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void Between_two_symmetric_translators_only_the_relay_works()
+    public void Only_the_relay_works_between_two_symmetric_NATs()
     {
         var world = new IceWorld(7);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000", NatKind.Symmetric, "203.0.113.1:1000");
@@ -179,7 +179,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void The_better_of_two_ways_is_nominated_even_if_it_answers_later()
+    public void Better_pair_is_nominated_even_if_it_answers_later()
     {
         var world = new IceWorld(8);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
@@ -192,7 +192,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void A_way_to_nowhere_does_not_hold_up_one_that_works()
+    public void Unreachable_pair_does_not_delay_a_working_one()
     {
         var world = new IceWorld(9);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
@@ -206,7 +206,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void A_side_that_nominates_with_its_first_check_is_followed()
+    public void Aggressive_nomination_is_accepted()
     {
         var (world, a, _) = Connected(options: new() { NominationPatience = TimeSpan.Zero });
         Assert.True(a.Agent.IsNominated);
@@ -244,7 +244,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void Traffic_that_nobody_answers_is_no_death_while_checks_are_answered()
+    public void Unanswered_data_does_not_fail_the_agent_while_checks_are_answered()
     {
         var (world, a, b) = Connected();
         for (int second = 0; second < 60; second++)
@@ -257,7 +257,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void A_gap_of_three_seconds_and_a_half_disconnects_and_heals()
+    public void Outage_of_three_and_a_half_seconds_disconnects_and_recovers()
     {
         var (world, a, b) = Connected();
         world.Loss = 1;
@@ -318,7 +318,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void After_failure_a_restart_begins_anew()
+    public void Restart_after_failure_connects_again()
     {
         var (world, a, b) = Connected();
         world.Loss = 1;
@@ -337,7 +337,7 @@ public sealed class IceAgentTests
     }
 
     [Fact]
-    public void Without_a_working_pair_it_fails_in_time_and_says_what_was_tried()
+    public void Agent_without_a_working_pair_fails_in_time_and_reports_what_was_tried()
     {
         var world = new IceWorld(1) { Loss = 1 };
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");

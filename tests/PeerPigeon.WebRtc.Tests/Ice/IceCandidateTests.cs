@@ -14,7 +14,7 @@ public sealed class IceCandidateTests
     }
 
     [Fact]
-    public void Names_and_TCP_are_read_though_not_all_are_used()
+    public void Host_names_and_TCP_candidates_are_parsed()
     {
         var name = IceCandidate.TryParse("a=candidate:1 1 UDP 2113937151 4dd2f2a8-6e8f.local 5000 typ host")!;
         Assert.Equal(("4dd2f2a8-6e8f.local", (ushort)5000, "udp"), (name.HostName, name.NamePort, name.Protocol));
@@ -37,7 +37,7 @@ public sealed class IceCandidateTests
     [InlineData("candidate:1 0 udp 1 10.0.0.1 5000 typ host")]
     [InlineData("candidate:1 1 udp 1 10.1 5000 typ host")]
     [InlineData("candidate:1 1 udp 1 [::1] 5000 typ host")]
-    public void What_breaks_the_grammar_is_refused(string line) => Assert.Null(IceCandidate.TryParse(line));
+    public void Malformed_candidate_is_rejected(string line) => Assert.Null(IceCandidate.TryParse(line));
 
     [Fact]
     public void Priorities_follow_the_formula_of_the_RFC()

@@ -20,7 +20,7 @@ public sealed class IceCheckListTests
     }
 
     [Fact]
-    public void Of_one_foundation_the_second_pair_waits_for_the_outcome_of_the_first()
+    public void Second_pair_of_a_foundation_stays_frozen_until_the_first_completes()
     {
         IcePair first = Add("10.0.0.2:5000", "same"), second = Add("10.0.0.3:5000", "same");
         Assert.Equal(first, Next(0));
@@ -33,7 +33,7 @@ public sealed class IceCheckListTests
     }
 
     [Fact]
-    public void A_triggered_check_does_not_wait_for_its_turn()
+    public void Triggered_check_bypasses_pacing()
     {
         IcePair first = Add("10.0.0.2:5000", "a"), second = Add("10.0.0.3:5000", "b");
         Assert.Equal(first, Next(0));

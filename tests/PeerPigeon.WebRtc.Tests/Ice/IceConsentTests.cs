@@ -25,7 +25,7 @@ public sealed class IceConsentTests
     }
 
     [Fact]
-    public void After_something_was_sent_an_answer_is_missed_within_a_second()
+    public void Response_is_overdue_one_second_after_sending_data()
     {
         Assert.Equal(3 * Second, _consent.OnSent(2 * Second));
         Assert.Equal(Deadline.None, _consent.OnSent(2_500_000));
@@ -38,7 +38,7 @@ public sealed class IceConsentTests
     }
 
     [Fact]
-    public void An_answer_puts_the_next_check_off_by_five_seconds_give_or_take_one()
+    public void Response_schedules_the_next_check_in_four_to_six_seconds()
     {
         for (int i = 0; i < 100; i++)
         {

@@ -1,10 +1,10 @@
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>What others may send us, or have us send.</summary>
+/// <summary>ICE under hostile input: corrupted, unauthenticated, replayed and excessive messages and candidates.</summary>
 public sealed class IceHostileTests
 {
     [Theory, InlineData(11), InlineData(12)]
-    public void Flipped_bits_never_connect_the_wrong_and_never_stop_the_right(int seed)
+    public void Corrupted_messages_neither_select_a_wrong_pair_nor_prevent_connecting(int seed)
     {
         var random = new Random(seed);
         var world = new IceWorld(seed)
@@ -26,7 +26,7 @@ public sealed class IceHostileTests
     }
 
     [Fact]
-    public void A_stranger_without_the_password_is_not_answered()
+    public void Check_without_the_password_gets_no_response()
     {
         var world = new IceWorld(1);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
@@ -78,7 +78,7 @@ public sealed class IceHostileTests
     }
 
     [Fact]
-    public void An_insider_with_many_addresses_cannot_fill_memory()
+    public void Authenticated_peer_with_many_addresses_cannot_exhaust_memory()
     {
         var world = new IceWorld(4);
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");

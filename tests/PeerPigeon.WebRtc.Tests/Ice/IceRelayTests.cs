@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>A relay whose allocation was lost and made anew has another address and the same number.</summary>
+/// <summary>A replaced TURN allocation has another address but the same relay number.</summary>
 public sealed class IceRelayTests
 {
     private readonly IceAgent _agent;
@@ -15,7 +15,7 @@ public sealed class IceRelayTests
     }
 
     [Fact]
-    public void Pairs_that_failed_on_the_old_one_are_tried_on_the_new_one()
+    public void Pairs_that_failed_on_the_old_allocation_are_retried_on_the_new_one()
     {
         Assert.True(_agent.AddLocal(_now, Relay(3_000)));
         int first = Checks(seconds: 12);
@@ -28,7 +28,7 @@ public sealed class IceRelayTests
     }
 
     [Fact]
-    public void However_often_it_is_lost_the_new_address_is_taken()
+    public void New_relayed_address_is_accepted_after_every_reallocation()
     {
         for (int i = 0; i < 500; i++)
             Assert.True(_agent.AddLocal(_now, Relay(3_000 + i)));

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>How a translator picks its public ports and whom it lets in.</summary>
+/// <summary>The mapping and filtering behaviour of a simulated NAT.</summary>
 internal enum NatKind
 {
     None,
@@ -11,7 +11,7 @@ internal enum NatKind
     Symmetric,
 }
 
-/// <summary>One agent, its address, its translator and, if it has one, its relay.</summary>
+/// <summary>One agent with its address, its NAT and, optionally, its relay.</summary>
 internal sealed class IceNode(string name, IceAgent agent, UdpAddress local, NatKind nat, UdpAddress outside)
 {
     private readonly Dictionary<UdpAddress, UdpAddress> _mappings = [];

@@ -28,7 +28,7 @@ public sealed class LocalNameTests
     }
 
     [Fact]
-    public async Task A_name_that_nobody_knows_is_counted_and_the_other_side_finds_the_way()
+    public async Task Unresolved_name_is_counted_and_the_remote_side_still_connects()
     {
         var names = new Names();
         await using var named = new RtcEndpoint(new() { Bind = IPAddress.Loopback });
@@ -43,7 +43,7 @@ public sealed class LocalNameTests
     }
 
     [Fact]
-    public async Task Nobody_is_asked_when_the_option_is_off()
+    public async Task No_query_is_sent_when_the_option_is_off()
     {
         var names = new Names(IPAddress.Loopback);
         await using var named = new RtcEndpoint(new() { Bind = IPAddress.Loopback });

@@ -7,7 +7,7 @@ public sealed class MdnsMessageTests
     private const string Name = "4dd2f2a8-6e8f.local";
 
     [Fact]
-    public void A_query_is_one_question_that_may_be_answered_to_us_alone() =>
+    public void Query_has_one_question_with_the_unicast_response_bit() =>
         Assert.Equal(
             "0007" + "0000" + "0001" + "0000" + "0000" + "0000" + "0561626364650" + "56C6F63616C00" + "0001" + "8001",
             Convert.ToHexString(MdnsAnswer.Query("abcde.local")));
@@ -18,7 +18,7 @@ public sealed class MdnsMessageTests
     [InlineData(".local")]
     [InlineData("a..local")]
     [InlineData("ä.local")]
-    public void A_name_that_is_not_ours_to_ask_for_makes_no_query(string name) => Assert.Empty(MdnsAnswer.Query(name));
+    public void Name_outside_the_local_domain_produces_no_query(string name) => Assert.Empty(MdnsAnswer.Query(name));
 
     [Fact]
     public void A_name_that_DNS_cannot_carry_makes_no_query()
@@ -65,7 +65,7 @@ public sealed class MdnsMessageTests
     [InlineData("0461626364056C6F63616C000001800100000078000401020304", "the beginning of the name")]
     [InlineData("056162636465056C6F63616C0161000001800100000078000401020304", "more than the name")]
     [InlineData("8561626364", "a label of a kind that is not there")]
-    public void What_is_malformed_or_not_ours_gives_no_address(string record, string what)
+    public void Malformed_or_unrelated_response_yields_no_address(string record, string what)
     {
         string hex = "000084000000000100000000" + record.Replace(" ", "", StringComparison.Ordinal);
 
@@ -77,11 +77,11 @@ public sealed class MdnsMessageTests
     [InlineData("000704000001000000000000")]
     [InlineData("0007FC00000100000000000000")]
     [InlineData("000784030001000000000000")]
-    public void What_is_no_answer_without_error_is_not_taken(string hex) => Assert.False(MdnsMessage.TryReadId(Convert.FromHexString(hex), out _));
+    public void Anything_but_a_successful_response_is_rejected(string hex) => Assert.False(MdnsMessage.TryReadId(Convert.FromHexString(hex), out _));
 
     [Trait("Category", Fuzz.Category)]
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
-    public void Bytes_of_any_kind_are_read_to_an_end(int seed)
+    public void Parsing_arbitrary_bytes_terminates(int seed)
     {
         var random = new Random(seed);
         byte[] good = MdnsAnswer.To(MdnsAnswer.Query(Name), IPAddress.Parse("fd00::7"));

@@ -27,7 +27,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task An_answer_is_remembered_for_a_few_seconds()
+    public async Task Response_is_cached_for_a_few_seconds()
     {
         _answer = query => MdnsAnswer.To(query, IPAddress.Parse("10.0.0.7"));
         await Ask("tab.local");
@@ -41,7 +41,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task A_name_that_nobody_knows_is_asked_for_twice_and_given_up()
+    public async Task Unknown_name_is_queried_twice_and_then_times_out()
     {
         Assert.Empty(await Ask("nobody.local"));
 
@@ -50,7 +50,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task An_answer_to_the_group_is_taken_though_it_has_no_number()
+    public async Task Multicast_response_without_an_id_is_accepted()
     {
         _answer = query =>
         {
@@ -63,7 +63,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task What_is_not_an_answer_to_the_question_is_ignored()
+    public async Task Unrelated_response_is_ignored()
     {
         Task<ImmutableArray<IPAddress>> asked = _resolver.ResolveAsync("tab.local", default);
         byte[] right = MdnsAnswer.To(_queries[0], IPAddress.Parse("10.0.0.7"));
@@ -82,7 +82,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task A_link_local_address_is_on_the_link_that_answered()
+    public async Task Link_local_address_gets_the_scope_of_the_responding_link()
     {
         Task<ImmutableArray<IPAddress>> asked = _resolver.ResolveAsync("tab.local", default);
         _take(new(IPAddress.Parse("fe80::7%3"), 5353), MdnsAnswer.To(_queries[1], IPAddress.Parse("fe80::7")));
@@ -91,7 +91,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task Queries_under_way_and_answers_remembered_are_bounded()
+    public async Task Pending_queries_and_cache_entries_are_bounded()
     {
         Task<ImmutableArray<IPAddress>>[] asked = [
             .. Enumerable.Range(0, MdnsResolver.MaxQueries + 5).Select(i => _resolver.ResolveAsync($"n{i}.local", default))];
@@ -108,7 +108,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task Who_stops_waiting_does_not_stop_the_others()
+    public async Task Cancelling_one_waiter_does_not_affect_the_others()
     {
         using var impatient = new CancellationTokenSource();
         Task<ImmutableArray<IPAddress>> first = _resolver.ResolveAsync("tab.local", impatient.Token);
@@ -122,7 +122,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task A_wire_that_fails_leaves_nobody_waiting_and_keeps_no_place()
+    public async Task Transport_failure_completes_waiters_and_frees_the_slot()
     {
         _answer = static _ => throw new IOException("no file descriptors left");
         for (var i = 0; i < 2 * MdnsResolver.MaxQueries; i++)
@@ -132,7 +132,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task The_end_of_the_resolver_ends_every_wait_and_the_sockets()
+    public async Task Disposing_cancels_all_waiters_and_closes_the_sockets()
     {
         Task<ImmutableArray<IPAddress>> asked = _resolver.ResolveAsync("tab.local", default);
 
@@ -143,7 +143,7 @@ public sealed class MdnsResolverTests : IMdnsWire
     }
 
     [Fact]
-    public async Task On_real_sockets_a_name_that_nobody_has_ends_in_nothing_also_without_a_network()
+    public async Task Unknown_name_resolves_to_nothing_on_real_sockets_even_without_a_network()
     {
         using var resolver = new MdnsResolver(new MdnsWire(), TimeProvider.System, System.Security.Cryptography.RandomNumberGenerator.Fill);
 

@@ -2,21 +2,21 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
-/// <summary>A peer that wants checksums and keeps the acknowledgement of a lone packet back for as long as Chromium does.</summary>
+/// <summary>A simulated browser peer: it requires checksums and delays the acknowledgement of a single packet as long as Chromium does.</summary>
 internal sealed class Browser
 {
-    /// <summary>Microseconds of one way.</summary>
+    /// <summary>The one-way delay in microseconds.</summary>
     public const long Delay = 1_000;
 
-    /// <summary>Microseconds that an acknowledgement is kept back.</summary>
+    /// <summary>The acknowledgement delay in microseconds.</summary>
     public const long AckDelay = 200_000;
 
     private const int FlagsOfFirstChunk = 13;
 
     private readonly SctpWire _wire;
 
-    /// <param name="heedsTheFlag">Whether it acknowledges at once what asks for it.</param>
-    /// <param name="window">Bytes that it takes at a time.</param>
+    /// <param name="heedsTheFlag">Whether it honours the I bit by acknowledging immediately.</param>
+    /// <param name="window">Its receive window in bytes.</param>
     public Browser(bool heedsTheFlag, int window = 5 << 20)
     {
         _wire = SctpWire.Connected(31, new(Delay), right: new()

@@ -16,7 +16,7 @@ public sealed class Crc32CTests
     }
 
     [Fact]
-    public void The_processor_and_the_table_agree_at_every_length()
+    public void Hardware_and_table_implementations_agree_at_every_length()
     {
         var random = new Random(1);
         for (int length = 0; length < 2_100; length++)

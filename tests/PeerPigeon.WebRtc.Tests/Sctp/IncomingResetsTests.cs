@@ -49,7 +49,7 @@ public sealed class IncomingResetsTests
     }
 
     [Fact]
-    public void A_request_out_of_turn_is_refused() =>
+    public void Out_of_sequence_request_is_refused() =>
         Assert.Equal(ResetResult.BadSequence, Request(FirstTsn + 1, lastTsn: FirstTsn - 1, stream: 7));
 
     private uint Request(uint number, uint lastTsn, ushort stream)

@@ -5,7 +5,7 @@ public sealed class ReceiveWindowTests
     private readonly ReceiveWindow _window = new(new() { ReceiveWindow = 100_000, MaxMessageBytes = 20_000 });
 
     [Fact]
-    public void The_other_side_hears_of_a_window_that_was_shut_once_two_messages_fit_again()
+    public void Closed_window_sends_an_update_once_two_messages_fit_again()
     {
         _window.Deliver(100_000);
         Assert.Equal(0u, _window.Advertise());
@@ -16,7 +16,7 @@ public sealed class ReceiveWindowTests
     }
 
     [Fact]
-    public void A_window_that_opens_by_less_than_half_is_no_news()
+    public void Window_that_opens_by_less_than_half_sends_no_update()
     {
         _window.Deliver(50_000);
         Assert.Equal(50_000u, _window.Advertise());
@@ -26,7 +26,7 @@ public sealed class ReceiveWindowTests
     }
 
     [Fact]
-    public void Only_what_fills_a_gap_may_exceed_the_window_and_by_one_message()
+    public void Only_a_gap_filling_chunk_may_exceed_the_window_by_up_to_one_message()
     {
         _window.Deliver(100_000);
 

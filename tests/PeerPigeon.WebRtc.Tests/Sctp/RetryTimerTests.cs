@@ -20,7 +20,7 @@ public sealed class RetryTimerTests
     }
 
     [Fact]
-    public void Only_the_answer_to_a_first_attempt_tells_the_round_trip()
+    public void Round_trip_is_measured_only_without_retransmission()
     {
         var options = new SctpOptions();
         var timer = new RetryTimer(options, new(options, new(options, new()), _ => { }));

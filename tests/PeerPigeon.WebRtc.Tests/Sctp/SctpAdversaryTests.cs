@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc.Tests.Sctp;
 
-/// <summary>Someone who holds the keys and does not keep to the protocol.</summary>
+/// <summary>An authenticated peer that violates the protocol.</summary>
 public sealed class SctpAdversaryTests
 {
     private static readonly byte[] Types = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 14, 0x82, 0x84, 0xC0, 0x40, 0xC1, 0x15];

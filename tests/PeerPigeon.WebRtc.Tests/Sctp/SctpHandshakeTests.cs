@@ -77,7 +77,7 @@ public sealed class SctpHandshakeTests
     }
 
     [Fact]
-    public void A_cookie_is_found_behind_what_the_other_side_did_not_know()
+    public void Cookie_is_found_after_an_unrecognized_parameter()
     {
         byte[] unknown = Parameter(ParameterType.Unrecognized, Parameter(ParameterType.ForwardTsnSupported, []));
         SctpEnd end = Answered(new(), [.. unknown, .. Parameter(ParameterType.StateCookie, [1, 2, 3, 4])], out _);
@@ -122,7 +122,7 @@ public sealed class SctpHandshakeTests
     }
 
     [Fact]
-    public void An_attempt_that_nobody_answers_ends()
+    public void Unanswered_handshake_ends_the_association()
     {
         var wire = new SctpWire(8) { Swallows = (_, _) => true };
         wire.Left.Association.Connect(wire.Now);

@@ -50,7 +50,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void A_peer_that_but_slept_is_told_that_it_was_given_up()
+    public void Suspended_peer_receives_an_abort_after_the_silence_timeout()
     {
         SctpWire wire = SctpWire.Connected(3);
         wire.Swallows = (from, _) => from == wire.Right;
@@ -61,7 +61,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void Who_slept_itself_does_not_take_the_other_side_for_dead()
+    public void Local_suspension_does_not_mark_the_peer_as_dead()
     {
         SctpWire wire = SctpWire.Connected(3);
         wire.Swallows = (_, _) => true;
@@ -74,7 +74,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void An_idle_association_lives_on_and_says_little()
+    public void Idle_association_stays_open_with_little_traffic()
     {
         SctpWire wire = SctpWire.Connected(4, new(20_000, Loss: 0.2));
         long before = wire.Left.Sent;
@@ -100,7 +100,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void A_full_buffer_refuses_and_tells_when_there_is_room()
+    public void Full_buffer_refuses_sends_and_notifies_when_it_is_low()
     {
         SctpWire wire = SctpWire.Connected(6);
         int sent = 0;
@@ -155,7 +155,7 @@ public sealed class SctpLifecycleTests
     }
 
     [Fact]
-    public void A_reset_stream_begins_anew_on_both_sides()
+    public void Reset_stream_restarts_on_both_sides()
     {
         SctpWire wire = SctpWire.Connected(9, new(5_000, Loss: 0.2, Duplicate: 0.1, Reorder: 0.3, Jitter: 10_000));
         for (byte life = 0; life < 10; life++)

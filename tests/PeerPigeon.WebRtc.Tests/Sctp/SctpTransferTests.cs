@@ -44,7 +44,7 @@ public sealed class SctpTransferTests
     }
 
     [Fact]
-    public void A_browser_is_sent_no_more_at_once_than_its_socket_and_the_path_hold()
+    public void Packets_in_flight_to_a_browser_are_limited_to_its_socket_buffer_plus_the_path()
     {
         var rules = new SctpOptions();
         int native = Burst(wantsChecksums: false), browser = Burst(wantsChecksums: true);
@@ -97,7 +97,7 @@ public sealed class SctpTransferTests
     }
 
     [Fact]
-    public void A_browser_whose_window_takes_one_packet_at_a_time_is_not_waited_for()
+    public void Browser_with_a_one_packet_window_causes_no_delayed_ack_wait()
     {
         var browser = new Browser(heedsTheFlag: true, window: 2_000);
 
@@ -105,7 +105,7 @@ public sealed class SctpTransferTests
     }
 
     [Fact]
-    public void Numbers_that_wrap_around_change_nothing()
+    public void Sequence_number_wraparound_does_not_affect_delivery()
     {
         var wire = new SctpWire(12, new(5_000, 0.1, 0.1, 0.3, 10_000), draw: bytes => bytes.Fill(0xFF));
         wire.Left.Association.Connect(wire.Now);
@@ -142,7 +142,7 @@ public sealed class SctpTransferTests
     [Theory]
     [InlineData(0.01, 10.0)]
     [InlineData(0.03, 5.0)]
-    public void Loss_at_a_round_trip_of_20_ms_leaves_a_rate_worth_having(double loss, double megabytesPerSecond)
+    public void Throughput_stays_acceptable_under_loss_at_a_round_trip_of_20_ms(double loss, double megabytesPerSecond)
     {
         SctpWire wire = SctpWire.Connected(9, new(10_000, loss));
         wire.Right.KeepsMessages = false;
@@ -165,7 +165,7 @@ public sealed class SctpTransferTests
     }
 
     [Fact]
-    public void A_narrow_link_is_filled_and_not_drowned()
+    public void Slow_link_is_saturated_but_not_overloaded()
     {
         SctpWire wire = SctpWire.Connected(10, new(10_000, BytesPerMicro: 5));
         wire.Right.KeepsMessages = false;

@@ -119,7 +119,7 @@ internal sealed class SctpWire
     }
 }
 
-/// <summary>One side: the association and what it told.</summary>
+/// <summary>One side's association and its recorded events.</summary>
 internal sealed class SctpEnd : ISctpObserver
 {
     public SctpEnd(SctpOptions options, RandomFill random)

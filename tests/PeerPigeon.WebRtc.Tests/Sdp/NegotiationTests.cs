@@ -5,7 +5,7 @@ public sealed class NegotiationTests
     private static readonly DtlsFingerprint Ours = DtlsFingerprint.Sha256Of([1]);
 
     [Fact]
-    public void Both_sides_learn_the_same_of_each_other()
+    public void Both_sides_negotiate_matching_parameters()
     {
         (Negotiation offerer, Negotiation answerer) = (Side(1), Side(2));
 
@@ -21,7 +21,7 @@ public sealed class NegotiationTests
     }
 
     [Fact]
-    public void An_offerer_that_insists_on_speaking_first_is_let()
+    public void Offer_with_setup_active_makes_the_offerer_the_DTLS_client()
     {
         string offer = Samples.Offer.Replace("a=setup:actpass", "a=setup:active", StringComparison.Ordinal);
 
@@ -32,7 +32,7 @@ public sealed class NegotiationTests
     }
 
     [Fact]
-    public void Candidates_of_ours_belong_to_the_section_that_carries_the_bundle()
+    public void Local_candidates_belong_to_the_section_that_carries_the_bundle()
     {
         Negotiation side = Side(1);
         Assert.Equal(("0", 0), side.Section);
@@ -47,7 +47,7 @@ public sealed class NegotiationTests
     public void A_renegotiation_keeps_credentials_and_roles()
     {
         Negotiation side = Side(1);
-        // The tab answered once (active); its own offer with media follows. Seen from its first offerer, us.
+        // The browser answered once (active), and now sends its own offer with media. We were the first offerer.
         side.TryOffer(out _, out _);
         Assert.True(side.TryAccept(Samples.Answer, out RemoteTerms? first, out string? fault), fault);
         IceCredentials ours = side.Local;
@@ -81,7 +81,7 @@ public sealed class NegotiationTests
     }
 
     [Fact]
-    public void Another_certificate_is_no_renegotiation()
+    public void Renegotiation_with_another_certificate_is_refused()
     {
         Negotiation side = Side(1);
         side.TryAnswer(Samples.Offer, out _, out _, out _);
@@ -92,7 +92,7 @@ public sealed class NegotiationTests
     }
 
     [Fact]
-    public void What_comes_out_of_turn_is_refused_and_changes_nothing()
+    public void Description_in_the_wrong_state_is_refused_and_changes_nothing()
     {
         Negotiation side = Side(1);
 

@@ -8,7 +8,7 @@ public sealed class SdpTests
         42, 1, IceCredentials.TryCreate("ufrg", "a-password-of-24-letters")!, DtlsFingerprint.Sha256Of([1]), SdpSetup.ActPass, 262_144);
 
     [Fact]
-    public void What_Chromium_offers_is_read()
+    public void Chromium_offer_is_parsed()
     {
         SdpSession offer = Samples.Parse(Samples.Offer);
 
@@ -26,7 +26,7 @@ public sealed class SdpTests
     }
 
     [Fact]
-    public void An_answer_keeps_every_section_in_order_and_speaks_no_media()
+    public void Answer_keeps_every_section_in_order_and_declines_media()
     {
         SdpSession offer = Samples.Parse(Samples.Offer);
 
@@ -47,7 +47,7 @@ public sealed class SdpTests
         Assert.DoesNotContain("a=sendrecv", SdpWriter.Answer(Terms, Samples.Parse(Samples.MediaOffer)), StringComparison.Ordinal);
 
     [Fact]
-    public void An_offer_of_ours_is_one_section_that_is_read_back()
+    public void Local_offer_has_one_section_and_round_trips()
     {
         SdpSession offer = Samples.Parse(SdpWriter.Offer(Terms));
 
@@ -70,7 +70,7 @@ public sealed class SdpTests
     }
 
     [Fact]
-    public void A_section_that_lives_in_the_bundle_alone_is_not_refused()
+    public void Bundle_only_section_is_not_refused()
     {
         string offer = Samples.Offer.Replace("m=application 9 ", "m=application 0 ", StringComparison.Ordinal).Replace(
             "a=mid:2", "a=mid:2\r\na=bundle-only", StringComparison.Ordinal);
@@ -83,7 +83,7 @@ public sealed class SdpTests
     [InlineData("m=application 9", "m=application 0", "port 0")]
     [InlineData("a=ice-pwd:RXB7Ry3WMxXVrxr6v+iluTPB\r\n", "", "a=ice-pwd is missing")]
     [InlineData("a=fingerprint:sha-256", "a=fingerprint:sha-1", "a=fingerprint (sha-256, sha-384 or sha-512) is missing")]
-    public void What_keeps_an_offer_from_being_used_is_said(string part, string by, string reason) =>
+    public void Unusable_offer_is_reported_with_the_reason(string part, string by, string reason) =>
         Assert.Contains(reason, Samples.Parse(Samples.Offer.Replace(part, by, StringComparison.Ordinal)).Usable(), StringComparison.Ordinal);
 
     [Theory]
@@ -98,14 +98,14 @@ public sealed class SdpTests
     [InlineData("v=0\r\na=fingerprint:sha-256 00:11\r\n", "needs 32 bytes in hex")]
     [InlineData("v=0\r\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=sctp-port:0\r\n", "a=sctp-port:0 is not 1 to 65535")]
     [InlineData("v=0\r\nm=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=max-message-size:many\r\n", "a=max-message-size:many is not")]
-    public void What_is_malformed_is_refused_with_its_line(string sdp, string fault)
+    public void Malformed_description_is_refused_with_its_line_number(string sdp, string fault)
     {
         Assert.False(SdpSession.TryParse(sdp, out _, out string? said));
         Assert.Contains(fault, said, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_endless_description_is_refused()
+    public void Oversized_description_is_refused()
     {
         string sdp = "v=0\r\n" + new string('x', SdpSession.MaxLength);
 
@@ -128,7 +128,7 @@ public sealed class SdpTests
     [InlineData(1UL)]
     [InlineData(2UL)]
     [InlineData(3UL)]
-    public void No_damage_makes_the_reader_throw(ulong seed)
+    public void Corrupted_description_never_throws(ulong seed)
     {
         var random = new SplitMix(seed);
         string[] samples = [Samples.Offer, Samples.Answer, Samples.MediaOffer];

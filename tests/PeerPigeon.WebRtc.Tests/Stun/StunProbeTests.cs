@@ -12,7 +12,7 @@ public sealed class StunProbeTests
     private long _now = Second;
 
     [Fact]
-    public void An_answer_tells_the_address_that_others_see()
+    public void Response_sets_the_mapped_address()
     {
         _probe.Start(_now);
 
@@ -36,7 +36,7 @@ public sealed class StunProbeTests
     }
 
     [Fact]
-    public void A_silent_server_is_asked_ever_more_slowly_then_once_a_minute()
+    public void Silent_server_is_retried_with_backoff_then_once_a_minute()
     {
         _probe.Start(_now);
 
@@ -54,7 +54,7 @@ public sealed class StunProbeTests
     }
 
     [Fact]
-    public void A_refusal_is_said_with_its_remedy()
+    public void Error_response_is_reported_with_its_remedy()
     {
         _probe.Start(_now);
         byte[] answer = new byte[100];
@@ -67,7 +67,7 @@ public sealed class StunProbeTests
     }
 
     [Fact]
-    public void An_answer_of_another_or_to_another_request_is_not_taken()
+    public void Response_from_another_server_or_transaction_is_ignored()
     {
         _probe.Start(_now);
         byte[] answer = Answer(Ask(), Seen);

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>RFC 5769: messages that others made.</summary>
+/// <summary>The STUN test vectors of RFC 5769.</summary>
 public sealed class StunVectorTests
 {
     private static readonly byte[] Password = "VOkJxbRl1RmTxUk/WvJxBt"u8.ToArray();
@@ -65,7 +65,7 @@ public sealed class StunVectorTests
     }
 
     [Fact]
-    public void What_is_written_is_read_back()
+    public void Written_message_round_trips()
     {
         var peer = UdpAddress.From(IPEndPoint.Parse("[fd00::17]:4711"));
         byte[] buffer = new byte[400];
@@ -101,7 +101,7 @@ public sealed class StunVectorTests
 
     [Trait("Category", Fuzz.Category)]
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
-    public void Bytes_of_any_kind_are_parsed_or_refused_and_nothing_else(int seed)
+    public void Arbitrary_bytes_are_parsed_or_rejected_without_throwing(int seed)
     {
         var random = new Random(seed);
         Span<ushort> unknown = stackalloc ushort[8];

@@ -29,7 +29,7 @@ public sealed class CoturnTests : IDisposable
     public void Data_goes_both_ways_over_TCP() => Relays(isStream: true);
 
     [CoturnFact]
-    public void A_wrong_password_is_reported_in_words()
+    public void Wrong_password_is_reported_with_a_reason()
     {
         var client = Connect(isStream: false, "wrong");
         Pump(client, () => client.State == TurnState.Failed);

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>A TURN server without a socket that does what a test says: it checks signatures, allocates, refuses.</summary>
+/// <summary>A scripted TURN server without a socket: it verifies signatures, allocates, and refuses requests.</summary>
 internal sealed class FakeTurn(UdpAddress address)
 {
     private static readonly UdpAddress Outside = UdpAddress.FromIPv4(0xCB00_7109, 40_000);
@@ -21,10 +21,10 @@ internal sealed class FakeTurn(UdpAddress address)
     /// <summary>Whether it signs no error and answers a wrong password with 400, as pion does.</summary>
     public bool IsPion { get; set; }
 
-    /// <summary>Whom it names when it refuses with 300.</summary>
+    /// <summary>The alternate server in its 300 responses.</summary>
     public UdpAddress? Alternate { get; set; }
 
-    /// <summary>Requests that are neither heard nor answered.</summary>
+    /// <summary>Selects the requests that are lost.</summary>
     public Func<StunMethod, bool> Loses { get; set; } = static _ => false;
 
     /// <summary>The error that a signed request is answered with; 0 for none.</summary>

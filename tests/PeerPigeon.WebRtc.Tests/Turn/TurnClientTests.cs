@@ -44,7 +44,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_nonce_that_changes_with_every_request_ends_in_words_and_not_in_a_loop()
+    public void Nonce_that_changes_with_every_request_fails_with_a_reason_instead_of_looping()
     {
         var world = new TurnWorld();
         int count = 0;
@@ -61,7 +61,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_left_over_allocation_is_given_back_and_another_made()
+    public void Stale_allocation_is_released_and_replaced()
     {
         var world = new TurnWorld();
         bool isLeftOver = true;
@@ -84,7 +84,7 @@ public sealed class TurnClientTests
     [InlineData(403, "access rules")]
     [InlineData(300, "names no other server")]
     [InlineData(442, "error 442")]
-    public void A_refusal_is_said_with_its_remedy(int error, string remedy)
+    public void Refusal_is_reported_with_its_remedy(int error, string remedy)
     {
         var world = new TurnWorld();
         world.Server.Refuses = (method, _) => method == StunMethod.Allocate ? error : 0;
@@ -98,7 +98,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_wrong_password_is_not_tried_again_and_again()
+    public void Wrong_password_is_not_retried()
     {
         var world = new TurnWorld(password: "another");
 
@@ -109,7 +109,7 @@ public sealed class TurnClientTests
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void An_error_that_nobody_signed_is_named_when_the_request_times_out(bool isStream)
+    public void Unauthenticated_error_is_reported_when_the_request_times_out(bool isStream)
     {
         var world = new TurnWorld(isStream, password: "another");
         world.Server.IsPion = true;
@@ -123,7 +123,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void An_error_that_somebody_else_sent_does_no_harm()
+    public void Forged_error_is_harmless()
     {
         var world = new TurnWorld();
         int count = 0;
@@ -136,7 +136,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void An_allocation_that_is_left_over_at_a_server_that_signs_no_errors_is_given_back()
+    public void Stale_allocation_is_released_at_a_server_that_does_not_sign_errors()
     {
         var world = new TurnWorld();
         world.Server.IsPion = true;
@@ -154,7 +154,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_peer_that_the_server_does_not_serve_costs_nobody_else_the_relay()
+    public void Refused_peer_does_not_affect_other_peers()
     {
         var world = TurnWorld.Allocated();
         world.Server.IsPion = true;
@@ -172,7 +172,7 @@ public sealed class TurnClientTests
     [InlineData(508, TurnRemedy.Room)]
     [InlineData(300, TurnRemedy.AnotherServer)]
     [InlineData(500, TurnRemedy.Patience)]
-    public void A_refusal_says_what_would_help(int error, object remedy)
+    public void Refusal_sets_the_matching_remedy(int error, object remedy)
     {
         var world = new TurnWorld();
         world.Server.Alternate = TurnWorld.Peer;
@@ -185,7 +185,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void Closing_gives_the_allocation_back()
+    public void Close_releases_the_allocation()
     {
         var world = TurnWorld.Allocated();
 
@@ -209,7 +209,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_lost_request_is_repeated_ever_more_slowly_and_given_up()
+    public void Lost_request_is_retransmitted_with_backoff_and_times_out()
     {
         var world = new TurnWorld();
         world.Server.Loses = _ => true;
@@ -222,7 +222,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void Over_TCP_nothing_is_repeated()
+    public void Requests_over_TCP_are_not_retransmitted()
     {
         var world = new TurnWorld(isStream: true);
         world.Server.Loses = _ => true;
@@ -234,7 +234,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void An_answer_that_was_lost_half_the_time_comes_in_the_end()
+    public void Request_succeeds_despite_fifty_percent_loss()
     {
         var world = new TurnWorld();
         int count = 0;
@@ -262,7 +262,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void An_allocation_that_the_server_forgot_is_made_anew()
+    public void Allocation_that_the_server_lost_is_recreated()
     {
         var world = TurnWorld.Allocated();
         UdpAddress before = world.Client.Relayed;
@@ -290,7 +290,7 @@ public sealed class TurnClientTests
     }
 
     [Fact]
-    public void A_peer_that_the_server_refuses_is_left_alone_for_a_while()
+    public void Refused_peer_is_not_retried_for_a_while()
     {
         var world = TurnWorld.Allocated();
         world.Server.Refuses = (_, _) => 403;
@@ -363,7 +363,7 @@ public sealed class TurnClientTests
         }
     }
 
-    /// <summary>An answer with the right transaction and the wrong everything else.</summary>
+    /// <summary>A response with the right transaction id and otherwise invalid content.</summary>
     private static byte[] Answer(Random random, ReadOnlySpan<byte> request)
     {
         if (!StunReader.TryParse(request, out var message))

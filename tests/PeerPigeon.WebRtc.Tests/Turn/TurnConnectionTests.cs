@@ -17,7 +17,7 @@ public sealed class TurnConnectionTests : IDisposable
     public void Dispose() => _listener.Dispose();
 
     [Fact]
-    public async Task What_is_queued_at_the_end_still_goes_out()
+    public async Task Queued_messages_are_sent_on_dispose()
     {
         byte[] message = ChannelData(100);
         for (var round = 0; round < 100; round++)
@@ -39,7 +39,7 @@ public sealed class TurnConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_server_that_floods_waits_until_we_have_time()
+    public async Task Flooding_server_is_throttled_by_backpressure()
     {
         const int messages = 5_000;
         using var connection = new TurnConnection();
@@ -54,7 +54,7 @@ public sealed class TurnConnectionTests : IDisposable
 
         while (released < messages)
         {
-            // As many as may wait are there, and there are no more before one is dealt with.
+            // The limit of unprocessed messages is reached; no more are read until one is processed.
             await Side.Settle(() => Volatile.Read(ref taken) == Math.Min(messages, released + TurnConnection.MaxUntaken));
             Interlocked.Increment(ref released);
             connection.Taken();
@@ -67,7 +67,7 @@ public sealed class TurnConnectionTests : IDisposable
 
     private static byte[] ChannelData(int bytes) => [0x40, 0, 0, (byte)bytes, .. new byte[bytes]];
 
-    /// <summary>Reads so many bytes, or until the other side has no more to say.</summary>
+    /// <summary>Reads this many bytes, or until the remote side closes.</summary>
     private static async Task<int> ReadAsync(Socket from, int most)
     {
         byte[] buffer = new byte[65_536];

@@ -24,7 +24,7 @@ public sealed class TurnStreamTests
     }
 
     [Fact]
-    public void Messages_come_whole_however_they_are_cut()
+    public void Messages_are_reassembled_however_the_stream_is_split()
     {
         byte[][] messages = [Binding(0), Channel(5), Binding(44), Channel(2_000), Channel(0)];
         byte[] all = [.. messages.SelectMany(message => message)];
@@ -48,7 +48,7 @@ public sealed class TurnStreamTests
     [InlineData("3F000000", "byte 63")]
     [InlineData("50000000", "byte 80")]
     [InlineData("16030100", "byte 22")]
-    public void What_is_not_TURN_is_said(string hex, string reason)
+    public void Data_that_is_not_TURN_is_reported(string hex, string reason)
     {
         var stream = new TurnStream();
         Put(stream, Convert.FromHexString(hex));
@@ -58,7 +58,7 @@ public sealed class TurnStreamTests
     }
 
     [Fact]
-    public void A_message_that_no_datagram_can_be_is_refused()
+    public void Oversized_message_is_refused()
     {
         var stream = new TurnStream();
         Put(stream, [0, 1, 0xFF, 0xFF]);
@@ -69,7 +69,7 @@ public sealed class TurnStreamTests
 
     [Trait("Category", Fuzz.Category)]
     [Theory, InlineData(1), InlineData(2)]
-    public void Bytes_of_any_kind_are_cut_or_refused_and_there_is_always_room_to_read(int seed)
+    public void Arbitrary_bytes_are_split_or_refused_and_the_read_buffer_is_never_empty(int seed)
     {
         var random = new Random(seed);
         for (int round = 0; round < Fuzz.Rounds(300); round++)
@@ -102,7 +102,7 @@ public sealed class TurnStreamTests
             }
             catch (InvalidDataException)
             {
-                // Refused in words; the connection is closed then.
+                // Refused with an exception; the caller then closes the connection.
             }
         }
     }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc.Tests;
 
-/// <summary>A client and a server in virtual time, with an answer at once.</summary>
+/// <summary>A TURN client and server in virtual time, without network delay.</summary>
 internal sealed class TurnWorld
 {
     public const long Second = 1_000_000;
@@ -25,7 +25,7 @@ internal sealed class TurnWorld
     /// <summary>When each message of the client went out.</summary>
     public List<long> Sent { get; } = [];
 
-    /// <summary>An allocation that stands.</summary>
+    /// <summary>Creates one with an established allocation.</summary>
     public static TurnWorld Allocated()
     {
         var world = new TurnWorld();

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>An eventfd: rung by any thread, heard by the one that polls it.</summary>
+/// <summary>A Linux eventfd with which any thread can wake the thread that polls it.</summary>
 internal sealed unsafe class EventBell : SafeHandle
 {
     private int _rung;
@@ -24,7 +24,7 @@ internal sealed unsafe class EventBell : SafeHandle
     /// <summary>Whether <see cref="Ring"/> was called since <see cref="Silence"/>.</summary>
     public bool IsRung => Volatile.Read(ref _rung) != 0;
 
-    /// <summary>Any thread; a system call only the first time since <see cref="Silence"/>.</summary>
+    /// <summary>Signals the event. Thread-safe; only the first call after <see cref="Silence"/> makes a system call.</summary>
     public void Ring()
     {
         if (Interlocked.Exchange(ref _rung, 1) != 0)
@@ -34,11 +34,11 @@ internal sealed unsafe class EventBell : SafeHandle
         {
             DangerousAddRef(ref held);
             ulong one = 1;
-            _ = LibC.write(File, &one, sizeof(ulong));   // it can only fail when it is rung already
+            _ = LibC.write(File, &one, sizeof(ulong));   // can only fail if it is already signaled
         }
         catch (ObjectDisposedException)
         {
-            // nobody waits any more
+            // Disposed, so no thread is waiting.
         }
         finally
         {
@@ -47,7 +47,9 @@ internal sealed unsafe class EventBell : SafeHandle
         }
     }
 
-    /// <summary>After the poll heard it, or <see cref="IsRung"/>. Whatever was done before <see cref="Ring"/> can be seen after this.</summary>
+    /// <summary>
+    /// Resets the event after a poll or <see cref="IsRung"/> reported it. Writes made before <see cref="Ring"/> are visible afterwards.
+    /// </summary>
     public void Silence()
     {
         ulong count;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The calls of Linux that move datagrams, and their numbers.</summary>
+/// <summary>P/Invoke declarations and constants for Linux UDP system calls.</summary>
 internal static unsafe partial class LibC
 {
     public const int AddressFamilyIPv4 = 2;
@@ -92,7 +92,7 @@ internal static unsafe partial class LibC
         public uint Length;
     }
 
-    /// <summary>struct cmsghdr; what it tells follows it.</summary>
+    /// <summary>struct cmsghdr; its data follows it.</summary>
     [StructLayout(LayoutKind.Sequential)]
     public struct Control
     {

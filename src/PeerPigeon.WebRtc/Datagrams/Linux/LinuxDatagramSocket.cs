@@ -6,8 +6,8 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// A UDP socket by Linux's own calls: recvmmsg with UDP_GRO, and sending by UDP_SEGMENT. A network card that refuses
-/// UDP_SEGMENT gets sendmmsg; a system that lacks that too, one sendto per datagram.
+/// A UDP socket that uses Linux system calls directly: recvmmsg with UDP_GRO to receive, and UDP_SEGMENT to send. Without UDP_SEGMENT it falls back
+/// to sendmmsg, and without that to one sendto per datagram.
 /// </summary>
 internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
 {
@@ -106,14 +106,14 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
 
     private void Try(int level, int option, int value) => _ = LibC.setsockopt(_file, level, option, &value, sizeof(int));
 
-    /// <returns>Whether the bell was heard.</returns>
+    /// <returns>Whether the wake-up event was signaled.</returns>
     private bool Wait(long timeoutMicros)
     {
         LibC.PollEntry* entries = stackalloc LibC.PollEntry[2];
         entries[0] = new() { File = _file, Wanted = LibC.PollIn };
         entries[1] = new() { File = _bell.File, Wanted = LibC.PollIn };
         var time = new LibC.TimeSpec { Seconds = (nint)(timeoutMicros / 1_000_000), Nanos = (nint)(timeoutMicros % 1_000_000 * 1_000) };
-        _ = LibC.ppoll(entries, 2, timeoutMicros < 0 ? null : &time, null);   // interrupted is as good as woken
+        _ = LibC.ppoll(entries, 2, timeoutMicros < 0 ? null : &time, null);   // an interrupted poll counts as a wake-up
         return entries[1].Happened != 0;
     }
 
@@ -142,10 +142,10 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
         switch (Marshal.GetLastPInvokeError())
         {
             case LibC.ErrorIO or LibC.ErrorNoSuchOption or LibC.ErrorNotSupported:
-                _segmenting = false;   // this network card or kernel cannot
+                _segmenting = false;   // not supported by this network card or kernel
                 return false;
             case LibC.ErrorInvalid or LibC.ErrorMessageTooLong:
-                return false;          // this path cannot: its packets are smaller than a segment
+                return false;          // the path MTU is smaller than a segment
             default:
                 DroppedSends += Segments(length, segment);
                 return true;

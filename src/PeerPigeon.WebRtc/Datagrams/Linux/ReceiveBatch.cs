@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The buffers of one recvmmsg: what up to sixteen calls of recvmsg would bring, each up to 64 kB of glued datagrams.</summary>
+/// <summary>The native buffers for one recvmmsg call: 16 messages, each with up to 64 kB of coalesced datagrams.</summary>
 internal sealed unsafe class ReceiveBatch : SafeHandle
 {
     /// <summary>Messages of one call. With UDP_GRO each holds up to 64 datagrams.</summary>
@@ -83,7 +83,7 @@ internal sealed unsafe class ReceiveBatch : SafeHandle
         return true;
     }
 
-    /// <summary>The length of each glued datagram but the last; 0 if the message is one datagram.</summary>
+    /// <summary>The length of each coalesced datagram except the last; 0 if the message is a single datagram.</summary>
     private static int SegmentOf(ref LibC.Message message)
     {
         if (message.ControlLength < (nuint)(sizeof(LibC.Control) + sizeof(int)))

@@ -31,7 +31,7 @@ internal sealed class ManagedRecordLayer(ManagedDtlsContext context, DtlsFingerp
     {
         ObjectDisposedException.ThrowIf(State == RecordState.Closed, this);
         (_isStarted, _isClient) = (true, isClient);
-        // A server takes no thread before a client has spoken.
+        // A server takes no thread before the first ClientHello arrives.
         if (isClient && !TryBeginHandshake(now))
             Deadline = now + SlotRetryMicros;
     }
@@ -112,7 +112,7 @@ internal sealed class ManagedRecordLayer(ManagedDtlsContext context, DtlsFingerp
         }
         catch (OutOfMemoryException)
         {
-            // That is how .NET reports the limit of threads, which may pass like the lack of a slot.
+            // That is how .NET reports the thread limit. Treat it as temporary, like the lack of a slot.
             return false;
         }
 

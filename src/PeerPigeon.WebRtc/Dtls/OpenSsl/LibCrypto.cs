@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The calls of libcrypto that DTLS needs: keys, certificates, BIOs, errors. <c>long</c> is <c>nint</c>, as in <see cref="LibSsl"/>.
+/// P/Invoke declarations for libcrypto: keys, certificates, BIOs and errors. C's <c>long</c> is <c>nint</c>, as in <see cref="LibSsl"/>.
 /// </summary>
 internal static unsafe partial class LibCrypto
 {

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// The calls of libssl that DTLS needs. C's <c>long</c> is <c>nint</c> here: on Windows only its low 32 bits count, so results are cast to int.
+/// P/Invoke declarations for libssl. C's <c>long</c> is <c>nint</c> here: on Windows only its low 32 bits count, so results are cast to int.
 /// </summary>
 internal static unsafe partial class LibSsl
 {

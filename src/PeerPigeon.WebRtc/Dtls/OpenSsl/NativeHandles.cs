@@ -32,7 +32,7 @@ internal sealed class PrivateKeyHandle : SafeHandle
     }
 }
 
-/// <summary>What all connections of one certificate share in libssl. Each of them keeps it alive by libssl's own count.</summary>
+/// <summary>A safe handle for an <c>SSL_CTX</c>. Each of its connections keeps it alive through libssl's reference count.</summary>
 internal sealed class SslContextHandle : SafeHandle
 {
     public SslContextHandle(nint handle)

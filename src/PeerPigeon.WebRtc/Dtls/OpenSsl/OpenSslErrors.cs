@@ -2,10 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>libssl's errors in words.</summary>
+/// <summary>Converts OpenSSL's error queue to text.</summary>
 internal static unsafe class OpenSslErrors
 {
-    /// <summary>OpenSSL reports an alert of the other side as this number and the alert's.</summary>
+    /// <summary>OpenSSL reports a received alert as this offset plus the alert's number.</summary>
     private const int AlertOffset = 1000;
 
     private const int ReasonMask = 0x7F_FFFF;

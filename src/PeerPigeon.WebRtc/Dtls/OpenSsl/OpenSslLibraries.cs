@@ -56,8 +56,8 @@ internal static class OpenSslLibraries
     }
 
     /// <summary>
-    /// The first of <paramref name="fileNames"/> that the system's loader finds together with the libcrypto of the same name: where two releases
-    /// are installed, or one and a half, both libraries must be of one.
+    /// Loads the first of <paramref name="fileNames"/> that has a matching libcrypto. Both libraries must come from the same release, even if several
+    /// or incomplete releases are installed.
     /// </summary>
     /// <param name="fileNames">Of libssl.</param>
     /// <exception cref="OpenSslMissingException">It finds none.</exception>

@@ -7,20 +7,20 @@ public sealed class OpenSslMissingException : Exception
         "Set peerpigeon.webrtc.dtls (RtcOptions.Dtls) to auto or managed, which need no OpenSSL. Or install OpenSSL 3 (apt install libssl3, "
         + $"brew install openssl@3); {OpenSslLibraries.DirectoryVariable} names its directory.";
 
-    /// <summary>Nothing is said about what is missing.</summary>
+    /// <summary>Creates an exception whose message contains only the remedy.</summary>
     public OpenSslMissingException()
         : base(Remedy)
     {
     }
 
-    /// <param name="missing">What is missing, as a sentence without a stop.</param>
+    /// <param name="missing">What is missing, as a sentence without a final period.</param>
     public OpenSslMissingException(string missing)
         : base($"{missing}. {Remedy}")
     {
     }
 
-    /// <param name="missing">What is missing, as a sentence without a stop.</param>
-    /// <param name="innerException">How that was noticed.</param>
+    /// <param name="missing">What is missing, as a sentence without a final period.</param>
+    /// <param name="innerException">The underlying error.</param>
     public OpenSslMissingException(string missing, Exception innerException)
         : base($"{missing}. {Remedy}", innerException)
     {

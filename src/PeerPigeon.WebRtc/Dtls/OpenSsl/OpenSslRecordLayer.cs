@@ -134,7 +134,7 @@ internal sealed unsafe class OpenSslRecordLayer : DtlsRecordLayer
     private void Open(IRecordSink sink, bool errorsMatter)
     {
         if (errorsMatter)
-            LibCrypto.ERR_clear_error();   // as long as opening a tenth of a packet, so not for each of them
+            LibCrypto.ERR_clear_error();   // costs a tenth of a decryption, so it is not done for every packet
         byte* packet = stackalloc byte[DtlsRecords.MaxPlaintext];
         do
         {

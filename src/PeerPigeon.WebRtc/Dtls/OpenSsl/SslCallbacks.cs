@@ -5,8 +5,8 @@ using System.Security.Cryptography;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// What libssl calls back for one connection: a BIO that keeps datagrams whole (one read or write of libssl is one
-/// datagram), the retransmission timer, and the check of the other side's certificate.
+/// libssl's callbacks for one connection: a BIO that preserves datagram boundaries (one read or write is one datagram), the retransmission timer, and
+/// the verification of the remote certificate.
 /// </summary>
 internal sealed unsafe class SslCallbacks(FingerprintVerifier verifier, DatagramQueue outgoing)
 {
@@ -60,7 +60,7 @@ internal sealed unsafe class SslCallbacks(FingerprintVerifier verifier, Datagram
         return _sealed;
     }
 
-    /// <summary>libssl's verify callback: accepts the one certificate whose hash the other side's description told.</summary>
+    /// <summary>libssl's verify callback: accepts only the certificate whose fingerprint is in the remote description.</summary>
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     public static int Verify(int preverified, nint storeContext)
     {
@@ -72,7 +72,7 @@ internal sealed unsafe class SslCallbacks(FingerprintVerifier verifier, Datagram
         }
         catch (Exception)
         {
-            // nothing may pass through libssl's frames; refusing is the safe answer
+            // Exceptions must not unwind through libssl's frames; reject the certificate.
         }
 
         LibCrypto.X509_STORE_CTX_set_error(storeContext, LibCrypto.CertificateRejected);

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>One connection of libssl, with the handle by which libssl's callbacks find their object.</summary>
+/// <summary>A safe handle for one <c>SSL</c> connection. It also owns the GC handle through which libssl's callbacks find their object.</summary>
 internal sealed class SslHandle : SafeHandle
 {
     /// <summary>libssl keeps index 0 of a connection's extra data for the application.</summary>

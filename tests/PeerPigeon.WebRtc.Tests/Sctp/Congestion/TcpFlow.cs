@@ -16,7 +16,7 @@ internal abstract class TcpFlow(Bottleneck line) : IFlow
 
     protected long Now => line.Now;
 
-    /// <summary>Packets.</summary>
+    /// <summary>The congestion window in packets.</summary>
     protected double Window { get; set; } = 10;
 
     /// <summary>Packets per microsecond.</summary>
