@@ -17,7 +17,7 @@ internal enum IceCandidateType
 /// <param name="Foundation">The same for candidates that likely work or fail together.</param>
 /// <param name="Component">1 for data; candidates of others are ignored.</param>
 /// <param name="Priority">Higher is tried first.</param>
-/// <param name="Address">Where; the default (port 0) when <see cref="HostName"/> stands for it.</param>
+/// <param name="Address">The transport address; the default (port 0) if <see cref="HostName"/> is set instead.</param>
 /// <param name="Type">How it was found.</param>
 internal sealed record IceCandidate(string Foundation, int Component, uint Priority, UdpAddress Address, IceCandidateType Type)
 {
@@ -39,13 +39,13 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
     /// <summary><c>udp</c> or <c>tcp</c>, lower case.</summary>
     public string Protocol { get; init; } = "udp";
 
-    /// <summary>Of a TCP candidate.</summary>
+    /// <summary>The <c>tcptype</c> of a TCP candidate.</summary>
     public string? TcpType { get; init; }
 
     /// <summary>The username fragment of its description, if given.</summary>
     public string? Ufrag { get; init; }
 
-    /// <summary>Of a local candidate: 0 for our socket, else the TURN allocation that it is. Not part of the line.</summary>
+    /// <summary>The base of a local candidate: 0 for the socket, otherwise the number of its TURN allocation. Not part of the SDP line.</summary>
     public int Relay { get; init; }
 
     /// <summary>The priority by RFC 8445 §5.1.2.1 for component 1.</summary>

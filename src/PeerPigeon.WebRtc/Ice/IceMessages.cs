@@ -4,7 +4,7 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>A pending STUN response to a remote connectivity check.</summary>
 /// <param name="Path">Where the check came from, and the answer goes.</param>
-/// <param name="Transaction">Of the check.</param>
+/// <param name="Transaction">The check's transaction id.</param>
 /// <param name="Local">Our credentials that the check named.</param>
 /// <param name="Error">0 for success.</param>
 /// <param name="Unknown">The attribute that was not understood.</param>
@@ -21,7 +21,7 @@ internal static class IceMessages
     /// <param name="session">The local and remote credentials.</param>
     /// <param name="role">The local role.</param>
     /// <param name="useCandidate">Whether it nominates the pair.</param>
-    /// <param name="priority">Of the candidate that the other side may learn from it.</param>
+    /// <param name="priority">The priority of the peer-reflexive candidate that the remote peer may learn from it.</param>
     /// <returns>Its length.</returns>
     public static int WriteCheck(
         Span<byte> datagram, ReadOnlySpan<byte> transaction, IceSession session, IceRole role, bool useCandidate, uint priority)

@@ -23,8 +23,8 @@ internal enum IceRequest
 
 /// <summary>A valid incoming connectivity check.</summary>
 /// <param name="Path">Where it came from.</param>
-/// <param name="RemoteUfrag">Who sent it.</param>
-/// <param name="Priority">Of the candidate that it may reveal.</param>
+/// <param name="RemoteUfrag">The sender's username fragment.</param>
+/// <param name="Priority">The priority of the peer-reflexive candidate that it may reveal.</param>
 /// <param name="UseCandidate">Whether it nominates the pair.</param>
 internal readonly record struct IceCheck(IcePath Path, string RemoteUfrag, uint Priority, bool UseCandidate);
 

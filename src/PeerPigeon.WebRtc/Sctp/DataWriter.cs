@@ -20,7 +20,7 @@ internal sealed class DataWriter(
     /// <summary>Writes as much as may go out now.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="isProbe">Whether this is a tail loss probe, which is sent regardless of the windows.</param>
-    /// <param name="writer">Of the next packet.</param>
+    /// <param name="writer">The packet being built.</param>
     /// <returns>Whether there is data in the packet.</returns>
     public bool Write(long now, bool isProbe, ref PacketWriter writer)
     {

@@ -53,10 +53,10 @@ internal ref struct InitChunk
     }
 
     /// <summary>Writes a local INIT or INIT-ACK.</summary>
-    /// <param name="writer">Of an empty packet.</param>
+    /// <param name="writer">An empty packet.</param>
     /// <param name="options">What this side offers.</param>
-    /// <param name="tag">Of this side.</param>
-    /// <param name="firstTsn">Of this side.</param>
+    /// <param name="tag">The local verification tag.</param>
+    /// <param name="firstTsn">The local initial TSN.</param>
     /// <param name="answered">The INIT that an INIT-ACK answers, default if this is an INIT.</param>
     /// <param name="cookie">For an INIT-ACK.</param>
     public static void Write(ref PacketWriter writer, SctpOptions options, uint tag, uint firstTsn, in InitChunk answered, ReadOnlySpan<byte> cookie)

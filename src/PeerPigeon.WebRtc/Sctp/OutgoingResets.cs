@@ -26,7 +26,7 @@ internal sealed class OutgoingResets(
     /// </summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="lastTsn">The last TSN that was sent.</param>
-    /// <param name="writer">Of the next packet.</param>
+    /// <param name="writer">The packet being built.</param>
     /// <returns>Whether it did.</returns>
     public bool Write(long now, uint lastTsn, ref PacketWriter writer)
     {

@@ -20,7 +20,7 @@ internal sealed class OutstandingData
     /// <summary>To be sent again.</summary>
     public ChunkList Lost { get; }
 
-    /// <summary>Of the chunks in flight.</summary>
+    /// <summary>The total size of the chunks in flight.</summary>
     public int BytesInFlight { get; private set; }
 
     public int PacketsInFlight { get; private set; }

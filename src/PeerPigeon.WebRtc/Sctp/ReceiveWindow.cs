@@ -16,7 +16,7 @@ internal sealed class ReceiveWindow(SctpOptions options)
     private long Open => options.ReceiveWindow - _held - _unreleased is var left && left >= options.MaxPacketBytes ? left : 0;
 
     /// <summary>Whether a chunk may be taken.</summary>
-    /// <param name="bytes">Of payload.</param>
+    /// <param name="bytes">The payload size.</param>
     /// <param name="fillsGap">
     /// Whether later ones are here already: then it may exceed the window by a message, or they would never become whole.
     /// </param>

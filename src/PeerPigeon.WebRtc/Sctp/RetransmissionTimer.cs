@@ -84,7 +84,7 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
     public void OnShutWindow() => _timeouts = Math.Min(_timeouts, options.MaxRetransmissions / 2);
 
     /// <summary>A browser that acknowledges lone packets at once, many in a row, need not be given time to do it.</summary>
-    /// <param name="roundTrip">Of a lone packet, 0 if it was not alone or not measured.</param>
+    /// <param name="roundTrip">The round trip of the only packet in flight; 0 if there were several, or it was not measured.</param>
     /// <param name="hadTwice">Whether the SACK reported duplicates, which shows that the acknowledgement was only delayed.</param>
     public void OnAckDelay(long roundTrip, bool hadTwice)
     {

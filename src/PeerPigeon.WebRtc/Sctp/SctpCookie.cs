@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>The parameters from a peer's INIT or INIT-ACK.</summary>
 /// <param name="Tag">Its verification tag; never 0.</param>
-/// <param name="InitialTsn">Of its first chunk.</param>
+/// <param name="InitialTsn">The TSN of its first DATA chunk.</param>
 /// <param name="Window">Its advertised receive window, in bytes.</param>
 /// <param name="OutStreams">Streams it wants to send on.</param>
 /// <param name="InStreams">Streams it can take.</param>

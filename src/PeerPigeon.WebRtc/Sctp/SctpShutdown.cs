@@ -75,7 +75,7 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
 
     /// <summary>Writes the pending SHUTDOWN or SHUTDOWN-ACK.</summary>
     /// <param name="received">The cumulative TSN.</param>
-    /// <param name="writer">Of the next packet.</param>
+    /// <param name="writer">The packet being built.</param>
     public void Write(uint received, ref PacketWriter writer)
     {
         IsOwed = false;

@@ -23,7 +23,7 @@ internal sealed record SdpMedia
     /// <summary>Whether port 0 only says that the section lives in a bundle (RFC 9143 §6).</summary>
     public bool IsBundleOnly { get; init; }
 
-    /// <summary><c>a=rtpmap</c> and <c>a=fmtp</c> of the first payload type, to be said again in an answer.</summary>
+    /// <summary><c>a=rtpmap</c> and <c>a=fmtp</c> of the first payload type, to be echoed in an answer.</summary>
     public ImmutableArray<string> FirstFormat { get; init; } = [];
 
     /// <summary>User name fragment and password, the section's own or the session's; null if neither has them.</summary>
@@ -57,7 +57,7 @@ internal sealed record SdpMedia
     public bool IsRefused => Port == 0 && !IsBundleOnly;
 }
 
-/// <summary>Who opens the DTLS handshake (RFC 8842 §5).</summary>
+/// <summary>The DTLS role in <c>a=setup</c> (RFC 8842 §5).</summary>
 internal enum SdpSetup
 {
     /// <summary>The sender of the description opens it: it is the DTLS client.</summary>

@@ -42,7 +42,7 @@ internal sealed class TurnClient
     private bool _triedToFree;
 
     /// <param name="server">Its address; only datagrams from there may be given in.</param>
-    /// <param name="username">Of the long-term credentials.</param>
+    /// <param name="username">The user name of the long-term credentials.</param>
     /// <param name="credential">The password.</param>
     /// <param name="isStream">True over TCP: requests are not retransmitted, and ChannelData is padded.</param>
     /// <param name="random">For transaction ids.</param>

@@ -70,7 +70,7 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
             return 0;
         }
 
-        // Checks alone are not worth a channel; a peer that is sent data is.
+        // Bind a channel only for peers that get application data, not just ICE checks.
         if (!Stun.LooksLikeStun(data) && peer.ChannelRefusedUntil <= now && (peer.Channel != 0 || TryTakeChannel(peer)))
             requests.AddOnce(now, StunMethod.ChannelBind, peer);
         return WriteIndication(address, data, datagram);

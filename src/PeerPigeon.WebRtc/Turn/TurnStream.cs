@@ -12,7 +12,7 @@ internal sealed class TurnStream
     private int _begin;
     private int _end;
 
-    /// <summary>Where the next bytes of the connection are to be read to; never empty after <see cref="TryTake"/> said false.</summary>
+    /// <summary>The buffer for the next read from the connection; never empty after <see cref="TryTake"/> returned false.</summary>
     public Memory<byte> Free()
     {
         if (_begin > 0)

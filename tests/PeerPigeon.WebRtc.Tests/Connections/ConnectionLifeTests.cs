@@ -265,7 +265,7 @@ public sealed class ConnectionLifeTests : IAsyncLifetime
         Assert.Contains("RelayOnly needs a TURN server", refused.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Of IPv6 only where the machine has it.</summary>
+    /// <summary>The bind addresses to test; IPv6 only where the machine has it.</summary>
     public static TheoryData<string, bool> Binds => Socket.OSSupportsIPv6
         ? new() { { "0.0.0.0", true }, { "::", true }, { "::1", false } }
         : new() { { "0.0.0.0", true } };

@@ -33,7 +33,7 @@ internal sealed class SctpWire
     /// <summary>Packets for which this is true are lost.</summary>
     public Func<SctpEnd, byte[], bool>? Swallows { get; set; }
 
-    /// <summary>Of every packet that was sent, in order.</summary>
+    /// <summary>A hash of every packet that was sent, in order.</summary>
     public string Digest => Convert.ToHexString(_digest.GetCurrentHash());
 
     public static SctpWire Connected(int seed, WireFaults? faults = null, SctpOptions? left = null, SctpOptions? right = null)

@@ -59,7 +59,7 @@ internal static class OpenSslLibraries
     /// Loads the first of <paramref name="fileNames"/> that has a matching libcrypto. Both libraries must come from the same release, even if several
     /// or incomplete releases are installed.
     /// </summary>
-    /// <param name="fileNames">Of libssl.</param>
+    /// <param name="fileNames">The candidate file names of libssl.</param>
     /// <exception cref="OpenSslMissingException">It finds none.</exception>
     public static (nint Crypto, nint Ssl) LoadFirst(params ReadOnlySpan<string> fileNames)
     {
