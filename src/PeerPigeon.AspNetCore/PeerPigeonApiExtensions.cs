@@ -5,13 +5,13 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Opens a host's peer to HTTP clients.</summary>
+/// <summary>Exposes a host's mesh through an HTTP API, the node API.</summary>
 public static class PeerPigeonApiExtensions
 {
     /// <summary>
     /// Describes the node API in an OpenAPI document of its own, <c>v1</c>, which <c>MapOpenApi</c> serves at <c>/openapi/v1.json</c>.
     /// </summary>
-    /// <remarks>A host that generates documents itself has no need of it: the node API shows in them.</remarks>
+    /// <remarks>A host that generates its own OpenAPI documents does not need this, because the node API appears in them.</remarks>
     public static IServiceCollection AddPeerPigeonApiDescription(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -20,7 +20,7 @@ public static class PeerPigeonApiExtensions
 
     /// <summary>Maps the node API of the host's mesh: <c>/api</c>, <c>/health</c> and <c>/metrics</c>.</summary>
     /// <param name="endpoints">The host.</param>
-    /// <param name="options">Which mesh, and who may use it; null: the default mesh, for this machine alone.</param>
+    /// <param name="options">The mesh and the access token; if null, the default mesh is served to local callers only.</param>
     /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
     /// <exception cref="ArgumentException">The token is too short.</exception>
     public static void MapPeerPigeonApi(this IEndpointRouteBuilder endpoints, PeerPigeonApiOptions? options = null)

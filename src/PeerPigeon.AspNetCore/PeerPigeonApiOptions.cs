@@ -2,19 +2,19 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>How a peer is opened to HTTP clients.</summary>
+/// <summary>Options for the node API: which mesh it serves, and the token that callers need.</summary>
 public sealed record PeerPigeonApiOptions
 {
-    /// <summary>Characters of a token at least, so that nobody guesses it.</summary>
+    /// <summary>The minimum length of a token, in characters, so that it cannot be guessed.</summary>
     public const int MinTokenLength = 16;
 
     /// <summary>The name of the mesh, where a host has several; the default one has the empty name.</summary>
     public string Mesh { get; init; } = MeshRegistry.DefaultName;
 
     /// <summary>
-    /// What every caller must send as <c>Authorization: Bearer</c>; at least <see cref="MinTokenLength"/> characters.
-    /// Null, the default: the API answers this machine alone. Behind a proxy or a tunnel it is needed: whoever comes
-    /// through one that says nothing of itself looks like this machine.
+    /// The token that every caller must send as <c>Authorization: Bearer</c>; at least <see cref="MinTokenLength"/> characters. If null, the default,
+    /// the API serves only callers on this machine. Set it behind a proxy or a tunnel: callers through one that adds no forwarding headers look
+    /// local.
     /// </summary>
     public string? Token { get; init; }
 

@@ -10,17 +10,17 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Lets peers join a network through a member, where no hub is.</summary>
+/// <summary>Lets peers join a network through one of its members, without a separate hub.</summary>
 public static class PeerPigeonNewcomerExtensions
 {
     /// <summary>
-    /// Takes newcomers for the host's mesh: other peers give the address of this endpoint as their hub. They get a link to the mesh, and further
+    /// Maps an endpoint that other peers can use as their hub URL to join the network of the host's mesh. They get a link to the mesh, and further
     /// links through its network.
     /// </summary>
     /// <param name="endpoints">The host.</param>
-    /// <param name="pattern">The path. At <c>/</c> a WebSocket comes here, and everything else to the host's page; a host with a hub there needs
-    /// another path.</param>
-    /// <param name="options">Which mesh, and who may come; null: the default mesh, and peers on this machine.</param>
+    /// <param name="pattern">The path. At <c>/</c>, WebSocket requests go to this endpoint and all others to the host's page. A host that has a hub
+    /// there needs another path.</param>
+    /// <param name="options">The mesh and the access rules; if null, the default mesh admits only peers on this machine.</param>
     /// <exception cref="InvalidOperationException">No mesh of that name is registered.</exception>
     /// <exception cref="System.ComponentModel.DataAnnotations.ValidationException">The token is too short.</exception>
     public static IEndpointConventionBuilder MapPeerPigeonNewcomers(
@@ -39,7 +39,7 @@ public static class PeerPigeonNewcomerExtensions
     /// <summary>Keeps tokens in URLs out of the logs of a host that has only our routes.</summary>
     internal static void HideQueryTokens(IServiceProvider services) => QueryTokenFilter.Install(services, ownsHost: true);
 
-    /// <summary>Maps the way to a hub for newcomers.</summary>
+    /// <summary>Maps the WebSocket endpoint of a newcomer hub.</summary>
     internal static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, string pattern, NewcomerHub hub)
     {
         IServiceProvider services = endpoints.ServiceProvider;

@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Processes to which the connection has broken. Most likely they are gone: the cluster waits some seconds until it says so, and whoever waits for an
-/// answer of theirs need not.
+/// The addresses of processes whose Akka.Remote connection has dropped. They are probably down, so callers can stop waiting for their replies seconds
+/// before the cluster marks them unreachable. Thread-safe.
 /// </summary>
 internal sealed class BrokenConnections
 {

@@ -9,15 +9,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>One hub in all members of an Akka.Cluster, or in those with a role.</summary>
+/// <summary>Implements <see cref="IHubCluster"/> with Akka.Cluster and sharding. The hub spans all cluster members, or those with a role.</summary>
 internal sealed class HubCluster : IHubCluster
 {
     private const string Ids = "/user/hub/ids";
     private const string NewsPath = "/user/hub/news";
     private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(2);
 
-    // Shards move by themselves when members come and go, and everything in them is told again: nothing has to be stored. An idle book or
-    // network is not to end, for most of what concerns it passes it by.
+    // Nothing is stored: shards move when members join or leave, and the processes then send their state again. Idle id registries and networks must
+    // not be passivated, because most of their traffic bypasses them.
     private static readonly Config Sharding = HoconConfig.Parse(
         "state-store-mode = ddata, remember-entities = off, passivate-idle-entity-after = off");
 
@@ -30,9 +30,9 @@ internal sealed class HubCluster : IHubCluster
     private IActorRef _books = ActorRefs.Nobody;
     private IActorRef _networks = ActorRefs.Nobody;
 
-    /// <param name="system">Its member in this process.</param>
-    /// <param name="role">Which members have the hub; null: all.</param>
-    /// <param name="isAlone">Whether the hub is all that the actor system has.</param>
+    /// <param name="system">The actor system of this process.</param>
+    /// <param name="role">The role of the members that run the hub; null for all members.</param>
+    /// <param name="isAlone">Whether the actor system runs only the hub.</param>
     /// <param name="onStart">Starts the actors that form the cluster; null if the host forms it.</param>
     public HubCluster(ExtendedActorSystem system, string? role, bool isAlone, Action<ActorSystem>? onStart = null)
     {
@@ -48,7 +48,7 @@ internal sealed class HubCluster : IHubCluster
     }
 
     /// <inheritdoc />
-    /// <remarks>With the fewer ones it is about to be given up, and clients are better off elsewhere.</remarks>
+    /// <remarks>False on the minority side of a partition, which is about to be downed, so that clients go to another process.</remarks>
     public bool IsMember
     {
         get
@@ -64,7 +64,7 @@ internal sealed class HubCluster : IHubCluster
     public void Start(HubContext context)
     {
         CheckFrameSize(context.Settings.Limits.MessageBytes);
-        ClusterSharding sharding = ClusterSharding.Get(_system);      // it brings its part of the configuration
+        ClusterSharding sharding = ClusterSharding.Get(_system);      // this also loads sharding's default configuration
         ClusterShardingSettings settings = ClusterShardingSettings.Create(
             Sharding.WithFallback(_system.Settings.Config.GetConfig("akka.cluster.sharding")),
             _system.Settings.Config.GetConfig("akka.cluster.singleton")).WithRole(_role);
@@ -123,7 +123,7 @@ internal sealed class HubCluster : IHubCluster
     private void CheckFrameSize(long messageBytes)
     {
         const string Key = "akka.remote.dot-netty.tcp.maximum-frame-size";
-        const int Around = 4_096;      // what stands around a client's message on its way to another process
+        const int Around = 4_096;      // envelope overhead for a client's message between processes
         if (_system.Settings.Config.GetByteSize(Key) is { } most && most < messageBytes + Around)
         {
             throw new ConfigurationException(

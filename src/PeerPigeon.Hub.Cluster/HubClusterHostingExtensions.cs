@@ -4,18 +4,18 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Runs one hub in several processes.</summary>
+/// <summary>Akka.Hosting extensions that run one hub across the members of an Akka.Cluster.</summary>
 public static class HubClusterHostingExtensions
 {
     internal static readonly Config Reference =
         HoconConfig.FromResource("PeerPigeon.Hub.Cluster.reference.conf", typeof(HubClusterHostingExtensions).Assembly);
 
     /// <summary>
-    /// Starts the part of a hub that runs in this process, in place of <c>WithPeerPigeonHub</c>. The actor system has to be a
-    /// member of an Akka.Cluster. Clients may connect to any member, and find those of all others.
+    /// Starts this process's part of a clustered hub. Call it instead of <c>WithPeerPigeonHub</c>. The actor system must be a member of an
+    /// Akka.Cluster. Clients can connect to any member and find the clients of all others.
     /// </summary>
     /// <param name="builder">The host's actor system.</param>
-    /// <param name="role">Which members have the hub; null: all. Whoever has the role has to call this.</param>
+    /// <param name="role">The role of the members that run the hub; null for all members. Every member with the role must call this method.</param>
     public static AkkaConfigurationBuilder WithPeerPigeonHubCluster(this AkkaConfigurationBuilder builder, string? role = null)
     {
         ArgumentNullException.ThrowIfNull(builder);

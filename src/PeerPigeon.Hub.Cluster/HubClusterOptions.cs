@@ -3,15 +3,15 @@ using Akka.Discovery;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>How a process with a hub and an actor system of its own finds the other processes of that hub.</summary>
+/// <summary>The cluster options of a standalone <see cref="HubServer"/>: its address, how it finds the other processes, and TLS.</summary>
 public sealed record HubClusterOptions
 {
-    /// <summary>Where the others reach this process, as <c>HOST:PORT</c>. It listens there too.</summary>
+    /// <summary>The address that this process listens on and the others connect to, as <c>HOST:PORT</c>.</summary>
     public required string Address { get; init; }
 
     /// <summary>
-    /// Processes of this hub, as <c>HOST:PORT</c>; this one may be among them. All should have the same list: where none of them is there,
-    /// the first one begins. Empty: this process begins, or has a configuration that says whom it joins.
+    /// The seed nodes, as <c>HOST:PORT</c>, which may include this process. Give all processes the same list: the first one forms the cluster if no
+    /// other responds. If empty, this process forms a cluster, unless its configuration names seed nodes.
     /// </summary>
     /// <remarks>
     /// If the first one started a second hub because it could not reach the others, the actor systems of the smaller hub terminate once the two
@@ -20,9 +20,9 @@ public sealed record HubClusterOptions
     public IReadOnlyList<string> Members { get; init; } = [];
 
     /// <summary>
-    /// Finds the other processes, in place of <see cref="Members"/>: a <see cref="DnsDiscovery"/>, a <see cref="KubernetesDiscovery"/>, or any other of
-    /// Akka.Discovery. All that it finds in the end belong to one hub; it may miss some for a while. Where it finds no port, it is that of
-    /// <see cref="Address"/>.
+    /// Discovers the other processes, instead of <see cref="Members"/>: a <see cref="DnsDiscovery"/>, a <see cref="KubernetesDiscovery"/>, or any
+    /// other Akka.Discovery method. All processes that it finds eventually join one cluster; results may be incomplete for a while. A result without
+    /// a port gets the port of <see cref="Address"/>.
     /// </summary>
     public ServiceDiscovery? Discovery { get; init; }
 
@@ -30,18 +30,18 @@ public sealed record HubClusterOptions
     public string Service { get; init; } = "";
 
     /// <summary>
-    /// With <see cref="Discovery"/>: how many processes have to hear each other before they begin a hub. If it is more than half of all, two hubs cannot
-    /// begin, whatever the network does.
+    /// With <see cref="Discovery"/>: how many processes must be in contact before they form a cluster. If this is a majority of all processes, no
+    /// network partition can cause two clusters to form.
     /// </summary>
     public int Quorum { get; init; } = 2;
 
-    /// <summary>For how long they have to hear the same ones before they do.</summary>
+    /// <summary>How long the set of processes in contact must be stable before they form a cluster.</summary>
     internal TimeSpan Settle { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The certificate of this process, with its key. The others have to show one of the same authority.</summary>
+    /// <summary>The certificate of this process, with its private key. The other processes must present one from the same authority.</summary>
     public X509Certificate2? Certificate { get; init; }
 
-    /// <summary>Who has signed the certificates of all processes.</summary>
+    /// <summary>The certificate authority that signed the certificates of all processes.</summary>
     public X509Certificate2? Authority { get; init; }
 
     /// <summary>

@@ -8,19 +8,19 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Makes a <see cref="HubServer"/> one of several processes of a hub.</summary>
+/// <summary>Configures a <see cref="HubServer"/> as one process of a clustered hub.</summary>
 public static class HubClusterServer
 {
     // The name of the actor system is a part of every address; it is that of HubServer.
     private const string System = "pigeon-hub";
 
-    // Akka.Cluster.Sharding waits for min-nr-of-members each time it moves, unless its members have a role: a hub that has shrunk is to go on.
+    // Without a role, Akka.Cluster.Sharding waits for min-nr-of-members each time it moves, which would stall a hub that has shrunk.
     private const string Role = "peerpigeon-hub";
     private const int MostNeeded = 100;
 
     private static readonly Config Settings = HoconConfig.FromResource("PeerPigeon.Hub.Cluster.server.conf", typeof(HubClusterServer).Assembly);
 
-    /// <summary>The options of one process of a hub of several.</summary>
+    /// <summary>Returns server options that make the server a member of a cluster.</summary>
     /// <exception cref="ConfigurationException">
     /// An address is malformed, or reachable from other machines without TLS; or the certificate cannot be used. The message says which.
     /// </exception>
@@ -72,7 +72,7 @@ public static class HubClusterServer
         }
     }
 
-    // Where two hubs have begun after all, the smaller one takes no clients: Akka.NET's min-nr-of-members is the same number.
+    // If two clusters form anyway, one below the quorum accepts no clients, because min-nr-of-members is set to the quorum.
     private static DnsEndPoint CheckSearch(HubClusterOptions cluster, DnsEndPoint address)
     {
         if (cluster.Members.Count > 0)

@@ -2,12 +2,12 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Takes news of the hub to the same actor at every other process, and theirs to the hub.</summary>
+/// <summary>Broadcasts the local hub's bans and unlisted names to the other processes, and passes theirs to the local hub actor.</summary>
 internal sealed class NewsActor : UntypedActor, IWithTimers
 {
     private const int MostPardons = 1_000;
 
-    private readonly List<HubNews.Pardoned> _pardons = [];      // for processes that could not be reached, and still have the ban
+    private readonly List<HubNews.Pardoned> _pardons = [];      // replayed to processes that were unreachable and still have the ban
     private readonly Func<IReadOnlyCollection<ActorSelection>> _others;
     private readonly Func<Address, ActorSelection> _at;
     private readonly TimeSpan _renewEvery;
@@ -17,10 +17,10 @@ internal sealed class NewsActor : UntypedActor, IWithTimers
         (_others, _at, _renewEvery) = (others, at, renewEvery);
 
     /// <param name="others">The actors of this kind at other processes that can be reached.</param>
-    /// <param name="at">The one at an address.</param>
+    /// <param name="at">Selects the actor of this kind at an address.</param>
     /// <param name="context">What the hub's actors share.</param>
     public static Props Props(Func<IReadOnlyCollection<ActorSelection>> others, Func<Address, ActorSelection> at, HubContext context) =>
-        Akka.Actor.Props.Create<NewsActor>(others, at, context.Settings.UnlistedMemory / 4);      // others forget a name after all of it
+        Akka.Actor.Props.Create<NewsActor>(others, at, context.Settings.UnlistedMemory / 4);      // the others expire a name after the full period
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;

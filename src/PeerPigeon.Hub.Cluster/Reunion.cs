@@ -2,6 +2,6 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Another process can be reached again. What was said to it meanwhile may be lost, and so it is told anew.</summary>
-/// <param name="Address">Whose.</param>
+/// <summary>Event: another process has become reachable. Messages sent to it meanwhile may be lost, so subscribers resend their state.</summary>
+/// <param name="Address">The address of that process.</param>
 internal sealed record Reunion(Address Address);

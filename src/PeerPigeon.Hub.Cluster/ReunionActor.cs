@@ -4,7 +4,10 @@ using Akka.Remote;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Publishes what becomes of the other processes of the hub; for each that comes, or can be reached again, a <see cref="Reunion"/> too.</summary>
+/// <summary>
+/// Watches cluster and connection events. It publishes <see cref="HubProcessChanged"/>, and a <see cref="Reunion"/> when a process joins or becomes
+/// reachable again.
+/// </summary>
 internal sealed class ReunionActor : UntypedActor
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
@@ -14,9 +17,9 @@ internal sealed class ReunionActor : UntypedActor
 
     public ReunionActor(BrokenConnections broken, string? role, bool isAlone) => (_broken, _role, _isAlone) = (broken, role, isAlone);
 
-    /// <param name="broken">Where it keeps which connections have broken.</param>
-    /// <param name="role">Which members have the hub; null: all.</param>
-    /// <param name="isAlone">Whether the hub is all that the actor system has, so that it may leave the cluster by itself.</param>
+    /// <param name="broken">The set of dropped connections, which it maintains.</param>
+    /// <param name="role">The role of the members that run the hub; null for all members.</param>
+    /// <param name="isAlone">Whether the actor system runs only the hub, so that the hub may down its own member.</param>
     public static Props Props(BrokenConnections broken, string? role, bool isAlone) =>
         Akka.Actor.Props.Create<ReunionActor>(broken, role, isAlone);
 
@@ -45,8 +48,8 @@ internal sealed class ReunionActor : UntypedActor
             case ClusterEvent.MemberRemoved m: OnChanged(m.Member, HubProcessState.Gone); break;
             case AssociatedEvent m: OnAssociated(m.RemoteAddress); break;
             case DisassociatedEvent m: _broken.Add(m.RemoteAddress); break;
-            case AssociationErrorEvent: break;      // an attempt to connect anew
-            case ThisActorSystemQuarantinedEvent: _cluster.Down(_cluster.SelfAddress); break;      // the others have given it up: it stood still, say
+            case AssociationErrorEvent: break;      // a failed reconnect attempt
+            case ThisActorSystemQuarantinedEvent: _cluster.Down(_cluster.SelfAddress); break;      // the others have removed it, as after a long pause
             default: Unhandled(message); break;
         }
     }

@@ -9,7 +9,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>One JSON object from a person or a script; a field that cannot be used is an error that names it.</summary>
+/// <summary>Typed access to the fields of a JSON command. A missing or invalid field throws an error that names it.</summary>
 internal sealed class CommandFields
 {
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 64, AllowDuplicateProperties = false };
@@ -18,14 +18,14 @@ internal sealed class CommandFields
 
     private CommandFields(JsonElement json) => _object = json;
 
-    /// <summary>The text of a value, byte for byte as it came; null when absent.</summary>
+    /// <summary>The raw JSON text of a field; null when absent.</summary>
     public string? RawText(string name) => _object.TryGetProperty(name, out JsonElement value) ? value.GetRawText() : null;
 
-    /// <summary>Fields that did not come as text.</summary>
+    /// <summary>Wraps an already parsed object.</summary>
     public static CommandFields Of(JObject fields) => Read(Encoding.UTF8.GetBytes(JsonText.Of(fields)), "command");
 
     /// <summary>Reads an object.</summary>
-    /// <param name="utf8">What came.</param>
+    /// <param name="utf8">The JSON text.</param>
     /// <param name="what">What to call it in errors: line, body.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadCommand"/>.</exception>
     public static CommandFields Read(ReadOnlyMemory<byte> utf8, string what)
@@ -49,7 +49,7 @@ internal sealed class CommandFields
         }
     }
 
-    /// <summary>A string that must be there.</summary>
+    /// <summary>A required string.</summary>
     public string Text(string name) => OptionalText(name) ?? throw Missing(name, "a string");
 
     /// <summary>A string, or null when the field is absent or null.</summary>
@@ -60,7 +60,7 @@ internal sealed class CommandFields
         return value.Type == JTokenType.String ? (string?)value : throw Wrong(name, value, "a string");
     }
 
-    /// <summary>True or false, which must be there.</summary>
+    /// <summary>A required boolean.</summary>
     public bool Flag(string name)
     {
         if (!TryGet(name, out JToken? value))
@@ -82,7 +82,7 @@ internal sealed class CommandFields
             : throw Wrong(name, value, $"a whole number from {least} to {most}");
     }
 
-    /// <summary>Texts in an array, or in one string with commas between; null when the field is absent or null.</summary>
+    /// <summary>An array of strings, or one comma-separated string; null when the field is absent or null.</summary>
     public string[]? OptionalTexts(string name)
     {
         if (!TryGet(name, out JToken? value))
@@ -94,10 +94,10 @@ internal sealed class CommandFields
             : throw Wrong(name, value, "an array of strings, or one string with commas between");
     }
 
-    /// <summary>Any JSON value but absence; null is a value.</summary>
+    /// <summary>A required JSON value of any type, including null.</summary>
     public JToken Value(string name) => Parse(name) ?? throw Missing(name, "a JSON value");
 
-    /// <summary>A peer id that must be there.</summary>
+    /// <summary>A required peer id.</summary>
     public PeerId Peer(string name)
     {
         string text = Text(name);
@@ -115,7 +115,7 @@ internal sealed class CommandFields
         return HubUrl.TryParse(text, out Uri? hub, out string? error) ? hub : throw Bad(error);
     }
 
-    /// <summary>Bytes in base64, which must be there.</summary>
+    /// <summary>Required bytes, in base64.</summary>
     public byte[] Bytes(string name)
     {
         string text = Text(name);
@@ -144,7 +144,7 @@ internal sealed class CommandFields
         _ => "null",
     };
 
-    // The parser's sentence ends with a position, which is what a person needs; the line number is always 0.
+    // Keep the parser's first sentence and the byte position. The line number is always 0.
     private static string Brief(JsonException refused) =>
         $"{refused.Message.Split(". ", 2)[0].TrimEnd('.')}, at byte {refused.BytePositionInLine ?? 0}";
 
@@ -159,7 +159,7 @@ internal sealed class CommandFields
         if (!_object.TryGetProperty(name, out JsonElement value))
             return null;
 
-        // Most fields are texts without an escape, and those mean the same to every reader.
+        // Fast path: most fields are strings without escapes.
         if (JsonMarshal.GetRawUtf8Value(value) is [(byte)'"', .. var text, _] && !text.Contains((byte)'\\'))
             return new JValue(Encoding.UTF8.GetString(text));
         try

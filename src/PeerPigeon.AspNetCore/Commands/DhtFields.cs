@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The optional fields of the commands about records.</summary>
+/// <summary>Parses the optional fields of the DHT commands into options.</summary>
 internal static class DhtFields
 {
     private const long MaxSeconds = 86_400;
@@ -37,7 +37,7 @@ internal static class DhtFields
         HomeOnly = fields.OptionalFlag("homeOnly"),
     };
 
-    // Whoever names readers does not want to tell everybody because a name was empty.
+    // An empty list of readers is an error, so that a record meant for some peers does not become readable by all.
     private static ImmutableArray<PeerId> ReadersOf(CommandFields fields) => fields.OptionalTexts("readers") is not { } readers
         ? []
         : [.. (readers.Length == 0 ? [""] : readers).Select(text => PeerId.TryParse(text, out PeerId reader)

@@ -2,16 +2,16 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The optional fields of the commands about documents.</summary>
+/// <summary>Parses the optional fields of the document commands into options.</summary>
 internal static class DocumentFields
 {
-    /// <summary>Documents on one page at most.</summary>
+    /// <summary>The maximum number of documents on one page.</summary>
     public const int MaxLimit = 1000;
 
-    /// <summary>Members whose copies are awaited at most.</summary>
+    /// <summary>The maximum number of copies to wait for.</summary>
     public const int MaxCopies = 1000;
 
-    /// <summary>How long copies are awaited, and how long at most: the command line waits no longer for an answer.</summary>
+    /// <summary>The default and maximum wait for copies. The command line waits no longer than that for a response.</summary>
     public const int TimeoutSeconds = 30, MaxTimeoutSeconds = 60;
 
     /// <summary>The longest time to live: 100 years.</summary>
@@ -53,7 +53,7 @@ internal static class DocumentFields
         };
     }
 
-    /// <summary>What is said where there is no document.</summary>
+    /// <summary>The error for a missing document.</summary>
     public static MeshException NotFound(string name) =>
         new(MeshErrors.NotFound, $"no document '{Printable.Brief(name)}'; for one of another peer, name its owner");
 

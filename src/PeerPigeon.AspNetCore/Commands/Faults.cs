@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Any failure as a code and a sentence; no stack trace reaches a user.</summary>
+/// <summary>Converts any exception to an error code and a message, so that no stack trace reaches a user.</summary>
 internal static class Faults
 {
     public static (string Code, string Message) Describe(Exception fault) => fault switch

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The URL of a hub as people write it.</summary>
+/// <summary>Parses a hub URL that a user entered, with error messages for common mistakes.</summary>
 internal static class HubUrl
 {
     /// <summary>Reads <c>ws</c>, <c>wss</c>, <c>http</c> and <c>https</c> URLs.</summary>
@@ -22,7 +22,7 @@ internal static class HubUrl
             return true;
         if (isHub)
         {
-            // Not a word of it is repeated: it may hold a password.
+            // The error does not repeat the URL, which may contain a password.
             error = $"hub URL of {hub!.Host} holds a user and password, which hubs do not take; leave them out";
             hub = null;
             return false;

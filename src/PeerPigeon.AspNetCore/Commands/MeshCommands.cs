@@ -5,17 +5,17 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>What a person, a script or an HTTP client can have one peer do. One place, so that all three get the same answers.</summary>
+/// <summary>The commands on one peer, shared by the console, JSON Lines and the HTTP API so that all three give the same results.</summary>
 internal sealed class MeshCommands : IDisposable
 {
-    // How long a setting may take to show in the status before the status is answered as it is.
+    // How long to wait for a changed setting to appear in the status before returning the status anyway.
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
 
     private readonly IPeerPigeonMesh _mesh;
     private readonly TimeProvider _time;
 
-    // Commands that change the state run one after another, in the order in which they came: `disconnect`, `network`, `connect`
-    // may be written without waiting for the answers. Sending and asking wait for nobody.
+    // Commands that change state run one at a time, in order, so `disconnect`, `network` and `connect` can be pipelined. Sends and queries do not
+    // wait.
     private readonly SemaphoreSlim _changes = new(1, 1);
 
     public MeshCommands(IPeerPigeonMesh mesh, TimeProvider time)
@@ -93,11 +93,11 @@ internal sealed class MeshCommands : IDisposable
     public async Task<JObject> DhtPutAsync(string key, JToken value, DhtPutOptions options, CancellationToken stop) =>
         MeshJson.Of(await _mesh.Dht.PutAsync(Named(key), value, options, stop));
 
-    /// <summary>Reads one; null where there is none.</summary>
+    /// <summary>Reads a value from the DHT; null if there is none.</summary>
     public async Task<JObject?> DhtGetAsync(string key, DhtGetOptions options, CancellationToken stop) =>
         await _mesh.Dht.GetAsync(Named(key), options, stop) is { } found ? MeshJson.Of(found) : null;
 
-    /// <summary>Deletes one.</summary>
+    /// <summary>Deletes a value from the DHT.</summary>
     public async Task<JObject> DhtDeleteAsync(string key, DhtGetOptions options, CancellationToken stop) =>
         MeshJson.Of(await _mesh.Dht.DeleteAsync(Named(key), options, stop));
 
@@ -144,7 +144,7 @@ internal sealed class MeshCommands : IDisposable
         }
     }
 
-    // A mesh takes settings as messages: the status that is answered shows them, which may be a moment later.
+    // A mesh applies settings asynchronously, so wait until its status shows the change.
     private async Task SettleAsync(Action set, Func<MeshStatus, bool> shows, CancellationToken stop)
     {
         TaskCompletionSource settled = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -6,16 +6,16 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Changes of documents, maps, sets and counters as Server-Sent Events.</summary>
-/// <param name="commands">Know the documents.</param>
+/// <param name="commands">Provides the storage.</param>
 /// <param name="streams">The open streams of the peer.</param>
 internal sealed class DocumentStream(MeshCommands commands, ServerSentEvents streams)
 {
-    // Changes on their way to one client. Of those behind them the subscription keeps the last of each document, however slow the client is.
+    // Changes queued for one client. Beyond that the subscription keeps only the latest change of each document, however slow the client is.
     private const int MaxWaiting = 16;
 
     /// <param name="http">The request.</param>
-    /// <param name="prefix">What the names begin with.</param>
-    /// <param name="withCurrent">Whether the documents that are there come first.</param>
+    /// <param name="prefix">The name prefix to watch.</param>
+    /// <param name="withCurrent">Whether to send the existing documents first.</param>
     public Task ServeAsync(HttpContext http, string prefix, bool withCurrent) => ServeAsync(
         http, stop => withCurrent ? commands.Storage.WatchAsync(prefix, stop) : commands.Storage.SubscribeAsync(prefix, stop), MeshJson.Of);
 
@@ -24,7 +24,7 @@ internal sealed class DocumentStream(MeshCommands commands, ServerSentEvents str
     {
         Channel<NumberedLine> waiting = Channel.CreateBounded<NumberedLine>(MaxWaiting);
         using CancellationTokenSource ends = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        // Before the client sees the beginning of the answer: it then lists what there is, and must miss nothing in between.
+        // Subscribe before the response starts: the client may then list the documents, and must miss no change in between.
         Task reading = ReadAsync(subscribe(ends.Token), toJson, waiting.Writer, ends.Token);
         try
         {
@@ -47,7 +47,7 @@ internal sealed class DocumentStream(MeshCommands commands, ServerSentEvents str
         }
         catch (Exception ended) when (ended is OperationCanceledException or MeshException)
         {
-            // Nobody listens any more, or the value cannot be read. The client asks again, and is told why.
+            // The client has disconnected, or the value cannot be read. In that case the client reconnects and gets the error.
         }
         finally
         {

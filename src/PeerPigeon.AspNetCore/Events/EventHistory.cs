@@ -4,13 +4,13 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>One line of a stream of events.</summary>
-/// <param name="Id">What a client gives as <c>Last-Event-ID</c> to go on behind it; empty: it has none.</param>
+/// <summary>One Server-Sent Event with its id.</summary>
+/// <param name="Id">The value that a client sends as <c>Last-Event-ID</c> to resume after this event; empty if it has none.</param>
 /// <param name="Line">The event, one JSON object.</param>
 internal sealed record NumberedLine(string Id, string Line);
 
-/// <summary>The last events of one peer, numbered, so that a client whose connection broke misses none of them.</summary>
-/// <remarks>Kept only while somebody reads, and for <see cref="Linger"/> after: a page that is closed costs nothing.</remarks>
+/// <summary>A buffer of one peer's recent events, numbered so that a client that reconnects can resume without losing any.</summary>
+/// <remarks>Events are buffered only while a client is connected, and for <see cref="Linger"/> afterwards, so an unused API costs nothing.</remarks>
 internal sealed class EventHistory : IDisposable
 {
     /// <summary>Events held, 1024. Raising it lets clients stay away for longer, at the cost of memory.</summary>
@@ -19,7 +19,7 @@ internal sealed class EventHistory : IDisposable
     /// <summary>Characters of all events held, 4 million; the last one is held in any case.</summary>
     public const int MaxChars = 4_194_304;
 
-    /// <summary>How long events are kept for clients to come back after the last one went.</summary>
+    /// <summary>How long buffering continues after the last client disconnects.</summary>
     public static readonly TimeSpan Linger = TimeSpan.FromMinutes(2);
 
     private readonly MeshEventLines _events;
@@ -34,8 +34,8 @@ internal sealed class EventHistory : IDisposable
     private string? _run;
     private bool _disposed;
 
-    /// <summary>The events of one mesh; none are kept yet.</summary>
-    /// <param name="events">Where they come from.</param>
+    /// <summary>Creates an empty history for one mesh.</summary>
+    /// <param name="events">The source of the events.</param>
     /// <param name="status">The status with which a stream begins.</param>
     /// <param name="time">The clock.</param>
     public EventHistory(MeshEventLines events, Func<JObject> status, TimeProvider time)
@@ -48,10 +48,11 @@ internal sealed class EventHistory : IDisposable
 
     private long Oldest => _last - _held.Count + 1;
 
-    /// <summary>Hands every event from now on to <paramref name="take"/>, which must not wait.</summary>
-    /// <param name="lastEventId">The last event that the client has; null: it begins.</param>
+    /// <summary>Passes every later event to <paramref name="take"/>, which must not block.</summary>
+    /// <param name="lastEventId">The last event that the client received; null for a new client.</param>
     /// <param name="take">Takes one event.</param>
-    /// <returns>What the client is to be given first: the status, or what it missed, or a <c>gap</c>, what is left, and the status.</returns>
+    /// <returns>The events to send first: the status for a new client; the missed events; or, if some are lost, a <c>gap</c>, the rest and the
+    /// status.</returns>
     public IReadOnlyList<NumberedLine> Subscribe(string? lastEventId, Action<NumberedLine> take)
     {
         lock (_gate)
@@ -70,7 +71,7 @@ internal sealed class EventHistory : IDisposable
         }
     }
 
-    /// <summary>Hands over no more.</summary>
+    /// <summary>Removes a subscriber.</summary>
     public void Unsubscribe(Action<NumberedLine> take)
     {
         lock (_gate)
@@ -81,7 +82,7 @@ internal sealed class EventHistory : IDisposable
         }
     }
 
-    /// <summary>The line that tells a client of a fault; it is no event of the history.</summary>
+    /// <summary>Formats an error event for one client. It is not added to the history.</summary>
     public string Fault(MeshException fault) => _events.Of("error", ("code", fault.Code), ("message", fault.Message));
 
     public void Dispose()
@@ -95,7 +96,7 @@ internal sealed class EventHistory : IDisposable
         _idle.Dispose();
     }
 
-    // Numbers begin anew: ids of an earlier run are not mistaken for those of this one.
+    // Numbering restarts with a new run prefix, so that ids of an earlier run are not mistaken for current ones.
     private void Start()
     {
         _run = _time.GetUtcNow().ToUnixTimeMilliseconds().ToString("x", CultureInfo.InvariantCulture);
@@ -122,7 +123,7 @@ internal sealed class EventHistory : IDisposable
 
     private void Take(string line)
     {
-        // An answer to a command on standard input is nobody else's business.
+        // Replies to commands on standard input are not for HTTP clients.
         if (line.StartsWith("""{"event":"reply",""", StringComparison.Ordinal))
             return;
         lock (_gate)

@@ -4,11 +4,13 @@ using Microsoft.AspNetCore.Http;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>The peer's events as Server-Sent Events, to be resumed by <c>Last-Event-ID</c>.</summary>
-/// <param name="history">Where they come from.</param>
+/// <param name="history">The source of the events.</param>
 /// <param name="streams">The open streams of the peer.</param>
 internal sealed class EventStream(EventHistory history, ServerSentEvents streams)
 {
-    /// <summary>Events that may wait for one slow client, 1024; it is cut off beyond that, and its browser comes back by itself.</summary>
+    /// <summary>
+    /// The maximum number of events queued for a slow client. Beyond it the client is disconnected, and a browser reconnects by itself.
+    /// </summary>
     public const int MaxWaiting = 1024;
 
     /// <summary>Bytes of events that may wait for one slow client, 8 MiB; it is cut off beyond that, too.</summary>
@@ -29,7 +31,7 @@ internal sealed class EventStream(EventHistory history, ServerSentEvents streams
                 Interlocked.Increment(ref _cutOff);
         }
 
-        // A new EventSource cannot set the header; one that came back by itself has a later id there than in its address.
+        // A new EventSource cannot set the header, so it uses the query. After an automatic reconnect the header has the later id.
         string after = http.Request.Headers["Last-Event-ID"].ToString() is { Length: > 0 } last ? last : http.Request.Query["lastEventId"].ToString();
         IReadOnlyList<NumberedLine> first = history.Subscribe(after.Length == 0 ? null : after, Take);
         try
@@ -42,7 +44,7 @@ internal sealed class EventStream(EventHistory history, ServerSentEvents streams
         }
     });
 
-    // What waits, in bytes of memory.
+    // Tracks the memory used by one client's queued events.
     private sealed class Backlog
     {
         private long _bytes;

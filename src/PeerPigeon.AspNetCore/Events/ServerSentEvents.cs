@@ -7,7 +7,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Answers that stay open and tell of events. A peer has a number of places for them, whatever they tell of.</summary>
+/// <summary>Writes Server-Sent Events responses, and limits the number of open streams of all kinds for one peer.</summary>
 internal sealed class ServerSentEvents
 {
     /// <summary>Streams open at once, 32; one more is answered with <c>busy</c>. Each costs a connection and its queue.</summary>
@@ -15,10 +15,10 @@ internal sealed class ServerSentEvents
 
     private const string MediaType = "text/event-stream";
 
-    // A browser whose stream broke waits so long before it comes back, in milliseconds.
+    // A browser's delay before it reconnects, in milliseconds.
     private const int ComeBackAfter = 2000;
 
-    // One for whom there was no room waits longer.
+    // The delay after it was refused because too many streams were open.
     private const int ComeBackAfterBusy = 10_000;
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
 
@@ -27,18 +27,18 @@ internal sealed class ServerSentEvents
     private int _open;
 
     /// <summary>The streams of one peer.</summary>
-    /// <param name="time">The clock of the signs of life.</param>
-    /// <param name="lineOf">The line that tells a client of a fault.</param>
+    /// <param name="time">The clock for keep-alive comments.</param>
+    /// <param name="lineOf">Formats an error event.</param>
     public ServerSentEvents(TimeProvider time, Func<MeshException, string> lineOf)
     {
         _time = time;
         _lineOf = lineOf;
     }
 
-    /// <summary>Serves one stream until there is no more to tell, the client goes or the host ends.</summary>
+    /// <summary>Serves one stream until its events end, the client disconnects or the host stops.</summary>
     /// <param name="http">The request.</param>
-    /// <param name="tellAsync">Tells of the events, with <see cref="WriteAsync"/>.</param>
-    /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: there is no place.</exception>
+    /// <param name="tellAsync">Writes the events, using <see cref="WriteAsync"/>.</param>
+    /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: too many streams are open.</exception>
     public async Task ServeAsync(HttpContext http, Func<CancellationToken, Task> tellAsync)
     {
         if (Interlocked.Increment(ref _open) > MaxStreams)
@@ -59,7 +59,7 @@ internal sealed class ServerSentEvents
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException)
         {
-            // The client went, or the peer ends: neither is a fault.
+            // The client disconnected or the peer is stopping, and neither is an error.
         }
         finally
         {
@@ -67,10 +67,10 @@ internal sealed class ServerSentEvents
         }
     }
 
-    /// <summary>Writes events as they come, and signs of life while none do.</summary>
+    /// <summary>Writes events as they arrive, and periodic keep-alive comments.</summary>
     /// <param name="http">The request.</param>
-    /// <param name="first">What the client is given first.</param>
-    /// <param name="waiting">What comes then, to its end.</param>
+    /// <param name="first">The events to send first.</param>
+    /// <param name="waiting">The later events. The stream ends when the channel completes.</param>
     /// <param name="written">Called for each event of <paramref name="waiting"/> that went out.</param>
     /// <param name="stop">Ends it.</param>
     public async Task WriteAsync(
@@ -116,8 +116,8 @@ internal sealed class ServerSentEvents
     private static Task WriteLineAsync(HttpContext http, NumberedLine line, CancellationToken stop) =>
         http.Response.WriteAsync(line.Id.Length == 0 ? $"data: {line.Line}\n\n" : $"id: {line.Id}\ndata: {line.Line}\n\n", stop);
 
-    // A browser's EventSource comes back when a stream ends, and never after a status other
-    // than 200. The event has no id: the last one stays what it was.
+    // A browser's EventSource reconnects when a stream ends, but never after a status other than 200. The event has no id, so the client's last event
+    // id is unchanged.
     private async Task PutOffAsync(HttpContext http, MeshException why)
     {
         http.Response.ContentType = MediaType;

@@ -4,10 +4,10 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary><c>/health/live</c> and <c>/health/ready</c>, for whoever runs the process: open to all, but strangers are told one word.</summary>
+/// <summary>The probes <c>/health/live</c> and <c>/health/ready</c>. Any caller gets the status, but only authorized ones get details.</summary>
 internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
 {
-    /// <summary>200 while the actors turn, else 503.</summary>
+    /// <summary>200 while the mesh's actors respond, otherwise 503.</summary>
     public async Task LiveAsync(HttpContext http)
     {
         MeshVitality vitality = await health.LiveAsync();

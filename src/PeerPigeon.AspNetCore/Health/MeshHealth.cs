@@ -3,25 +3,25 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Whether others can be reached through a mesh.</summary>
-/// <param name="IsReady">Whether they can, or could until a moment ago.</param>
+/// <summary>The result of a readiness check: whether the mesh can reach a hub or a peer.</summary>
+/// <param name="IsReady">Whether it can, or lost contact within the grace period.</param>
 /// <param name="Detail">In a word: ready, grace, syncing, waiting, disconnected.</param>
-/// <param name="HasHub">Whether the hub connection stands.</param>
+/// <param name="HasHub">Whether the hub is connected.</param>
 /// <param name="Links">Open links.</param>
-/// <param name="StorageFault">Why records could not be written the last time; null: they could.</param>
+/// <param name="StorageFault">Why the last write of records failed; null if it succeeded.</param>
 internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, int Links, string? StorageFault)
 {
-    /// <summary>Says that documents will soon find no room; null: they will not.</summary>
+    /// <summary>A warning that the document store is nearly full; null if it is not.</summary>
     public string? StorageShortage { get; init; }
 }
 
-/// <summary>The health of one mesh: whether it turns, and whether it reaches anybody. Neither has a hair trigger.</summary>
+/// <summary>Checks the liveness and readiness of one mesh. Both checks tolerate brief interruptions.</summary>
 internal sealed class MeshHealth
 {
-    /// <summary>How long an actor may take for a sign of life, 5 s. Raising it finds a wedged one later, and forgives longer pauses.</summary>
+    /// <summary>How long an actor may take to answer a probe, 5 s. A higher value tolerates longer pauses, but detects a stuck actor later.</summary>
     public static readonly TimeSpan LiveBound = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a mesh that has lost hub and links counts as ready, 30 s: a hub that restarts is back before.</summary>
+    /// <summary>How long a mesh stays ready after losing its hub and links, 30 s, which is enough for a hub to restart.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
 
     private static readonly ConditionalWeakTable<IPeerPigeonMesh, MeshHealth> Known = [];
@@ -43,10 +43,10 @@ internal sealed class MeshHealth
         mesh.PeerDisconnected += (_, _) => Observe();
     }
 
-    /// <summary>The one of a mesh: however many ask, it is watched once.</summary>
+    /// <summary>The shared instance for a mesh.</summary>
     public static MeshHealth Of(IPeerPigeonMesh mesh, TimeProvider time) => Known.GetValue(mesh, known => new(known, time));
 
-    /// <summary>Whether its actors turn. Who asks while a question is under way shares its answer.</summary>
+    /// <summary>Whether the mesh's actors respond. Concurrent callers share one probe.</summary>
     public Task<MeshVitality> LiveAsync()
     {
         lock (_gate)

@@ -4,10 +4,10 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Puts a mesh among the health checks of its host.</summary>
+/// <summary>Adds liveness and readiness checks for a mesh to the host's health checks.</summary>
 public static class PeerPigeonHealthChecks
 {
-    /// <summary>The tag of the check that fails when an actor is wedged.</summary>
+    /// <summary>The tag of the check that fails when an actor stops responding.</summary>
     public const string LiveTag = "live";
 
     /// <summary>The tag of the check that fails when neither a hub nor a peer can be reached.</summary>

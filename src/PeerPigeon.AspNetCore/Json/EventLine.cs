@@ -6,12 +6,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>One line of JSON Lines output: an object with <c>event</c>, <c>timestamp</c> and, where a local peer is concerned, <c>peer</c>.</summary>
+/// <summary>
+/// Formats one line of JSON Lines output: an object with <c>event</c>, <c>timestamp</c> and, for events of a local peer, <c>peer</c>.
+/// </summary>
 internal static class EventLine
 {
     private const int UsualChars = 1024;
 
-    /// <summary>Writes one.</summary>
+    /// <summary>Formats an event with the current time.</summary>
     /// <param name="time">Gives the timestamp.</param>
     /// <param name="name">The name of the event.</param>
     /// <param name="peer">The local peer concerned; null: none.</param>
@@ -19,10 +21,10 @@ internal static class EventLine
     public static string Of(TimeProvider time, string name, PeerId? peer, params ReadOnlySpan<(string Name, JToken? Value)> fields) =>
         Of(time.GetUtcNow(), name, peer, fields);
 
-    /// <summary>Writes one of a given time.</summary>
+    /// <summary>Formats an event with a given time.</summary>
     public static string Of(DateTimeOffset at, string name, PeerId? peer, params ReadOnlySpan<(string Name, JToken? Value)> fields)
     {
-        // Every message becomes such a line. Json.NET is slow to begin, so it gets only what is not plain.
+        // This runs for every message. Json.NET has a high setup cost, so it is used only for values that need it.
         DefaultInterpolatedStringHandler line = new(0, 0, CultureInfo.InvariantCulture, stackalloc char[UsualChars]);
         line.AppendLiteral("{\"event\":");
         Append(ref line, name);

@@ -7,10 +7,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>JSON values to one line of text and back.</summary>
+/// <summary>Serializes JSON values to text that is safe for a terminal, and parses them, without losing precision.</summary>
 internal static class JsonText
 {
-    // Whoever reads the text bounds its length.
+    // Callers limit the length of the text.
     private static readonly ProtocolLimits Limits =
         ProtocolLimits.Default with { MaxDepth = ProtocolLimits.DeepestNesting, MaxMessageBytes = int.MaxValue };
 
@@ -24,8 +24,8 @@ internal static class JsonText
     }
 
     /// <summary>
-    /// What Json.NET wrote, as it can be printed. Half a surrogate pair, which UTF-8 cannot carry, becomes an escape, and so does what a terminal
-    /// would obey: Json.NET escapes no control character beyond the first 32, and some terminals take U+009B for the beginning of a command.
+    /// Makes Json.NET's output safe to print. It escapes unpaired surrogates, which UTF-8 cannot encode, and characters that a terminal would
+    /// interpret: Json.NET escapes only the first 32 control characters, and some terminals treat U+009B as the start of a command.
     /// </summary>
     public static string Escape(string text)
     {
@@ -44,7 +44,7 @@ internal static class JsonText
         return escaped.Append(text, copied, text.Length - copied).ToString();
     }
 
-    /// <summary>Reads one value as the codec of frames does: dates stay text, big integers whole, half a surrogate pair what it is.</summary>
+    /// <summary>Parses one value as the frame codec does: dates stay strings, and big integers and unpaired surrogates are preserved.</summary>
     /// <exception cref="FormatException">It is not JSON, nests too deeply, or holds a number beyond
     /// what a double holds; the message says what to do.</exception>
     public static JToken Parse(string json)
@@ -57,7 +57,7 @@ internal static class JsonText
             : value;
     }
 
-    /// <summary>A value as somebody typed it: JSON, or else a text, so that nobody has to type quotes.</summary>
+    /// <summary>Parses user input as JSON if possible, and otherwise as a string, so that users need not type quotes.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: JSON that nests too deeply or is too long;
     /// kept as a text it would come back as another value.</exception>
     public static JToken Typed(string text)

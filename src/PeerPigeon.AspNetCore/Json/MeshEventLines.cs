@@ -5,7 +5,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Everything that one mesh tells, as lines of JSON: for standard output and for Server-Sent Events.</summary>
+/// <summary>Converts the events of one mesh to JSON lines, for standard output and Server-Sent Events.</summary>
 internal sealed class MeshEventLines : IDisposable
 {
     private readonly IPeerPigeonMesh _mesh;
@@ -13,10 +13,10 @@ internal sealed class MeshEventLines : IDisposable
     private readonly StatusThrottle _status;
     private ImmutableArray<Action<string>> _takers = [];
 
-    /// <param name="mesh">What it listens to.</param>
+    /// <param name="mesh">The source of the events.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="readsStreams">Whether it reads streams to their end, for their sums; false
-    /// where somebody else does, for a stream has one reader.</param>
+    /// <param name="readsStreams">Whether to consume incoming streams and report their hashes. False if other code reads them, because a stream has
+    /// only one reader.</param>
     public MeshEventLines(IPeerPigeonMesh mesh, TimeProvider time, bool readsStreams = true)
     {
         _mesh = mesh;
@@ -34,10 +34,12 @@ internal sealed class MeshEventLines : IDisposable
         mesh.MessagesMissed += OnMissed;
     }
 
-    /// <summary>Hands every line from now on, without its end, to <paramref name="take"/>. It may wait: the mesh then reads more slowly.</summary>
+    /// <summary>
+    /// Passes every later line, without a line break, to <paramref name="take"/>. It may block, which slows down the mesh's reading.
+    /// </summary>
     public void Add(Action<string> take) => ImmutableInterlocked.Update(ref _takers, static (takers, one) => takers.Add(one), take);
 
-    /// <summary>Hands no more lines to it.</summary>
+    /// <summary>Removes a subscriber.</summary>
     public void Remove(Action<string> take) => ImmutableInterlocked.Update(ref _takers, static (takers, one) => takers.Remove(one), take);
 
     /// <summary>The line of an event about this mesh that the mesh itself does not raise.</summary>
@@ -111,7 +113,7 @@ internal sealed class MeshEventLines : IDisposable
 
     private void OnStream(object? sender, MeshStream stream) => _ = ReadAsync(stream);
 
-    // Nothing is kept of it but its sum, so its size does not matter here.
+    // Only the hash is kept, so the stream's size does not matter.
     private async Task ReadAsync(MeshStream stream)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

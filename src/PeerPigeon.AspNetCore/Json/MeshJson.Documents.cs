@@ -48,7 +48,7 @@ internal static partial class MeshJson
         ["isReadable"] = document.IsReadable,
     };
 
-    /// <summary>A page of a list, and what there is to say of all documents.</summary>
+    /// <summary>A page of a document listing, with totals for the whole store.</summary>
     public static JObject Of(DocumentPage page, IMeshStorage storage) => new()
     {
         ["documents"] = new JArray(page.Documents.Select(Of)),

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The values of a mesh as scripts see them: the same objects in JSON Lines and over HTTP.</summary>
+/// <summary>Converts mesh types to the JSON objects that both JSON Lines and the HTTP API use.</summary>
 internal static partial class MeshJson
 {
     public static JObject Of(MeshBridged bridged) => new()

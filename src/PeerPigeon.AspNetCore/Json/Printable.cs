@@ -3,13 +3,13 @@ using System.Text;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Text from strangers, made safe for a terminal.</summary>
+/// <summary>Escapes and truncates untrusted text, so that it is safe to print on a terminal.</summary>
 internal static class Printable
 {
-    /// <summary>Characters of one foreign text shown to a person; longer ones are cut.</summary>
+    /// <summary>The maximum number of characters shown; longer text is truncated.</summary>
     public const int MaxLength = 4000;
 
-    /// <summary>Shows control characters, and those that turn the direction of text around, as escapes: none reaches the terminal.</summary>
+    /// <summary>Escapes control characters and bidirectional formatting characters.</summary>
     public static string Of(string text)
     {
         string clipped = text.Length <= MaxLength ? text : string.Concat(text.AsSpan(0, MaxLength), "…");
@@ -28,10 +28,10 @@ internal static class Printable
         return safe.ToString();
     }
 
-    /// <summary>The same of a value in an error line: at most sixty characters.</summary>
+    /// <summary>Escapes a value for an error message, and truncates it to sixty characters.</summary>
     public static string Brief(string text) => Of(text.Length <= 60 ? text : string.Concat(text.AsSpan(0, 60), "…"));
 
-    /// <summary>The same of an address as somebody typed it, without what may be a user and a password before its host.</summary>
+    /// <summary>Like <see cref="Brief"/> for a URL that a user typed, with any user name, password or access token removed.</summary>
     public static string Address(string text)
     {
         if (text.IndexOf("access_token=", StringComparison.OrdinalIgnoreCase) is >= 0 and var token)
@@ -43,10 +43,10 @@ internal static class Printable
         return Brief(string.Concat(scheme >= 0 && scheme < at ? text.AsSpan(0, scheme + "://".Length) : "", "…", text.AsSpan(at)));
     }
 
-    /// <summary>Whether a terminal shows it as it is.</summary>
+    /// <summary>Whether the text needs no escaping.</summary>
     public static bool Is(string text) => !text.Any(IsUnsafe);
 
-    /// <summary>Whether a terminal would obey a character, or turn the text around it.</summary>
+    /// <summary>Whether a terminal would interpret the character, or change the text direction for it.</summary>
     public static bool IsUnsafe(char c) =>
         char.IsControl(c) || c is '\u061c' or '\u200e' or '\u200f' or (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 }

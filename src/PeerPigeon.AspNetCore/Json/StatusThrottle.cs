@@ -2,10 +2,10 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Lets a changing value through at once, then at most once per <see cref="Interval"/>; the last value always comes through.</summary>
+/// <summary>Throttles status updates: emits the first at once, then at most one per <see cref="Interval"/>, and always the last.</summary>
 internal sealed class StatusThrottle : IDisposable
 {
-    /// <summary>Least time between two values.</summary>
+    /// <summary>The minimum time between two updates.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private readonly TimeProvider _time;
@@ -17,7 +17,7 @@ internal sealed class StatusThrottle : IDisposable
     private long _shownAt;
     private bool _waiting;
 
-    /// <summary>Makes one.</summary>
+    /// <summary>Creates a throttle.</summary>
     /// <param name="time">The clock, timers included.</param>
     /// <param name="read">The value as it is now.</param>
     /// <param name="show">Takes a value that differs from the one before.</param>
@@ -48,7 +48,7 @@ internal sealed class StatusThrottle : IDisposable
         }
     }
 
-    /// <summary>Shows a value that still waits.</summary>
+    /// <summary>Emits a pending update at once.</summary>
     public void Flush()
     {
         lock (_gate)

@@ -7,7 +7,7 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>Listens to the meters of the library, and to a few of the runtime, for <c>/metrics</c>.</summary>
 internal sealed class MetricReader : IDisposable
 {
-    // Of the runtime what an operator looks at first; names that end in .count would read like a part of a histogram.
+    // The runtime metrics most useful to operators. Names that end in .count are left out, because they would look like part of a histogram.
     private static readonly HashSet<string> OfRuntime = new(StringComparer.Ordinal)
     {
         "dotnet.process.cpu.time", "dotnet.process.memory.working_set", "dotnet.gc.collections", "dotnet.gc.pause.time",
@@ -32,10 +32,10 @@ internal sealed class MetricReader : IDisposable
         _ = MeshMeters.Count;
     }
 
-    /// <summary>Everything as it is now.</summary>
+    /// <summary>The current values of all metrics, as Prometheus text.</summary>
     public string Write()
     {
-        // One at a time: what is observed for one reader is not to be cleared by another.
+        // One scrape at a time, so that one does not clear the values observed for another.
         lock (_gate)
         {
             foreach (MetricSeries series in _series.Values)
@@ -47,7 +47,7 @@ internal sealed class MetricReader : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    // Called where it happens: only the series itself is locked, for a few instructions.
+    // Runs on the measuring thread, so only the series itself is locked, briefly.
     private void Record(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags) =>
         _series.GetOrAdd(instrument, static one => new(one)).Record(value, tags);
 }

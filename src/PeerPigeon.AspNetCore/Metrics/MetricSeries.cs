@@ -5,10 +5,10 @@ namespace PeerPigeon.AspNetCore;
 /// <summary>One instrument and the values of its series, by tags.</summary>
 internal sealed class MetricSeries
 {
-    /// <summary>Series of one instrument, 1000; values of further ones are counted in <see cref="Lost"/> alone.</summary>
+    /// <summary>The maximum number of series per instrument. Measurements for further ones are only counted in <see cref="Lost"/>.</summary>
     public const int MaxSeries = 1000;
 
-    // Where an instrument names no bounds: seconds and small counts both fit.
+    // For histograms without their own bucket bounds. These suit both seconds and small counts.
     private static readonly double[] DefaultBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100];
 
     private readonly Dictionary<string, Point> _points = new(StringComparer.Ordinal);
@@ -34,7 +34,7 @@ internal sealed class MetricSeries
 
     public bool IsCounter { get; }
 
-    /// <summary>Values that belonged to no series any more.</summary>
+    /// <summary>Measurements dropped because the limit on series was reached.</summary>
     public long Lost => Interlocked.Read(ref _lost);
 
     /// <summary>The upper bounds of a histogram's buckets; the last bucket has none.</summary>
@@ -49,7 +49,9 @@ internal sealed class MetricSeries
                 .Select(point => (point.Key, point.Value.Value, point.Value.Buckets.ToArray()))];
     }
 
-    /// <summary>Forgets what is about to be observed anew: a series that is gone does not stay at its last value.</summary>
+    /// <summary>
+    /// Clears the values of an observable instrument before a scrape, so that a series that has ended does not keep its last value.
+    /// </summary>
     public void BeginObserving()
     {
         lock (_points)

@@ -9,10 +9,10 @@ namespace PeerPigeon.AspNetCore;
 /// </summary>
 internal static class PrometheusText
 {
-    /// <summary>What the answer's type is.</summary>
+    /// <summary>The content type of the response.</summary>
     public const string MediaType = "text/plain; version=0.0.4; charset=utf-8";
 
-    /// <summary>Writes them, by name.</summary>
+    /// <summary>Formats the metrics, sorted by name.</summary>
     public static string Write(IEnumerable<MetricSeries> all)
     {
         StringBuilder text = new();
@@ -42,7 +42,7 @@ internal static class PrometheusText
         StringBuilder text = new(name.Length + 16);
         foreach (char c in name)
             text.Append(char.IsAsciiLetterOrDigit(c) ? c : '_');
-        // A unit in braces is a word for people.
+        // A unit in braces is only an annotation, and gets no suffix.
         string suffix = unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" };
         if (suffix.Length > 0 && !name.EndsWith(suffix, StringComparison.Ordinal))
             text.Append(suffix);
@@ -96,7 +96,7 @@ internal static class PrometheusText
 
     private static string Number(double value) => value.ToString("R", CultureInfo.InvariantCulture);
 
-    // Half a surrogate pair has no UTF-8; a label is a name for people, so what stands in for it may be anything.
+    // An unpaired surrogate cannot be encoded in UTF-8. Labels are only for display, so any replacement character will do.
     private static string Escape(string text, bool quotes)
     {
         string escaped = text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);

@@ -5,13 +5,13 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The connection of a member to the hub that takes newcomers for it, in the same process.</summary>
+/// <summary>The in-process signaling connection between a member and its own <see cref="NewcomerHub"/>. It implements both ends.</summary>
 /// <param name="hub">The hub.</param>
-/// <param name="member">Whose it is.</param>
-/// <param name="ended">Told once, when the connection has ended, whoever ended it.</param>
+/// <param name="member">The member's id.</param>
+/// <param name="ended">Called once when either side closes the connection.</param>
 internal sealed class MemberLine(HubGate hub, PeerId member, Action<MemberLine> ended) : IHubSocket, ISignalingConnection
 {
-    // Messages of the member that the hub has not read yet: those of as many handshakes as there may be newcomers.
+    // The limit on messages that the hub has not read yet: enough for a handshake with every possible newcomer.
     private const int MostUnread = 4_096;
 
     private readonly Channel<ReadOnlyMemory<byte>> _said = Channel.CreateBounded<ReadOnlyMemory<byte>>(
@@ -48,7 +48,7 @@ internal sealed class MemberLine(HubGate hub, PeerId member, Action<MemberLine> 
         : SendOutcome.Full;
 
     /// <inheritdoc />
-    /// <remarks>Nothing said stands for a sign of life. Where there is no room for it, there are others.</remarks>
+    /// <remarks>An empty message serves as the pong. If the queue is full, the queued messages show activity instead.</remarks>
     public void Ping() => _said.Writer.TryWrite(default);
 
     /// <inheritdoc />
@@ -66,7 +66,7 @@ internal sealed class MemberLine(HubGate hub, PeerId member, Action<MemberLine> 
         ended(this);
     }
 
-    // The hub is told no faster than it reads, and last that the member has gone.
+    // Delivers messages no faster than the hub handles them, and reports the close last.
     private async Task ReadAsync(IHubSession session)
     {
         await foreach (ReadOnlyMemory<byte> message in _said.Reader.ReadAllAsync())

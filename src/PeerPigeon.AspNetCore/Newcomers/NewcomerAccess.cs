@@ -4,16 +4,16 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Who may join a network through one of its members.</summary>
-/// <param name="isOpen">Whether everybody may.</param>
-/// <param name="newcomers">Otherwise whoever has this token, also on a page of another site; null: there is none.</param>
-/// <param name="api">And whoever may use the API; null: that is closed to newcomers.</param>
+/// <summary>Authorizes requests to join a network through one of its members.</summary>
+/// <param name="isOpen">Whether every client is admitted.</param>
+/// <param name="newcomers">Admits clients with the newcomer token, even from a page of another site; null if there is no such token.</param>
+/// <param name="api">Also admits clients that may use the API; null if API access does not count.</param>
 internal sealed class NewcomerAccess(bool isOpen, NodeAccess? newcomers, NodeAccess? api)
 {
     private static readonly HubVerdict NoToken = HubVerdict.Unknown(
         "this peer wants a token from newcomers; send the header Authorization: Bearer TOKEN, or in a browser access_token=TOKEN in the URL");
 
-    /// <summary>Whether the sender of a request may.</summary>
+    /// <summary>Decides whether the sender of a request may join.</summary>
     public HubVerdict Judge(HttpContext http)
     {
         if (isOpen || newcomers?.HasToken(http.Request) == true)

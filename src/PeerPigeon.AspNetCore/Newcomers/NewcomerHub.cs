@@ -9,12 +9,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>
-/// A small hub beside one member, where newcomers of its network find that member and each other. It begins with the first of them, and ends when
-/// the member leaves its network.
+/// A small hub that one member runs, through which newcomers to its network find that member and each other. It starts with the first newcomer, and
+/// stops when the member leaves its network.
 /// </summary>
 internal sealed class NewcomerHub : IHubAdmission
 {
-    // Newcomers stay connected, and the member has other things to do. Whoever has links needs the connection no more.
+    // Newcomers stay connected, so limit the load on the member. A newcomer that has links no longer needs the connection.
     private const int MostConnections = 256;
 
     private static readonly HubVerdict NotThere = HubVerdict.Forbidden("this peer is in no network at the moment; ask another member");
@@ -33,7 +33,7 @@ internal sealed class NewcomerHub : IHubAdmission
 
     /// <param name="mesh">The member.</param>
     /// <param name="system">Where the hub's actors live; its configuration has the hub's limits.</param>
-    /// <param name="access">Who may come.</param>
+    /// <param name="access">Authorizes newcomers.</param>
     /// <exception cref="Akka.Configuration.ConfigurationException">A setting of the hub is out of bounds; the message names it.</exception>
     public NewcomerHub(IPeerPigeonMesh mesh, ActorSystem system, NewcomerAccess access)
     {
@@ -52,7 +52,7 @@ internal sealed class NewcomerHub : IHubAdmission
         };
     }
 
-    /// <summary>The hub of this moment.</summary>
+    /// <summary>The current hub, started on first use.</summary>
     public HubGate Hub
     {
         get
@@ -85,11 +85,11 @@ internal sealed class NewcomerHub : IHubAdmission
     }
 
     /// <inheritdoc />
-    /// <remarks>Whoever is away in "global" is let in there, and comes home when it hears of the member.</remarks>
+    /// <remarks>A peer in fallback is admitted to "global", and returns home when it learns of the member.</remarks>
     public ValueTask<HubVerdict> AdmitToNetworkAsync(HubVisitor visitor, NetworkName network, CancellationToken stop) =>
         new(network == _mesh.OriginalNetworkName || network.IsGlobal ? HubVerdict.Admitted : Elsewhere);
 
-    /// <summary>Sends the newcomers away. Their links stay.</summary>
+    /// <summary>Stops the hub, which disconnects the newcomers from it. Their peer links stay open.</summary>
     public Task StopAsync()
     {
         HubGate? hub;
@@ -98,7 +98,7 @@ internal sealed class NewcomerHub : IHubAdmission
         return hub?.StopAsync() ?? Task.CompletedTask;
     }
 
-    // The member comes with the first newcomer, and all wait for it.
+    // The member connects to the hub when the first newcomer arrives, and all newcomers wait for that.
     private Task MeetAsync()
     {
         lock (_changing)
@@ -113,7 +113,7 @@ internal sealed class NewcomerHub : IHubAdmission
         }
     }
 
-    // Without the member nobody finds the network here.
+    // Without the member, newcomers cannot reach the network through this hub.
     private void OnMemberGone(MemberLine member)
     {
         lock (_changing)

@@ -4,14 +4,14 @@ using Microsoft.AspNetCore.Routing;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>One request that the API takes, and how it is described.</summary>
+/// <summary>One route of the HTTP API: its handler and its OpenAPI metadata.</summary>
 /// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The pattern of its path.</param>
 /// <param name="Summary">What it does, in a few words; also its name in the OpenAPI document.</param>
 /// <param name="Serve">Answers it.</param>
 internal sealed record ApiRoute(string Method, string Path, string Summary, RequestDelegate Serve)
 {
-    /// <summary>What else there is to say.</summary>
+    /// <summary>The longer description for the OpenAPI document.</summary>
     public string Description { get; init; } = "";
 
     /// <summary>The shape of the body; null: none.</summary>
@@ -26,10 +26,10 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
     /// <summary>Parameters of the query: name, type (string, boolean, integer), meaning.</summary>
     public IReadOnlyList<(string Name, string Type, string Meaning)> Query { get; init; } = [];
 
-    /// <summary>Whether anybody may ask: it says nothing that is not for all.</summary>
+    /// <summary>Whether the route needs no authorization, because it reveals nothing private.</summary>
     public bool IsOpen { get; init; }
 
-    /// <summary>Whether the answer to a request ends only with the connection.</summary>
+    /// <summary>Whether a request gets a streaming response, which ends only with the connection.</summary>
     public Func<HttpRequest, bool> IsEndless { get; init; } = static _ => false;
 
     /// <summary>Whether the body may be left out.</summary>

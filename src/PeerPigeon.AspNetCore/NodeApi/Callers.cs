@@ -3,12 +3,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>What a request tells of who sent it: this machine or somebody behind a proxy, a page of our own or of another site.</summary>
-/// <remarks>The dashboard compiles this file too: both must judge alike.</remarks>
+/// <summary>Classifies the origin of a request: local or through a proxy, and same-origin or from another site.</summary>
+/// <remarks>The dashboard compiles this file too, so that both apply the same rules.</remarks>
 internal static class Callers
 {
-    // What proxies and tunnels add, besides all that begins with one of the two prefixes. A proxy
-    // that adds nothing cannot be told from a caller on this machine.
+    // Headers that proxies and tunnels add, besides those with the two prefixes below. A proxy that adds none is indistinguishable from a local
+    // caller.
     private static readonly HashSet<string> Passed = new(StringComparer.OrdinalIgnoreCase)
     {
         "Forwarded", "Via", "X-Real-IP", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP",
@@ -16,22 +16,25 @@ internal static class Callers
 
     private static readonly string[] PassedPrefixes = ["X-Forwarded-", "X-Original-"];
 
-    /// <summary>Whether the caller is on this machine, as far as anybody can see.</summary>
+    /// <summary>Whether the caller appears to be on this machine.</summary>
     /// <remarks>
-    /// What a proxy passes on comes from somebody else, wherever the proxy runs. A page can send these headers too, and so take a name of this
-    /// machine; what the host believed of them it keeps as <c>X-Original-…</c>. No address: in process, or a Unix socket.
+    /// A proxied request counts as remote, wherever the proxy runs. A page can also send these headers to pose as a local host name; the host keeps
+    /// the values that it replaced as <c>X-Original-…</c>. A request without an address is in-process or on a Unix socket.
     /// </remarks>
     public static bool IsFromHere(HttpContext http) =>
         (http.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address)) && !http.Request.Headers.Keys.Any(IsOfProxy);
 
-    /// <summary>Whether a host is a name or an address of this machine alone.</summary>
+    /// <summary>Whether a host is <c>localhost</c> or a loopback address.</summary>
     public static bool IsLoopback(string host) =>
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(host.Trim('[', ']'), out IPAddress? address) && IPAddress.IsLoopback(address));
 
-    /// <summary>Whether a browser asks for a page of another site, where it sends no <c>Origin</c>: images, scripts, frames.</summary>
+    /// <summary>
+    /// Whether a browser sent the request for another site. This covers requests without <c>Origin</c>: images, scripts and frames.
+    /// </summary>
     /// <param name="request">The request.</param>
-    /// <param name="isPage">Whether a link on another site may lead here. In a frame nothing of ours is shown, and each would take a place.</param>
+    /// <param name="isPage">Whether to allow navigation from a link on another site. Frames are refused, because they would show nothing and each use
+    /// up a slot.</param>
     public static bool IsOfAnotherSite(HttpRequest request, bool isPage) =>
         request.Headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site"
         && !(isPage && request.Headers["Sec-Fetch-Mode"] == "navigate" && request.Headers["Sec-Fetch-Dest"].ToString() is "document" or "");

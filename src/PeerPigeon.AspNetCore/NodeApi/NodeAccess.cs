@@ -5,22 +5,23 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Who may use a peer over HTTP: whoever has the token, or without one this machine; never the pages of other sites.</summary>
+/// <summary>
+/// Authorizes requests to a peer's HTTP API: by token, or without a token only from this machine. Pages of other sites are always refused.
+/// </summary>
 internal sealed class NodeAccess
 {
     private const string Scheme = "Bearer ";
 
     private readonly byte[]? _token;
 
-    /// <param name="token">What every caller must have: behind a proxy all of them seem to be on this machine. Null: this machine alone.</param>
+    /// <param name="token">Required from every caller, because behind a proxy all of them look local. If null, only local callers are served.</param>
     public NodeAccess(string? token) => _token = token is null ? null : Hash(token);
 
     /// <param name="http">The request.</param>
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     /// <exception cref="MeshException">
-    /// <see cref="MeshErrors.ForeignOrigin"/>: a page of another site, or a <c>Host</c> that is no name of this machine
-    /// (a stranger's name that resolves to 127.0.0.1 makes a stranger's page look like one of ours).
-    /// <see cref="MeshErrors.Unauthorized"/>: without the token. <see cref="MeshErrors.BadCommand"/>: a <c>Host</c> that names nothing.
+    /// <see cref="MeshErrors.ForeignOrigin"/>: a page of another site, or a <c>Host</c> that is not local, which prevents DNS rebinding.
+    /// <see cref="MeshErrors.Unauthorized"/>: no valid token. <see cref="MeshErrors.BadCommand"/>: a malformed <c>Host</c>.
     /// </exception>
     public void Check(HttpContext http, bool isPage = true)
     {
@@ -36,7 +37,7 @@ internal sealed class NodeAccess
             : $"host '{Printable.Brief(request.Host.Value ?? "")}' is not this machine; use 127.0.0.1 or localhost, or give the API a token");
     }
 
-    /// <summary>Whether the caller may be told more than that somebody is here.</summary>
+    /// <summary>Whether the caller passes the access check, and may therefore see details.</summary>
     public bool IsTrusted(HttpContext http)
     {
         try
@@ -50,7 +51,7 @@ internal sealed class NodeAccess
         }
     }
 
-    // The framework reads the header only when somebody asks for it, and throws then.
+    // ASP.NET Core parses the header on first access, and throws then if it is malformed.
     private static void CheckHost(HttpRequest request)
     {
         try
@@ -89,7 +90,7 @@ internal sealed class NodeAccess
         && given.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
         && CryptographicOperations.FixedTimeEquals(Hash(given[Scheme.Length..].Trim()), _token);
 
-    // Of equal length, whatever came.
+    // Hashes have the same length for any input, so the comparison does not leak the token's length.
     private static byte[] Hash(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 
     private static MeshException Foreign(string message) => new(MeshErrors.ForeignOrigin, message);

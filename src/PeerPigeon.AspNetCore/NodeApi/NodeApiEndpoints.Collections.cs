@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-// Maps, sets and counters, and the upkeep of the store. Their paths are not below /api/storage/, where every name is a document's.
+// Maps, sets, counters and store maintenance. Their paths are not below /api/storage/, where every path names a document.
 internal sealed partial class NodeApiEndpoints
 {
     private static readonly (string, string, string)[] Copies =
@@ -81,7 +81,7 @@ internal sealed partial class NodeApiEndpoints
 
     private static JObject ValueOf(string name, JToken value) => new() { ["name"] = name, ["value"] = value };
 
-    // What all three have: reading, watching and clearing.
+    // The routes common to maps, sets and counters: read, watch and clear.
     private ApiRoute[] RoutesOf<T>(string path, string what, Func<HttpContext, ISharedValue<T>> find, Func<T, JToken> toJson) =>
     [
         new("GET", $"/api/{path}/{{**name}}", $"Read a {what}, or watch it", async http =>

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-// Every request that is taken, in the order of docs/api.md; the OpenAPI document is made from this table.
+// All routes, in the order of docs/api.md. The OpenAPI document is generated from this table.
 internal sealed partial class NodeApiEndpoints
 {
     private const string Json = "application/json";

@@ -7,7 +7,7 @@ namespace PeerPigeon.AspNetCore;
 // Documents: the name is the rest of the path, the value the body, the version the ETag, other options the query.
 internal sealed partial class NodeApiEndpoints
 {
-    // Whatever it says, it is judged as a stream: what is no flag is refused later.
+    // Any value but "false" counts as a stream here. An invalid value is refused later.
     private static bool IsWatch(HttpRequest request) => request.Query.ContainsKey("watch") && request.Query["watch"] != "false";
 
     private async Task ListDocumentsAsync(HttpContext http)
@@ -62,7 +62,7 @@ internal sealed partial class NodeApiEndpoints
         }));
     }
 
-    // A write under the conditions of the headers. Without any, a conflict is one of the documents themselves.
+    // Runs a write under the request's preconditions. A conflict becomes a 412 only if the request has any.
     private async Task GuardAsync(HttpContext http, Func<string, string?, Task> writeAsync)
     {
         string name = NameOf(http);
@@ -77,11 +77,11 @@ internal sealed partial class NodeApiEndpoints
         }
     }
 
-    // The version that is there, or empty, if the headers allow it. The write then requires exactly that one.
+    // Returns the current version, or "" if there is none, provided that the preconditions allow it. The write then requires exactly that version.
     private async Task<string> AllowedVersionAsync(HttpContext http, string name, VersionHeaders headers)
     {
         DocumentOptions options = DocumentFields.Options(QueryFields.Of(http.Request));
-        // Where it is written may be another space than where it is now, but for shared ones.
+        // A write may move the document to another space, so look in all of them, unless the target is the shared space.
         if (options.Space != DocumentSpace.Shared)
             options = options with { Space = null };
         string? version = (await _commands.Storage.GetAsync(name, options, http.RequestAborted))?.Version;
@@ -97,7 +97,7 @@ internal sealed partial class NodeApiEndpoints
     private static Task FailPreconditionAsync(HttpContext http, string detail) =>
         Problems.WriteProblemAsync(http, MeshErrors.Conflict, detail, StatusCodes.Status412PreconditionFailed);
 
-    // A write, and then the wait that its query asks for. The query is read first, so that a wrong one writes nothing.
+    // Writes, then waits for the copies that the query requests. The query is parsed first, so that an invalid one writes nothing.
     private async Task<T> WithCopiesAsync<T>(HttpContext http, Func<Task<T>> writeAsync)
     {
         CommandFields fields = QueryFields.Of(http.Request);

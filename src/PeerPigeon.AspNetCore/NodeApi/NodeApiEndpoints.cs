@@ -6,7 +6,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>One peer over HTTP: what a web page or a script may ask of it and tell it.</summary>
+/// <summary>The HTTP API of one peer (the node API): its routes and their handlers.</summary>
 internal sealed partial class NodeApiEndpoints : IDisposable
 {
     /// <summary>Bytes of one request body, 1 MiB; a longer one is refused with 413. Raising it lets one request hold more memory.</summary>
@@ -22,10 +22,10 @@ internal sealed partial class NodeApiEndpoints : IDisposable
 
     /// <summary>The API of one peer.</summary>
     /// <param name="mesh">The peer.</param>
-    /// <param name="commands">What it can be told.</param>
-    /// <param name="events">What it tells.</param>
+    /// <param name="commands">The peer's commands.</param>
+    /// <param name="events">The peer's events.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="options">Who may use it; null: this machine alone.</param>
+    /// <param name="options">The access options; if null, only local callers are served.</param>
     public NodeApiEndpoints(
         IPeerPigeonMesh mesh, MeshCommands commands, MeshEventLines events, TimeProvider time, PeerPigeonApiOptions? options = null)
     {
@@ -56,7 +56,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
             .WithDisplayName("node API").ExcludeFromDescription();
     }
 
-    /// <summary>The description of the API, for whom the API serves.</summary>
+    /// <summary>Maps the OpenAPI document, with the same access check as the API.</summary>
     public void MapDescription(IEndpointRouteBuilder host) => host.MapOpenApi().Add(endpoint =>
     {
         RequestDelegate serve = endpoint.RequestDelegate!;
@@ -69,7 +69,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         _metrics.Dispose();
     }
 
-    // HEAD asks for what GET would say, OPTIONS for the methods; there is nothing else.
+    // Handles methods without a route: HEAD like GET, OPTIONS with the allowed methods, and all others with 405.
     private static async Task ServeOtherAsync(HttpContext http, ApiRoute[] routes)
     {
         ApiRoute? get = Array.Find(routes, route => route.Method == HttpMethods.Get && !route.IsEndless(http.Request));
@@ -97,7 +97,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         await http.Response.WriteAsync(_metrics.Write(), http.RequestAborted);
     }
 
-    // No body at all stands for an object without fields.
+    // An empty body counts as an empty object.
     private static async Task<CommandFields> BodyAsync(HttpContext http) =>
         CommandFields.Read(await RequestGuard.ReadBodyAsync(http) is { Length: > 0 } body ? body : "{}"u8.ToArray(), "body");
 

@@ -6,16 +6,16 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Keys and names that are the rest of a path, encoded as <c>encodeURIComponent</c> does.</summary>
+/// <summary>Decodes a key or name from the rest of a request path, where it is encoded as by <c>encodeURIComponent</c>.</summary>
 internal static class PathText
 {
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>What stands behind a prefix, from the raw path: it may hold an encoded '/', which routing leaves encoded.</summary>
+    /// <summary>The text after a prefix. It is read from the raw path, because routing leaves an encoded '/' encoded.</summary>
     /// <param name="http">The request.</param>
     /// <param name="prefix">Where it begins, for example <c>/api/dht/</c>.</param>
     /// <param name="what">What to call it in errors: key, name. It is the route's parameter, too.</param>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: it is not encoded so.</exception>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: the encoding is invalid.</exception>
     public static string After(HttpContext http, string prefix, string what)
     {
         string target = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;

@@ -5,7 +5,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>Answers of the node API: JSON, and RFC 9457 problem documents that carry the same codes as everywhere.</summary>
+/// <summary>Writes the node API's responses: JSON, and RFC 9457 problem documents with the mesh's error codes.</summary>
 internal static class Problems
 {
     public static Task WriteJsonAsync(HttpContext http, int status, JToken body) => WriteAsync(http, status, body, "application/json");

@@ -5,15 +5,15 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>The query of a request as the fields of a command of JSON Lines, where the same options have the same names.</summary>
+/// <summary>Converts a query string to <see cref="CommandFields"/>, because JSON Lines commands use the same option names.</summary>
 internal static class QueryFields
 {
     private static readonly HashSet<string> Flags = new(StringComparer.Ordinal) { "owned", "homeOnly", "frozen", "watch", "current", "remove" };
     private static readonly HashSet<string> Numbers = new(StringComparer.Ordinal) { "ttl", "limit", "copies", "timeout", "amount", "wait" };
 
-    /// <summary>Reads it. A flag may stand alone. What should be a number or a flag and is none stays a text, and is refused as one.</summary>
+    /// <summary>Parses the query. A flag without a value is true. An invalid number or flag stays a string, and is refused when it is read.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="skipsEmpty">Whether an empty text says nothing, as in a form that was not filled in.</param>
+    /// <param name="skipsEmpty">Whether to ignore empty values, such as blank form fields.</param>
     public static CommandFields Of(HttpRequest request, bool skipsEmpty = false)
     {
         JObject fields = [];

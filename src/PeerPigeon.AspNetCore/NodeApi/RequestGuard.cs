@@ -7,21 +7,21 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>What every request of the API passes: leave, bounds, and the turning of faults into problem documents.</summary>
+/// <summary>Wraps API requests with the access check and the body size limit, and converts exceptions to problem documents.</summary>
 internal sealed class RequestGuard(NodeAccess access)
 {
-    // Bytes of a body that is too long, 16 MiB, which are read and thrown away: a client that is hung up on while it writes does not hear why.
+    // Up to 16 MiB of an oversized body are read and discarded, because a client that is disconnected while writing never sees the error.
     private const int MaxThrownAwayBytes = 16 << 20;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Serves a request, or says why not.</summary>
+    /// <summary>Serves a request, or writes a problem document.</summary>
     /// <param name="http">The request.</param>
     /// <param name="serve">Answers it.</param>
     /// <param name="isPage">Whether a link on another site may lead here.</param>
     public async Task RunAsync(HttpContext http, RequestDelegate serve, bool isPage = true)
     {
-        // What others wrote is JSON or plain text, and stays it.
+        // Responses contain content from other peers, which browsers must not sniff as another type.
         http.Response.Headers.XContentTypeOptions = "nosniff";
         try
         {
@@ -32,7 +32,7 @@ internal sealed class RequestGuard(NodeAccess access)
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
         {
-            // Nobody waits for an answer any more.
+            // The client has disconnected.
         }
         catch (BadHttpRequestException refused)
         {
@@ -67,7 +67,7 @@ internal sealed class RequestGuard(NodeAccess access)
     }
 
     /// <summary>The whole body as one JSON value.</summary>
-    /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: it is none.</exception>
+    /// <exception cref="MeshException"><see cref="MeshErrors.BadContent"/>: the body is not valid JSON.</exception>
     public static async Task<JToken> ReadValueAsync(HttpContext http)
     {
         try

@@ -7,8 +7,8 @@ namespace PeerPigeon.AspNetCore;
 
 /// <summary>The preconditions of a request about a document: <c>If-Match</c> and <c>If-None-Match</c> (RFC 9110, section 13).</summary>
 /// <remarks>
-/// A header that cannot be read is refused, not left out: the write would go through unguarded. Tags are compared without their <c>W/</c>, which
-/// proxies add when they compress; a version means the same document all the same.
+/// A malformed header is refused, because ignoring it would make the write unconditional. Tags are compared without <c>W/</c>, which proxies add when
+/// they compress; the version still identifies the same document.
 /// </remarks>
 /// <param name="Match">The quoted tags of <c>If-Match</c>, or <c>*</c>.</param>
 /// <param name="NoneMatch">Those of <c>If-None-Match</c>.</param>
@@ -18,7 +18,7 @@ internal sealed record VersionHeaders(string[] Match, string[] NoneMatch)
 
     public bool IsEmpty => Match.Length + NoneMatch.Length == 0;
 
-    /// <summary>The headers as the one version that must be there; empty: none may be. Null if they say anything else.</summary>
+    /// <summary>The one version that the headers require; empty if the document must not exist; null for any other condition.</summary>
     public string? OnlyVersion => (Match, NoneMatch) switch
     {
         ([{ Length: > 2 } tag], []) => tag[1..^1],
@@ -30,13 +30,13 @@ internal sealed record VersionHeaders(string[] Match, string[] NoneMatch)
     public static VersionHeaders Of(HttpRequest request) =>
         new(Read(request.Headers.IfMatch, HeaderNames.IfMatch), Read(request.Headers.IfNoneMatch, HeaderNames.IfNoneMatch));
 
-    /// <summary>Tells the client the version of what it gets.</summary>
+    /// <summary>Sets the response's <c>ETag</c> to the version.</summary>
     public static void Write(HttpResponse response, string version) => response.Headers.ETag = $"\"{version}\"";
 
-    /// <summary>Whether <c>If-Match</c> is absent or names the version; null: there is none.</summary>
+    /// <summary>Whether <c>If-Match</c> is absent or matches the version, which is null for a missing document.</summary>
     public bool Allows(string? version) => Match.Length == 0 || Names(Match, version);
 
-    /// <summary>Whether <c>If-None-Match</c> names the version; null: there is none.</summary>
+    /// <summary>Whether <c>If-None-Match</c> matches the version, which is null for a missing document.</summary>
     public bool Excludes(string? version) => Names(NoneMatch, version);
 
     private static bool Names(string[] tags, string? version) => version is not null && tags.Any(tag => tag == Any || tag == $"\"{version}\"");

@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-/// <summary>What the framework's generator of OpenAPI documents cannot see by itself.</summary>
+/// <summary>Adds the details that ASP.NET Core's OpenAPI generator cannot infer: document info, request bodies and parameters.</summary>
 internal static class ApiDescriptions
 {
     /// <summary>Generates the document <c>v1</c>.</summary>
@@ -29,7 +29,7 @@ internal static class ApiDescriptions
     public static void Describe(IEndpointConventionBuilder endpoint, ApiRoute route) =>
         endpoint.AddOpenApiOperationTransformer(async (operation, context, stop) =>
     {
-        // Not as metadata of the endpoint: routing would then refuse what curl sends when it is not told what it sends.
+        // Not endpoint metadata, because routing would then refuse curl's default content type.
         if (route.Body is { } body)
         {
             operation.RequestBody = new OpenApiRequestBody

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace PeerPigeon.Dashboard.Assets;
 
-/// <summary>The files that a browser asks for, from inside of this assembly. Their addresses carry a hash, so that browsers may keep them.</summary>
+/// <summary>Serves the static files embedded in this assembly. Their URLs include a content hash, so that browsers can cache them.</summary>
 internal static class EmbeddedAssets
 {
     private const string Prefix = "asset/";

@@ -11,15 +11,15 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Browser;
 
-/// <summary>The page <c>/peer</c>: the browser becomes a member of the mesh, with the npm package <c>peerpigeon</c> as npm delivered it.</summary>
-/// <param name="state">What the page belongs to.</param>
+/// <summary>Serves the page <c>/peer</c>, on which the browser joins the mesh using the unmodified npm package <c>peerpigeon</c>.</summary>
+/// <param name="state">The dashboard's shared state.</param>
 /// <param name="prefix">Where the dashboard is mapped.</param>
 internal sealed class BrowserPeer(DashboardState state, string prefix)
 {
     /// <summary>The version that the page is made for.</summary>
     public const string Version = "1.1.3";
 
-    // Bytes of a message as JSON: a frame less what 1.1.3 and the relays write around it.
+    // The maximum size of a message as JSON: a frame, less the envelope that 1.1.3 and forwarding peers add.
     private static readonly int MaxMessageBytes = ProtocolLimits.Default.MaxFrameBytes - 8_192;
 
     private const string Script = "peerpigeon-browser.js";
@@ -74,7 +74,7 @@ internal sealed class BrowserPeer(DashboardState state, string prefix)
         ? state.Hub!.StunAddresses.Take(1).Select(address => $"stun:{new HostString(request.Host.Host, address.Port)}")
         : (state.Mesh?.Mesh as PeerPigeonMesh)?.StunServers() ?? [];
 
-    /// <summary>Why the package cannot be used, in words; null: it can.</summary>
+    /// <summary>A message that explains why the package cannot be used; null if it can.</summary>
     private string? Missing()
     {
         if (!File.Exists(Path.Combine(Package, "dist", Script)))
@@ -106,12 +106,12 @@ internal sealed class BrowserPeer(DashboardState state, string prefix)
         return http.Response.SendFileAsync(Path.Combine(Package, "dist", Script), http.RequestAborted);
     }
 
-    // Nobody names another hub, so it is this host, at the address that the browser itself used.
+    // No other hub is configured, so use this host's, at the address that the browser used.
     private bool IsHubHere => state is { Options.PeerHub: null, Hub: not null } && state.Mesh?.Mesh.GetStatus().SignalingUrl is null;
 
     private Uri? HubOfMesh => state.Mesh?.Mesh is PeerPigeonMesh mesh ? mesh.HubUrlWithToken : state.Mesh?.Mesh.GetStatus().SignalingUrl;
 
-    // From the page's base to the host's own root; the script makes a whole address of it.
+    // The relative path from the page's base to the host's root. The script makes it absolute.
     private string UpToHost => "./" + string.Concat(Enumerable.Repeat("../", prefix.Count('/')));
 
     private Uri? Hub(HttpRequest request)

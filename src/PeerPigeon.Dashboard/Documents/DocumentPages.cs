@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Dashboard.Documents;
 
-/// <summary>The documents that pass a filter, a page at a time.</summary>
+/// <summary>Pages forwards and backwards through the documents that match a filter.</summary>
 internal sealed class DocumentPages(IMeshStorage storage)
 {
     /// <summary>Documents of one page.</summary>
@@ -41,7 +41,7 @@ internal sealed class DocumentPages(IMeshStorage storage)
 
     public Task BackAsync() => _before.TryPop(out _after) ? ReloadAsync() : Task.CompletedTask;
 
-    /// <summary>Reads the page again. If it is gone, the last one before it that is there.</summary>
+    /// <summary>Reloads the page. If it is now empty, loads the nearest earlier page that is not.</summary>
     /// <exception cref="MeshException">The documents cannot be used.</exception>
     public async Task ReloadAsync()
     {
@@ -51,7 +51,7 @@ internal sealed class DocumentPages(IMeshStorage storage)
         {
             page = await storage.ListAsync(_filter with { After = _after });
             if (attempt != _attempt)
-                return;      // somebody went to another page meanwhile
+                return;      // the user went to another page meanwhile
         }
         while (page.Documents.IsEmpty && _before.TryPop(out _after));
 

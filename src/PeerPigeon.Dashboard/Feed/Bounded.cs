@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Dashboard.Feed;
 
-/// <summary>The last so many of something. Any thread may add and read.</summary>
+/// <summary>A thread-safe ring buffer that keeps the most recent items.</summary>
 internal sealed class Bounded<T>(int most)
 {
     private readonly Lock _gate = new();
@@ -11,10 +11,10 @@ internal sealed class Bounded<T>(int most)
     private int _count;
     private long _forgotten;
 
-    /// <summary>Items that made room for later ones.</summary>
+    /// <summary>The number of items evicted to make room for later ones.</summary>
     public long Forgotten => Interlocked.Read(ref _forgotten);
 
-    /// <summary>All that it was ever given, but for what was cleared away.</summary>
+    /// <summary>The number of items ever added, except those removed by <see cref="Clear"/>.</summary>
     public long Added
     {
         get
@@ -24,7 +24,7 @@ internal sealed class Bounded<T>(int most)
         }
     }
 
-    /// <summary>The youngest item; the default of its type while there is none.</summary>
+    /// <summary>The newest item; the default value if the buffer is empty.</summary>
     public T? Last
     {
         get
@@ -50,7 +50,7 @@ internal sealed class Bounded<T>(int most)
         }
     }
 
-    /// <summary>Puts an item in the place of the one that matches, or adds it where none does.</summary>
+    /// <summary>Replaces the newest matching item, or adds the item if none matches.</summary>
     public void Put(Predicate<T> matches, T item)
     {
         lock (_gate)
@@ -76,7 +76,7 @@ internal sealed class Bounded<T>(int most)
         }
     }
 
-    /// <summary>What it holds, the oldest first.</summary>
+    /// <summary>A copy of the items, oldest first.</summary>
     public ImmutableArray<T> Snapshot()
     {
         lock (_gate)

@@ -22,10 +22,10 @@ internal sealed record NetworkChange(DateTimeOffset At, NetworkName Network, boo
 
 /// <summary>One second of the sparklines.</summary>
 /// <param name="Links">Open links.</param>
-/// <param name="Messages">Messages that came in it.</param>
+/// <param name="Messages">Messages received in that second.</param>
 internal readonly record struct Sample(int Links, int Messages);
 
-/// <summary>What becomes of a line of ours.</summary>
+/// <summary>The delivery state of a chat message.</summary>
 internal enum Delivery
 {
     Received,
@@ -36,7 +36,7 @@ internal enum Delivery
     Failed,
 }
 
-/// <summary>A line of the chat, ours or somebody else's.</summary>
+/// <summary>A sent or received chat message.</summary>
 internal sealed record ChatLine(long Number, DateTimeOffset At, PeerId From, PeerId? To, string Text, NetworkName Network)
 {
     public bool IsOwn { get; init; }
@@ -49,6 +49,6 @@ internal sealed record ChatLine(long Number, DateTimeOffset At, PeerId From, Pee
 
     public Delivery Delivery { get; init; }
 
-    /// <summary>What there is to say about the delivery, in words.</summary>
+    /// <summary>The delivery status as display text.</summary>
     public string Note { get; init; } = "";
 }

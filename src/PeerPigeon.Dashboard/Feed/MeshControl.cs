@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Feed;
 
-/// <summary>Changes a mesh on behalf of whoever sits before a page: one change after the other, each with its answer in words.</summary>
+/// <summary>Runs the dashboard user's commands on a mesh. State changes run one at a time, and return an error message if they fail.</summary>
 internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDisposable
 {
     /// <summary>How long members have to confirm a broadcast.</summary>
@@ -15,7 +15,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
     private readonly SemaphoreSlim _changes = new(1, 1);
 
     /// <summary>Leaves the network, names another one home, and connects again where the mesh was connected.</summary>
-    /// <returns>Null, or why not.</returns>
+    /// <returns>Null on success, otherwise the error message.</returns>
     public Task<string?> SwitchAsync(string name) => ChangeAsync(async () =>
     {
         if (!NetworkName.TryParse(name, out NetworkName wanted, out string? error))
@@ -48,11 +48,11 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
         return UntilAsync(status => status.AllowGlobalFallback == allow);
     });
 
-    /// <summary>Sends a line, and keeps telling the feed what becomes of it.</summary>
-    /// <param name="feed">Where it shows.</param>
+    /// <summary>Sends a chat message, and updates its delivery state in the feed.</summary>
+    /// <param name="feed">The feed that shows the message.</param>
     /// <param name="text">The line.</param>
-    /// <param name="to">For whom; null: everybody in the network.</param>
-    /// <returns>Why it was not delivered; null: it was, as far as anybody knows.</returns>
+    /// <param name="to">The recipient; null for a broadcast.</param>
+    /// <returns>The delivery error; null if none is known.</returns>
     public async Task<MeshException?> SendAsync(MeshFeed feed, string text, PeerId? to)
     {
         ChatLine line = new(feed.NextNumber(), time.GetUtcNow(), mesh.PeerId, to, MeshFeed.Clip(text), mesh.NetworkName)
@@ -115,7 +115,7 @@ internal sealed class MeshControl(IPeerPigeonMesh mesh, TimeProvider time) : IDi
         }
     }
 
-    // A mesh takes settings as messages: what it was told shows a moment later.
+    // A mesh applies settings asynchronously, so wait until its status shows the change.
     private async Task UntilAsync(Func<MeshStatus, bool> shows)
     {
         TaskCompletionSource settled = new(TaskCreationOptions.RunContinuationsAsynchronously);

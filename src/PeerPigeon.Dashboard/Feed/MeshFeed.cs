@@ -7,8 +7,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Dashboard.Feed;
 
 /// <summary>
-/// What pages show of one mesh. It writes down what happens, so that whoever opens a page later finds it;
-/// drawing and counting by the second begin with the first page.
+/// The dashboard's data for one mesh: log, chat, network changes and traffic samples. Events are recorded for pages that are opened later; refreshing
+/// and per-second sampling run only while a page is open.
 /// </summary>
 internal sealed class MeshFeed : IDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class MeshFeed : IDisposable
 
     public Bounded<Sample> Samples { get; } = new(MaxSamples);
 
-    /// <summary>Messages of each peer since the page was opened: a greater number is a pulse on its link.</summary>
+    /// <summary>The message count of each peer since a page was opened. An increase animates its link.</summary>
     public ConcurrentDictionary<PeerId, int> Flows { get; } = new();
 
     public Bounded<ChatLine> Chat { get; } = new(MaxChat);
@@ -69,7 +69,7 @@ internal sealed class MeshFeed : IDisposable
     /// <inheritdoc cref="Pulse.Listen"/>
     public IDisposable Listen(Action changed) => _pulse.Listen(changed);
 
-    /// <summary>Adds a line of ours, or what has become of it.</summary>
+    /// <summary>Adds a chat message, or updates the delivery state of a sent one.</summary>
     public void Put(ChatLine line)
     {
         if (line.IsOwn)
@@ -96,7 +96,7 @@ internal sealed class MeshFeed : IDisposable
             Detach();
     }
 
-    // Between two halves of a surrogate pair nothing is cut.
+    // Never cuts inside a surrogate pair.
     internal static string Clip(string text) => text.Length <= MaxText ? text
         : string.Create(
             CultureInfo.InvariantCulture,

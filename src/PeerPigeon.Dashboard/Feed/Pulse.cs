@@ -1,11 +1,11 @@
 namespace PeerPigeon.Dashboard.Feed;
 
 /// <summary>
-/// Tells open pages that something changed, a few times a second at most; with nobody listening it holds no timer and runs nothing.
+/// Notifies open pages of changes, at most four times a second. Without listeners it has no timer and does no work.
 /// </summary>
 internal sealed class Pulse : IDisposable
 {
-    /// <summary>Least time between two signals: four a second.</summary>
+    /// <summary>The minimum time between two notifications.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private const int TicksPerSecond = 4;
@@ -20,11 +20,11 @@ internal sealed class Pulse : IDisposable
     private int _dirty;
     private int _ticks;
 
-    /// <summary>Makes one.</summary>
+    /// <summary>Creates a notifier.</summary>
     /// <param name="time">The clock of the timer.</param>
     /// <param name="first">Called when the first listener comes.</param>
     /// <param name="last">Called when the last one has gone.</param>
-    /// <param name="second">Called once a second between the two.</param>
+    /// <param name="second">Called once a second while there are listeners.</param>
     public Pulse(TimeProvider time, Action first, Action last, Action second) => (_time, _first, _last, _second) = (time, first, last, second);
 
     public int Listeners
@@ -36,7 +36,7 @@ internal sealed class Pulse : IDisposable
         }
     }
 
-    /// <summary>Something changed: the next signal tells of it.</summary>
+    /// <summary>Marks the data as changed, so that listeners are notified at the next tick.</summary>
     public void Changed() => Volatile.Write(ref _dirty, 1);
 
     /// <summary>Signals <paramref name="changed"/> after changes, and once a second, until the result is disposed.</summary>

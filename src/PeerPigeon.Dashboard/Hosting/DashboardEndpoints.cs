@@ -9,7 +9,7 @@ using PeerPigeon.Dashboard.Security;
 
 namespace PeerPigeon.Dashboard;
 
-/// <summary>Opens the dashboard to browsers.</summary>
+/// <summary>Maps the dashboard's endpoints on an ASP.NET Core host.</summary>
 public static class DashboardEndpoints
 {
     private static readonly string[] Paths =
@@ -18,9 +18,9 @@ public static class DashboardEndpoints
         "/_dashboard/{**file}", "/_blazor/{**rest}", "/_framework/{**rest}",
     ];
 
-    /// <summary>Maps the page, its assets and its connection below a path. What the host maps itself beside it stays reachable.</summary>
+    /// <summary>Maps the dashboard's pages, assets and Blazor connection below a path. The host's other endpoints stay reachable.</summary>
     /// <param name="endpoints">The host.</param>
-    /// <param name="path">Where, for example <c>/pigeon</c>; <c>/</c> by default. No slash at its end.</param>
+    /// <param name="path">The base path, such as <c>/pigeon</c>, without a trailing slash; <c>/</c> by default.</param>
     /// <exception cref="InvalidOperationException"><see cref="DashboardServices.AddPeerPigeonDashboard"/> was
     /// not called, or there is neither a mesh nor a hub.</exception>
     public static void MapPeerPigeonDashboard(this IEndpointRouteBuilder endpoints, string path = "/")

@@ -5,14 +5,14 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard;
 
-/// <summary>What a host decides about its dashboard.</summary>
+/// <summary>Options for the dashboard: the mesh that it shows, its access token and its limits.</summary>
 public sealed class DashboardOptions
 {
     /// <summary>The quick networks of PeerPigeon: global, gaming, work, family and test.</summary>
     public static IReadOnlyList<string> DefaultQuickNetworks { get; } = ["global", "gaming", "work", "family", "test"];
 
     /// <summary>
-    /// The peer that the page shows. Null: the host's <see cref="IPeerPigeonMesh"/>; where the host has none, the page shows the hub alone.
+    /// The peer that the dashboard shows. If null, it shows the host's <see cref="IPeerPigeonMesh"/>, or only the hub if the host has no mesh.
     /// </summary>
     public IPeerPigeonMesh? Mesh { get; set; }
 
@@ -20,8 +20,8 @@ public sealed class DashboardOptions
     public IReadOnlyDictionary<string, IPeerPigeonMesh> Neighbourhood { get; set; } = new Dictionary<string, IPeerPigeonMesh>(StringComparer.Ordinal);
 
     /// <summary>
-    /// What every browser must show, at least 16 characters: behind a proxy all of them seem to be on this machine. Null (the default): browsers on
-    /// this machine alone are served, and asked for nothing. Never logged.
+    /// The token that every browser must present, at least 16 characters. Local browsers need it too, because behind a proxy all look local. If null,
+    /// the default, only browsers on this machine are served, without a login. The token is never logged.
     /// </summary>
     public string? Token { get; set; }
 
@@ -35,13 +35,13 @@ public sealed class DashboardOptions
     public Uri? PeerHub { get; set; }
 
     /// <summary>
-    /// Pages open at once, 1 to 1,000, default 32; one more is told that there is no room. Each costs a connection and what its circuit holds.
+    /// The maximum number of open pages, 1 to 1,000, default 32. Further pages show a notice instead. Each costs a connection and a Blazor circuit.
     /// </summary>
     public int MaxPages { get; set; } = 32;
 
     /// <summary>
-    /// Whether events and messages are kept, in memory and the last few hundred of each, while no page is open, for whoever opens one later. Default
-    /// true; false costs nothing while no page is open, and a page then begins empty.
+    /// Whether to keep the last few hundred events and messages in memory while no page is open, for pages opened later. Default true. If false, the
+    /// dashboard costs nothing while no page is open, and a page starts empty.
     /// </summary>
     public bool KeepsHistory { get; set; } = true;
 

@@ -6,15 +6,14 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard;
 
-/// <summary>Registers what the dashboard needs.</summary>
+/// <summary>Registers the dashboard's services.</summary>
 public static class DashboardServices
 {
     /// <summary>
-    /// Adds the services of the dashboard, Blazor's among them; <see cref="DashboardEndpoints.MapPeerPigeonDashboard"/> then opens it to browsers. A
-    /// hub needs no more than this: <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> finds its page here, and opens it at
-    /// <see cref="HubEndpointExtensions.PagePath"/>.
+    /// Adds the dashboard's services, including Blazor's. Then call <see cref="DashboardEndpoints.MapPeerPigeonDashboard"/> to serve it. A hub needs
+    /// only this call, because <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps the page at <see cref="HubEndpointExtensions.PagePath"/>.
     /// </summary>
-    /// <param name="services">The host's.</param>
+    /// <param name="services">The host's services.</param>
     /// <param name="configure">Sets the options; null: the host's mesh, for browsers on this machine.</param>
     public static IServiceCollection AddPeerPigeonDashboard(this IServiceCollection services, Action<DashboardOptions>? configure = null)
     {

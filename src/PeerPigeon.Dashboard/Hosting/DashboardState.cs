@@ -6,7 +6,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard;
 
-/// <summary>What all pages of one dashboard share.</summary>
+/// <summary>The state that all pages of one dashboard share: options, data feeds and the count of open pages.</summary>
 internal sealed class DashboardState : IDisposable
 {
     private readonly Func<HubGate?> _findHub;
@@ -16,10 +16,10 @@ internal sealed class DashboardState : IDisposable
     private int _pages;
     private long _refused;
 
-    /// <param name="options">What the host decided.</param>
+    /// <param name="options">The dashboard's options.</param>
     /// <param name="mesh">The peer; null: none.</param>
     /// <param name="findHub">Finds the hub. A host may map one after the dashboard.</param>
-    /// <param name="system">Where the hub's events are.</param>
+    /// <param name="system">The actor system that publishes the hub's events.</param>
     /// <param name="time">The clock.</param>
     public DashboardState(DashboardOptions options, IPeerPigeonMesh? mesh, Func<HubGate?> findHub, ActorSystem? system, TimeProvider time)
     {
@@ -34,7 +34,7 @@ internal sealed class DashboardState : IDisposable
 
     public TimeProvider Time { get; }
 
-    /// <summary>The peer; null on a host that is a hub alone.</summary>
+    /// <summary>The peer's feed; null on a host that has only a hub.</summary>
     public MeshFeed? Mesh { get; }
 
     /// <summary>Changes the peer.</summary>
@@ -52,10 +52,10 @@ internal sealed class DashboardState : IDisposable
     /// <summary>Pages open now.</summary>
     public int Pages => Volatile.Read(ref _pages);
 
-    /// <summary>Pages that found no room (<see cref="DashboardOptions.MaxPages"/>).</summary>
+    /// <summary>Pages refused because of <see cref="DashboardOptions.MaxPages"/>.</summary>
     public long Refused => Interlocked.Read(ref _refused);
 
-    /// <summary>Takes a place for a page; false: there is none.</summary>
+    /// <summary>Reserves a slot for a page; false if the limit is reached.</summary>
     public bool TryOpenPage()
     {
         if (Interlocked.Increment(ref _pages) <= Options.MaxPages)

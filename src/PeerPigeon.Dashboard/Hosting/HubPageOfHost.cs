@@ -5,13 +5,13 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard;
 
-/// <summary>The dashboard as the page of a hub that the host maps. Where the host has mapped the dashboard itself, this leads there.</summary>
+/// <summary>Serves the dashboard as a hub's <see cref="IHubPage"/>. If the host has mapped the dashboard itself, it redirects there.</summary>
 internal sealed class HubPageOfHost(DashboardState state, IHostApplicationLifetime lifetime) : IHubPage
 {
     public void Map(IEndpointRouteBuilder endpoints, string path, Func<HubGate> hub)
     {
         state.MappedHub = hub;
-        lifetime.ApplicationStarted.Register(() => _ = state.Hub);      // its history begins
+        lifetime.ApplicationStarted.Register(() => _ = state.Hub);      // starts recording the hub's history
         RequestDelegate? page = state.MappedAt is null ? DashboardEndpoints.Build(endpoints, state, path) : null;
 
         // The host may map the dashboard later; its endpoints come first.

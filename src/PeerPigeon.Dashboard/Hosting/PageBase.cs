@@ -4,18 +4,18 @@ using Microsoft.AspNetCore.Http;
 namespace PeerPigeon.Dashboard;
 
 /// <summary>
-/// Where the addresses on a page begin. A reverse proxy may have taken a prefix away that
-/// this process never hears of, so they are relative to the page.
+/// Computes the base URL of a page. It is relative unless a proxy reports its prefix, because a reverse proxy may strip a prefix that this process
+/// never sees.
 /// </summary>
 internal static class PageBase
 {
-    /// <summary>What some proxies name their prefix in.</summary>
+    /// <summary>The header in which some proxies report their prefix.</summary>
     public const string Header = "X-Forwarded-Prefix";
 
-    /// <summary>Characters of a prefix at most; a longer one is no prefix.</summary>
+    /// <summary>The maximum length of a prefix; a longer one is ignored.</summary>
     public const int MaxPrefix = 256;
 
-    // What a path may hold (RFC 3986, 3.3) but for a comma, with which proxies list several.
+    // The characters of a path (RFC 3986, 3.3), except the comma, with which proxies separate several prefixes.
     private static readonly SearchValues<char> PathCharacters =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~!$&'()*+;=:@%/");
 
@@ -24,7 +24,7 @@ internal static class PageBase
     public static string Of(HttpRequest request) =>
         Prefix(request) is { } prefix ? $"{prefix}{request.PathBase.ToUriComponent()}/" : Relative(request);
 
-    /// <summary>The same from the page itself, whatever stands before it.</summary>
+    /// <summary>The base relative to the requested page, which works with any prefix.</summary>
     public static string Relative(HttpRequest request)
     {
         if (request.Path.HasValue)
@@ -33,7 +33,7 @@ internal static class PageBase
         return $".{own[Math.Max(0, own.LastIndexOf('/'))..]}/";
     }
 
-    // A header is what somebody wrote: it counts where it is a plain path, and one that the request has not kept.
+    // The header is untrusted. It is used only if it is a plain path that the request's own path base does not already contain.
     private static string? Prefix(HttpRequest request)
     {
         string given = request.Headers[Header].ToString().TrimEnd('/');

@@ -6,13 +6,13 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard.Hub;
 
-/// <summary>What pages show of a hub. It writes the hub's events down, and asks the hub once a second while a page is open.</summary>
+/// <summary>The dashboard's data for a hub. It records the hub's events, and polls its state once a second while a page is open.</summary>
 internal sealed class HubFeed : IDisposable
 {
     /// <summary>Lines of sessions and refusals that are kept.</summary>
     public const int MaxEvents = 200;
 
-    /// <summary>Connected peers that are listed, the latest of all.</summary>
+    /// <summary>The maximum number of connected peers listed; the newest are shown.</summary>
     public const int MaxPeers = 200;
 
     /// <summary>Networks whose trend is kept; those beyond show none.</summary>
@@ -33,7 +33,7 @@ internal sealed class HubFeed : IDisposable
     private int _asking;
 
     /// <param name="hub">The hub.</param>
-    /// <param name="system">Where its events are.</param>
+    /// <param name="system">The actor system that publishes its events.</param>
     /// <param name="time">The clock.</param>
     /// <param name="keepsHistory"><see cref="DashboardOptions.KeepsHistory"/>.</param>
     public HubFeed(HubGate hub, ActorSystem system, TimeProvider time, bool keepsHistory = true)
@@ -49,10 +49,10 @@ internal sealed class HubFeed : IDisposable
     /// <summary>The hub as of the last second; null before the first answer.</summary>
     public HubSnapshot? Snapshot => Volatile.Read(ref _snapshot);
 
-    /// <summary>Who is connected, the latest first; at most <see cref="MaxPeers"/>.</summary>
+    /// <summary>The connected peers, newest first; at most <see cref="MaxPeers"/>.</summary>
     public IReadOnlyList<ConnectedPeer> Peers => Volatile.Read(ref _peers);
 
-    /// <summary>Why there is no newer state; null: there is.</summary>
+    /// <summary>Why the last poll failed; null if it succeeded.</summary>
     public string? Fault => Volatile.Read(ref _fault);
 
     public HubCounters Counters => _hub.Counters;

@@ -4,7 +4,7 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard.Hub;
 
-/// <summary>Writes the hub's events down while a page is open.</summary>
+/// <summary>An actor that subscribes to the hub's events and adds them to a <see cref="HubFeed"/> as log entries.</summary>
 internal sealed class HubListener : ReceiveActor
 {
     private long _number;

@@ -2,11 +2,11 @@ using Microsoft.AspNetCore.Components;
 
 namespace PeerPigeon.Dashboard.Parts;
 
-/// <summary>A page that is drawn anew while it is open, a few times a second at most.</summary>
+/// <summary>The base class of pages that re-render when their data changes, at most a few times a second.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class LivePage : ComponentBase, IDisposable
 {
-    // Drawing takes a fiftieth of the time at most, or happens once a second.
+    // Rendering is throttled to a fiftieth of the time, but still happens about once a second.
     private const int Rest = 50;
     private const int FirstLines = 20;
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(0.9);
@@ -20,14 +20,14 @@ public abstract class LivePage : ComponentBase, IDisposable
     private protected DashboardState State { get; private set; } = null!;
 
     /// <summary>
-    /// Lines of a list that are drawn: a part of them at first, so that the page is there at once, all of them from the next drawing on.
+    /// The number of list rows to render: a few at first, so that the page appears quickly, and all from the next render on.
     /// </summary>
     private protected int Lines(int most) => IsLive ? most : Math.Min(most, FirstLines);
 
-    /// <summary>Whether a browser holds the page; false while it is made on the server alone, where nothing may be started.</summary>
+    /// <summary>Whether the page is interactive. False during prerendering, when nothing may be started.</summary>
     protected bool IsLive { get; private set; }
 
-    /// <summary>Whether the page stands still although something changed.</summary>
+    /// <summary>Whether updates are paused.</summary>
     protected virtual bool IsPaused => false;
 
     private protected virtual IDisposable? Listen(Action changed) => State.Mesh?.Listen(changed);
@@ -52,14 +52,14 @@ public abstract class LivePage : ComponentBase, IDisposable
     /// <summary>Ends what the page started.</summary>
     protected virtual void Dispose(bool disposing) => _listening?.Dispose();
 
-    // One drawing at a time: a browser that does not keep up is not sent more.
+    // One render at a time, so that a slow browser is not sent more.
     private void OnPulse()
     {
         if (IsPaused || Interlocked.Exchange(ref _drawing, 1) == 1)
             return;
         if (State.Time.GetElapsedTime(_drawn) < _rest)
         {
-            Volatile.Write(ref _drawing, 0);      // the signal of the next second comes in any case
+            Volatile.Write(ref _drawing, 0);      // the next per-second notification renders it
             return;
         }
 

@@ -7,16 +7,16 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.Dashboard.Parts;
 
 /// <summary>
-/// What somebody typed or pasted into a field, whole: it comes in pieces, since one message from
-/// the browser holds 32 KiB and a longer one would end the page.
+/// Reads the full text of an input field as a stream, because one message from the browser is limited to 32 KiB and a longer one would close the
+/// circuit.
 /// </summary>
 internal static class TypedText
 {
     /// <summary>Reads a field.</summary>
     /// <param name="script">The browser.</param>
-    /// <param name="field">Where it was typed.</param>
-    /// <param name="most">Bytes of UTF-8 that are taken; the mesh has bounds of its own below.</param>
-    /// <param name="empties">Whether the field is empty afterwards; one that is refused stays as it is.</param>
+    /// <param name="field">The input element.</param>
+    /// <param name="most">The maximum size in UTF-8 bytes. The mesh applies its own, lower limits.</param>
+    /// <param name="empties">Whether to clear the field afterwards. Text that is too long is left in place.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>, with its length.</exception>
     public static async Task<string> ReadAsync(IJSRuntime script, ElementReference field, int most, bool empties)
     {

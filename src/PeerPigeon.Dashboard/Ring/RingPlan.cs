@@ -5,19 +5,19 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Ring;
 
-/// <summary>A peer on the ring.</summary>
-/// <param name="Id">Who.</param>
+/// <summary>A peer in the ring diagram, with its position and label.</summary>
+/// <param name="Id">The peer's id.</param>
 /// <param name="Name">What it is called here, if it is a peer of this process; else null.</param>
-/// <param name="Network">Where it is.</param>
+/// <param name="Network">Its network.</param>
 /// <param name="IsSelf">Whether it is the peer that the page belongs to.</param>
 /// <param name="IsLegacy">Whether it runs PeerPigeon 1.1.3, as far as can be told.</param>
 /// <param name="Link">Our link with it; null: none.</param>
-/// <param name="Member">What it says of itself; null: nothing.</param>
-/// <param name="X">Across, from 0 to <see cref="RingPlan.Size"/>.</param>
-/// <param name="Y">Down.</param>
-/// <param name="LabelX">Where its name stands.</param>
-/// <param name="LabelY">Where its name stands.</param>
-/// <param name="Anchor">On which side of that point.</param>
+/// <param name="Member">Its membership data; null if unknown.</param>
+/// <param name="X">Its x coordinate, from 0 to <see cref="RingPlan.Size"/>.</param>
+/// <param name="Y">Its y coordinate.</param>
+/// <param name="LabelX">The x coordinate of its label.</param>
+/// <param name="LabelY">The y coordinate of its label.</param>
+/// <param name="Anchor">The label's SVG <c>text-anchor</c>.</param>
 internal sealed record RingPeer(
     PeerId Id, string? Name, string Network, bool IsSelf, bool IsLegacy, MeshPeer? Link,
     MeshMember? Member, double X, double Y, double LabelX, double LabelY, string Anchor)
@@ -28,7 +28,7 @@ internal sealed record RingPeer(
 /// <summary>A link between two peers of the ring.</summary>
 internal sealed record RingChord(PeerId From, PeerId To, string Network, bool IsLegacy, string Path);
 
-/// <summary>Where everybody stands: by id around the ring, pushed apart where ids are close to each other, in the order of the ids.</summary>
+/// <summary>The layout of the ring diagram. Peers are placed around a circle in id order, and spread out where their ids are close.</summary>
 internal sealed record RingPlan(ImmutableArray<RingPeer> Peers, ImmutableArray<RingChord> Chords, double DotSize, bool ShowsNames)
 {
     /// <summary>Width and height of the picture.</summary>

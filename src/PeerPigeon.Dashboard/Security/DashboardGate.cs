@@ -7,16 +7,16 @@ using PeerPigeon.AspNetCore;
 namespace PeerPigeon.Dashboard.Security;
 
 /// <summary>
-/// Stands before everything that the dashboard serves, its WebSocket included: who may come in, and what browsers may do with the page.
+/// Middleware for all dashboard requests, including its WebSocket. It checks the host, origin and token, and sets security headers.
 /// </summary>
 internal sealed class DashboardGate(DashboardOptions options)
 {
-    /// <summary>Bytes of one request, 64 KiB: what a browser sends when it leaves, and the token.</summary>
+    /// <summary>The maximum request body, 64 KiB. Browsers post only the token form and Blazor's disconnect notice.</summary>
     public const int MaxBodyBytes = 65_536;
 
     private const string Cookie = "pigeon-dashboard";
 
-    // What the cookie holds: nobody reads the token out of it, and it ends with the process.
+    // The cookie's value. It does not reveal the token, and is valid only until the process ends.
     private readonly string _pass = Convert.ToHexStringLower(
         HMACSHA256.HashData(RandomNumberGenerator.GetBytes(32), Encoding.UTF8.GetBytes(options.Token ?? "")));
 
@@ -79,7 +79,7 @@ internal sealed class DashboardGate(DashboardOptions options)
         return Callers.IsOfAnotherSite(request, isPage: true) ? "another site" : null;
     }
 
-    // The framework reads the header only when somebody asks for it, and throws then; Blazor makes the page's address of it.
+    // ASP.NET Core parses the header on first access and throws if it is malformed. Blazor builds the page's URL from it.
     private static bool NamesHost(HttpRequest request)
     {
         try
@@ -92,14 +92,14 @@ internal sealed class DashboardGate(DashboardOptions options)
         }
     }
 
-    // A stranger's name that resolves to 127.0.0.1 makes a stranger's page look like one of ours, hence the look at the host.
+    // The Host check prevents DNS rebinding: another site's name that resolves to 127.0.0.1 would otherwise look local.
     private static bool IsFromHere(HttpContext http) => Callers.IsFromHere(http) && Callers.IsLoopback(http.Request.Host.Host);
 
     private bool HoldsToken(HttpContext http) => (http.Request.Cookies[CookieOf(http)] is { } cookie && Same(cookie, _pass))
         || (http.Request.Headers.Authorization.ToString() is var given
             && given.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) && Same(given["Bearer ".Length..].Trim(), options.Token!));
 
-    // Browsers keep cookies by host, whatever the port: two peers of one machine would take each other's place.
+    // Browsers store cookies by host and ignore the port, so two peers on one machine need different names.
     private static string CookieOf(HttpContext http) => $"{Cookie}-{http.Connection.LocalPort}";
 
     private async Task TakeTokenAsync(HttpContext http)
@@ -111,7 +111,7 @@ internal sealed class DashboardGate(DashboardOptions options)
             return;
         }
 
-        // Browsers then keep it for the folder of this address, as they see it.
+        // Without a path, the browser scopes the cookie to the directory of the URL as it sees it.
         http.Response.Cookies.Append(CookieOf(http), _pass, new()
         {
             HttpOnly = true, SameSite = SameSiteMode.Strict, Secure = http.Request.IsHttps, IsEssential = true, Path = null
@@ -120,7 +120,7 @@ internal sealed class DashboardGate(DashboardOptions options)
         http.Response.Headers.Location = PageBase.Relative(http.Request);
     }
 
-    // What is no such form holds no token.
+    // Returns "" for anything but a valid form post.
     private static async Task<string> ReadTokenAsync(HttpContext http)
     {
         if (!HttpMethods.IsPost(http.Request.Method)

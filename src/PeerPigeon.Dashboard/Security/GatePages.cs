@@ -4,7 +4,7 @@ using PeerPigeon.Dashboard.Assets;
 
 namespace PeerPigeon.Dashboard.Security;
 
-/// <summary>The pages that are shown to whoever is not let in. No script.</summary>
+/// <summary>The static error and token login pages for requests that are refused. They use no scripts.</summary>
 internal static class GatePages
 {
     public static Task WriteAsync(HttpContext http, int status, string title, string text) =>

@@ -2,10 +2,10 @@ using PeerPigeon.AspNetCore;
 
 namespace PeerPigeon.Dashboard.Words;
 
-/// <summary>Tells a plain text from JSON with a mistake in it: nobody who forgot a bracket wants the rest kept as a text.</summary>
+/// <summary>Distinguishes plain text from malformed JSON, so that input with a missing bracket is not silently stored as a string.</summary>
 internal static class JsonLooks
 {
-    /// <summary>What is wrong with a text that was meant to be JSON, by its first or last character; null: it is JSON, or no attempt at it.</summary>
+    /// <summary>The parse error of text whose first or last character suggests JSON; null for valid JSON and for plain text.</summary>
     public static string? Fault(string text)
     {
         string bare = text.Trim();

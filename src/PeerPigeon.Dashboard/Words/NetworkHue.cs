@@ -1,11 +1,11 @@
 namespace PeerPigeon.Dashboard.Words;
 
-/// <summary>The colour of a network: the same one on every page and at every start. Never the only sign: the name stands beside it.</summary>
+/// <summary>Maps a network name to a stable colour. The name is always shown too, so colour is never the only cue.</summary>
 internal static class NetworkHue
 {
     private const int Hues = 7;
 
-    /// <summary>The class that sets it.</summary>
+    /// <summary>The CSS class for the network's colour.</summary>
     public static string Of(string network) => network switch
     {
         "global" => "hue-global",

@@ -3,10 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Words;
 
-/// <summary>What is wrong with the id of a peer that somebody typed.</summary>
+/// <summary>Formats the error message for an invalid peer id that a user typed.</summary>
 internal static class PeerIdWords
 {
-    /// <summary>Why a text is no id; for one that is none.</summary>
+    /// <summary>The error message. Call it only for invalid input.</summary>
     public static string Fault(string typed)
     {
         string length = StatusWords.Count(typed.Length, "character");

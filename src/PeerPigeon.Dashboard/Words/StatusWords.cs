@@ -5,13 +5,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Words;
 
-/// <summary>The state of a peer as a person would say it.</summary>
+/// <summary>Formats a peer's status, times and sizes for display.</summary>
 internal static class StatusWords
 {
     /// <summary>One or two sentences: where the peer is, since when, why, and what comes next.</summary>
     /// <param name="status">The state.</param>
     /// <param name="now">The time.</param>
-    /// <param name="zone">The time zone of whoever reads it.</param>
+    /// <param name="zone">The viewer's time zone.</param>
     public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone)
     {
         string home = status.OriginalNetworkName.Value, active = status.NetworkName.Value;
@@ -44,7 +44,7 @@ internal static class StatusWords
         _ => "about to end",
     };
 
-    /// <summary>A network's name. What cannot be seen in it is written out: two names that look alike are two networks.</summary>
+    /// <summary>A network's name with invisible characters escaped, so that different names never look alike.</summary>
     public static string Name(string network) => NetworkName.TryParse(network, out NetworkName name, out _) ? NameSpelling.Visible(name) : network;
 
     /// <summary>What the choice about the global fallback means for this peer.</summary>
@@ -72,7 +72,7 @@ internal static class StatusWords
     public static string Clock(DateTimeOffset at, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(at, zone).ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 
-    /// <summary>The time of day, behind the date if that is another day.</summary>
+    /// <summary>The time of day, preceded by the date if that is not today.</summary>
     public static string Moment(DateTimeOffset at, DateTimeOffset now, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(at, zone) is var there && there.Date == TimeZoneInfo.ConvertTime(now, zone).Date
             ? Clock(at, zone)

@@ -4,12 +4,12 @@ using Akka.Discovery;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Finds the processes of a hub by DNS: every address of a name is one.</summary>
+/// <summary>Discovers the processes of a hub through DNS. Each address that the name resolves to is one process.</summary>
 public sealed class DnsDiscovery : ServiceDiscovery
 {
     private readonly IDnsResolver _dns;
 
-    /// <summary>Asks the name servers of this machine.</summary>
+    /// <summary>Creates a discovery that uses the system's DNS resolver.</summary>
     public DnsDiscovery()
         : this(new SystemDns())
     {
@@ -33,7 +33,7 @@ public sealed class DnsDiscovery : ServiceDiscovery
         }
         catch (SocketException fault) when (fault.SocketErrorCode is SocketError.HostNotFound or SocketError.NoData)
         {
-            return new(lookup.ServiceName);      // Kubernetes has no such name until the first pod is there
+            return new(lookup.ServiceName);      // in Kubernetes the name does not exist until the first pod does
         }
     }
 }

@@ -3,32 +3,32 @@ using Akka.Actor;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Decides for one of several processes that look for each other whether to begin a hub or to join one. Each names the lowest address of those that
-/// it hears, but only after it has heard the same ones for a while. A hub begins where enough processes hear each other, none has a hub, and all name
-/// the same one. What a lookup finds has no part in this: one that misses addresses delays a hub, and does not make a second one.
+/// Decides whether this process forms a cluster, joins one, or shuts down in favour of a better one. Each process votes for the lowest address among
+/// those in contact with it, once that set has been stable for a while. A cluster forms when a quorum is in contact, none of them is in a cluster,
+/// and all vote for the same address. Lookup results play no part, so an incomplete lookup can delay a cluster but cannot cause a second one.
 /// </summary>
 /// <param name="self">This process.</param>
-/// <param name="quorum">How many have to be there before a hub begins, this one included.</param>
-/// <param name="settle">For how long the same ones have to be there.</param>
+/// <param name="quorum">The number of processes needed to form a cluster, including this one.</param>
+/// <param name="settle">How long the set of processes must be stable.</param>
 internal sealed class HubSearch(Address self, int quorum, TimeSpan settle)
 {
-    /// <summary>How long two hubs have to know of each other before one ends: news of who has joined or gone takes a moment.</summary>
+    /// <summary>How long two clusters must see each other before one shuts down, because membership changes take time to spread.</summary>
     public static readonly TimeSpan Doubt = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Address, Sighting> _others = [];
     private readonly string _name = self.ToString();
     private DateTimeOffset? _settled;
 
-    /// <summary>How many processes without a hub are there, this one included.</summary>
+    /// <summary>The number of known processes that are in no cluster, including this one.</summary>
     public int Count => _others.Values.Count(static other => !other.Presence.IsInHub) + 1;
 
-    /// <summary>The others that have spoken lately.</summary>
+    /// <summary>The other processes that have recently sent their status.</summary>
     public IEnumerable<Address> Heard => _others.Keys;
 
-    /// <summary>How often each says what it hears.</summary>
+    /// <summary>How often each process sends its status.</summary>
     public TimeSpan SpeakEvery => settle * 0.2;
 
-    // Shorter than the time for which all have to be the same: whoever is named has heard of a change before it could begin.
+    // Shorter than the settle time, so that the elected process notices a change before it could form a cluster.
     private TimeSpan Silence => settle * 0.6;
 
     public bool IsSeeking(Address other) => _others.TryGetValue(other, out Sighting? sighting) && !sighting.Presence.IsInHub;
@@ -40,14 +40,14 @@ internal sealed class HubSearch(Address self, int quorum, TimeSpan settle)
         _others[other] = new(presence, now, before is { Presence.IsInHub: true } ? before.InHubSince : now);
     }
 
-    /// <summary>What this process says of itself while it has no hub.</summary>
+    /// <summary>The status of this process while it is in no cluster.</summary>
     public Presence Speak(DateTimeOffset now)
     {
         Forget(now);
         return new(IsInHub: false, now >= _settled ? Lowest() : "", Members: 0);
     }
 
-    /// <summary>What to do without a hub.</summary>
+    /// <summary>The next step while this process is in no cluster.</summary>
     public SearchStep Seek(DateTimeOffset now)
     {
         Presence own = Speak(now);
@@ -64,9 +64,9 @@ internal sealed class HubSearch(Address self, int quorum, TimeSpan settle)
             : SearchStep.Wait.Instance;
     }
 
-    /// <summary>What to do in a hub.</summary>
-    /// <param name="own">What this process says of its hub.</param>
-    /// <param name="members">Who is in it.</param>
+    /// <summary>The next step while this process is in a cluster.</summary>
+    /// <param name="own">The status of this process.</param>
+    /// <param name="members">The members of its cluster.</param>
     /// <param name="now">The time.</param>
     public SearchStep Watch(Presence own, IReadOnlySet<Address> members, DateTimeOffset now)
     {

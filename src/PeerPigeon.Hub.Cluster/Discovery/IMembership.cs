@@ -9,27 +9,27 @@ internal interface IMembership
     /// <summary>This process.</summary>
     Address Self { get; }
 
-    /// <summary>Whether this process is leaving its hub, or has left it: nobody can join one through it.</summary>
+    /// <summary>Whether this process is leaving or has left its cluster, so that others cannot join through it.</summary>
     bool IsEnding { get; }
 
-    /// <summary>The processes of the hub that this one is in; none while it is in none.</summary>
+    /// <summary>The members of this process's cluster; empty while it is in none.</summary>
     ImmutableHashSet<Address> Members { get; }
 
-    /// <summary>Those that cannot be reached now.</summary>
+    /// <summary>The members that are currently unreachable.</summary>
     ImmutableHashSet<Address> Unreachable { get; }
 
-    /// <summary>The actor of this kind at another process.</summary>
+    /// <summary>The discovery actor of another process.</summary>
     ICanTell At(Address other);
 
-    /// <summary>The process of an actor that has sent something.</summary>
+    /// <summary>The address of the process that hosts an actor.</summary>
     Address AddressOf(IActorRef actor);
 
-    /// <summary>Begins a hub.</summary>
+    /// <summary>Forms a new cluster.</summary>
     void Begin();
 
-    /// <summary>Joins the hub of others.</summary>
+    /// <summary>Joins the cluster of the given members.</summary>
     void Join(ImmutableArray<Address> members);
 
-    /// <summary>Ends this process, so that it joins the other hub when it is started again.</summary>
+    /// <summary>Shuts down the actor system, so that it joins the other cluster after a restart.</summary>
     void GiveWay();
 }

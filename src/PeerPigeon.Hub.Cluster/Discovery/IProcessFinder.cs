@@ -6,9 +6,9 @@ namespace PeerPigeon.Hub.Cluster;
 /// <summary>Finds processes of a hub.</summary>
 internal interface IProcessFinder
 {
-    /// <summary>Where it looks, for the log.</summary>
+    /// <summary>Describes the lookup, for the log.</summary>
     string Name { get; }
 
-    /// <summary>All that it can find now, this process perhaps among them. Ends in time.</summary>
+    /// <summary>The addresses found now, which may include this process. Completes within a timeout.</summary>
     Task<ImmutableArray<Address>> FindAsync();
 }

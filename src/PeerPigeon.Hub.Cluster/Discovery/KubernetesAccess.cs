@@ -3,16 +3,16 @@ using Akka.Configuration;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Where the API of Kubernetes is, and who asks it.</summary>
+/// <summary>The address of the Kubernetes API server, and the service account to call it with.</summary>
 /// <param name="Server">Its address.</param>
 /// <param name="Account">The folder with the files of a service account: <c>token</c>, <c>namespace</c> and <c>ca.crt</c>.</param>
 internal sealed record KubernetesAccess(Uri Server, string Account)
 {
     private const string AccountOfPod = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-    /// <summary>What Kubernetes tells each pod.</summary>
-    /// <param name="environment">Reads a variable of the environment.</param>
-    /// <exception cref="ConfigurationException">This process is in no pod.</exception>
+    /// <summary>The in-cluster configuration that Kubernetes gives each pod.</summary>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <exception cref="ConfigurationException">This process does not run in a pod.</exception>
     public static KubernetesAccess OfPod(Func<string, string?> environment)
     {
         string? host = environment("KUBERNETES_SERVICE_HOST"), port = environment("KUBERNETES_SERVICE_PORT");
@@ -26,7 +26,7 @@ internal sealed record KubernetesAccess(Uri Server, string Account)
         return new(new UriBuilder(Uri.UriSchemeHttps, host, number).Uri, AccountOfPod);
     }
 
-    /// <summary>Whether a token may go there: nobody else must be able to read it on its way.</summary>
+    /// <summary>Whether it is safe to send the token, which requires HTTPS or a loopback address.</summary>
     public bool IsSafe =>
         Server.Scheme == Uri.UriSchemeHttps || (IPAddress.TryParse(Server.Host, out IPAddress? address) && IPAddress.IsLoopback(address));
 }

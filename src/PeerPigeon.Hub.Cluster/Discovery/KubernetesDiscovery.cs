@@ -9,10 +9,10 @@ using Akka.Discovery;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Finds the processes of a hub by the API of Kubernetes: each pod with some labels, in the namespace of this one, is one. Its service account has to
-/// have the right to <c>list</c> the <c>pods</c> there.
+/// Discovers the processes of a hub through the Kubernetes API. Each pod in this pod's namespace that matches a label selector is one process. The
+/// service account needs permission to <c>list</c> <c>pods</c> there.
 /// </summary>
-/// <remarks>One request is all that it takes. The client library with which Akka.Discovery.KubernetesApi makes it has 27 MB.</remarks>
+/// <remarks>This needs only one HTTP request, so it avoids the 27 MB client library that Akka.Discovery.KubernetesApi depends on.</remarks>
 public sealed class KubernetesDiscovery : ServiceDiscovery
 {
     private const int MostPods = 500;
@@ -20,17 +20,17 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
 
     private readonly KubernetesAccess _access;
 
-    /// <summary>Asks as the service account of this pod.</summary>
-    /// <exception cref="ConfigurationException">This process is in no pod.</exception>
+    /// <summary>Creates a discovery that uses the service account of this pod.</summary>
+    /// <exception cref="ConfigurationException">This process does not run in a pod.</exception>
     public KubernetesDiscovery()
         : this(KubernetesAccess.OfPod(Environment.GetEnvironmentVariable))
     {
     }
 
-    /// <summary>Asks from elsewhere.</summary>
+    /// <summary>Creates a discovery with an explicit API server and service account.</summary>
     /// <param name="server">The address of the API: https, or http on this machine.</param>
     /// <param name="account">The folder with the files of a service account: <c>token</c>, <c>namespace</c>, and with https <c>ca.crt</c>.</param>
-    /// <exception cref="ConfigurationException">Others could read the token.</exception>
+    /// <exception cref="ConfigurationException">The address is neither HTTPS nor loopback, which would expose the token.</exception>
     public KubernetesDiscovery(Uri server, string account)
         : this(new KubernetesAccess(server, account))
     {
@@ -57,7 +57,7 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
 
     private async Task<List<ResolvedTarget>> ListAsync(string selector, CancellationToken stop)
     {
-        // Kubernetes writes these files anew from time to time.
+        // Kubernetes rotates these files, so read them for each request.
         string token = await ReadAsync("token", stop), room = await ReadAsync("namespace", stop);
         using HttpClient client = new(Handler()) { MaxResponseContentBufferSize = MostBytes };
         using HttpRequestMessage request = new(
@@ -86,7 +86,7 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
             .Select(AddressOf).OfType<IPAddress>().Select(static ip => new ResolvedTarget(ip.ToString(), port: null, ip))];
     }
 
-    // Whether a pod is ready says nothing: those of a hub become ready by finding each other.
+    // Readiness is ignored, because a hub's pods become ready only by finding each other.
     private static IPAddress? AddressOf(JsonElement pod) =>
         pod.TryGetProperty("status", out JsonElement status)
         && (!status.TryGetProperty("phase", out JsonElement phase) || phase.GetString() is not ("Succeeded" or "Failed"))

@@ -4,7 +4,7 @@ using Akka.Cluster;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <inheritdoc />
+/// <summary>Implements <see cref="IMembership"/> with Akka.Cluster.</summary>
 internal sealed class Membership(ActorSystem system, CoordinatedShutdown.Reason giveWayReason) : IMembership
 {
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(system);

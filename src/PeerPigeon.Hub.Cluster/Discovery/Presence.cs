@@ -2,17 +2,17 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>What a process says of itself, again and again, to those that it finds.</summary>
-/// <param name="IsInHub">Whether it has a hub that others can join.</param>
-/// <param name="First">Of its hub the lowest address; without a hub the process that is to begin one, or nothing while it is not sure.</param>
-/// <param name="Members">How many processes its hub has that it can reach.</param>
+/// <summary>The status that a process periodically sends to the processes that it has discovered.</summary>
+/// <param name="IsInHub">Whether it is in a cluster that others can join.</param>
+/// <param name="First">In a cluster, the lowest member address. Otherwise its vote for the process that forms one; empty while undecided.</param>
+/// <param name="Members">The number of reachable members of its cluster.</param>
 internal sealed record Presence(bool IsInHub, string First, int Members) : IClusterMessage
 {
-    /// <summary>The presence of a process in a hub with these reachable members.</summary>
+    /// <summary>The status of a process in a cluster with these reachable members.</summary>
     public static Presence OfHub(IReadOnlyCollection<Address> reachable) =>
         new(IsInHub: true, reachable.Select(static member => member.ToString()).Min(StringComparer.Ordinal) ?? "", reachable.Count);
 
-    /// <summary>Whether the hub of this process goes on if it turns out that there are two.</summary>
+    /// <summary>Whether this cluster survives if there are two: the larger one, or on a tie the one with the lower address.</summary>
     public bool Outranks(Presence other) =>
         Members != other.Members ? Members > other.Members : string.CompareOrdinal(First, other.First) < 0;
 }

@@ -6,9 +6,9 @@ using Akka.Discovery;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Finds processes with Akka.Discovery. Where it finds no port, it is that of this process.</summary>
-/// <param name="discovery">Whom to ask.</param>
-/// <param name="service">For what.</param>
+/// <summary>Finds processes with Akka.Discovery. A result without a port gets the port of this process.</summary>
+/// <param name="discovery">The discovery method.</param>
+/// <param name="service">The service name to look up.</param>
 /// <param name="self">This process.</param>
 internal sealed class ProcessFinder(ServiceDiscovery discovery, string service, Address self) : IProcessFinder
 {
@@ -31,7 +31,7 @@ internal sealed class ProcessFinder(ServiceDiscovery discovery, string service, 
         IPAddress? address = target.Address ?? (IPAddress.TryParse(target.Host, out IPAddress? host) ? host : null);
         if (address?.AddressFamily != _own.AddressFamily)
             return null;
-        string shown = address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]" : $"{address}";      // as Akka.Remote calls itself
+        string shown = address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]" : $"{address}";      // the form that Akka.Remote uses
         return self.WithHost(shown).WithPort(target.Port ?? self.Port);
     }
 }

@@ -5,12 +5,12 @@ using Akka.Event;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Finds the other processes of the hub, and sees to it that they have one together: see <see cref="HubSearch"/>. It goes on in the hub, for whoever
-/// comes later, and in case there are two after all.
+/// Discovers the other processes of the hub and forms or joins one cluster with them, as decided by <see cref="HubSearch"/>. It keeps running
+/// afterwards, to answer processes that start later and to detect a second cluster.
 /// </summary>
 /// <remarks>
-/// The cluster bootstrap of Akka.Management does the like over HTTP, without certificates, at a port that tells everybody where the processes are.
-/// These speak over the connections of Akka.Remote, which take nobody without a certificate.
+/// Akka.Management's Cluster Bootstrap does the same over unauthenticated HTTP, on a port that reveals the members' addresses. This actor uses
+/// Akka.Remote connections, which require a certificate.
 /// </remarks>
 internal sealed class SearchActor : UntypedActor, IWithTimers
 {
@@ -85,7 +85,7 @@ internal sealed class SearchActor : UntypedActor, IWithTimers
             return;
         ImmutableHashSet<Address> members = _membership.Members;
         if (members.IsEmpty && _hasBegun)
-            members = [_membership.Self];      // the cluster is about to say so
+            members = [_membership.Self];      // the cluster state will show this shortly
         if (Now >= _lookAt)
             Look();
         if (members.IsEmpty)
@@ -105,7 +105,7 @@ internal sealed class SearchActor : UntypedActor, IWithTimers
                 _membership.Begin();
                 break;
             case SearchStep.Join join when Now >= _joinAt:
-                _joinAt = Now + JoinPatience;      // Akka.NET asks again and again, but only these
+                _joinAt = Now + JoinPatience;      // Akka.NET retries by itself, but only with these seed nodes
                 _membership.Join(join.Members);
                 break;
             case SearchStep.Wait when Now >= _tellAt:
@@ -118,7 +118,7 @@ internal sealed class SearchActor : UntypedActor, IWithTimers
     private void Watch(ImmutableHashSet<Address> members)
     {
         var own = Presence.OfHub(members.Except(_membership.Unreachable));
-        // A process that was started again may still be a member from before.
+        // A restarted process may still be listed as a member.
         Speak(own, _found.Keys.Union(_search.Heard).Where(other => !members.Contains(other) || _search.IsSeeking(other)));
         if (_search.Watch(own, members, Now) is SearchStep.GiveWay)
         {

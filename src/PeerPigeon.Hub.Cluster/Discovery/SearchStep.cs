@@ -3,30 +3,30 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>What a <see cref="HubSearch"/> has decided.</summary>
+/// <summary>The next action that a <see cref="HubSearch"/> has chosen for this process.</summary>
 internal abstract record SearchStep
 {
     private SearchStep()
     {
     }
 
-    /// <summary>Nothing is to be done now.</summary>
+    /// <summary>Do nothing for now.</summary>
     public sealed record Wait : SearchStep
     {
         public static readonly Wait Instance = new();
     }
 
-    /// <summary>This process begins the hub.</summary>
+    /// <summary>Form a new cluster.</summary>
     public sealed record Begin : SearchStep
     {
         public static readonly Begin Instance = new();
     }
 
-    /// <summary>There is a hub.</summary>
+    /// <summary>Join an existing cluster.</summary>
     /// <param name="Members">Processes that are in it.</param>
     public sealed record Join(ImmutableArray<Address> Members) : SearchStep;
 
-    /// <summary>There are two hubs, and this process is in the one that ends.</summary>
+    /// <summary>Shut down, because a second cluster outranks this one.</summary>
     public sealed record GiveWay : SearchStep
     {
         public static readonly GiveWay Instance = new();

@@ -3,7 +3,7 @@ using Akka.Cluster.Sharding;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Each book of ids is an entity, and a shard of its own.</summary>
+/// <summary>Routes a sharding message to the id registry for its peer id. Each registry is one entity in its own shard.</summary>
 internal sealed class BookExtractor : IMessageExtractor
 {
     public string? EntityId(object message) =>

@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Stands for a session at another process while it waits for an id that is in use here, and passes on what that session is told.</summary>
+/// <summary>Represents a session at another process that claims an id in use here. It sends the challenge and the outcome to that process.</summary>
 internal sealed class GuestActor(PeerId peer, long number, IActorRef process) : UntypedActor
 {
     public static Props Props(PeerId peer, long number, IActorRef process) => Akka.Actor.Props.Create<GuestActor>(peer, number, process);
@@ -31,7 +31,7 @@ internal sealed class GuestActor(PeerId peer, long number, IActorRef process) : 
         }
     }
 
-    /// <summary>A guest has no socket here.</summary>
+    /// <summary>A no-op socket for a remote session.</summary>
     internal sealed class NoSocket : IHubSocket
     {
         public static readonly NoSocket Instance = new();

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>The sessions that have their ids at this process, by book: when a book begins anew, it is told of those in it.</summary>
+/// <summary>The local sessions that own their ids, grouped by registry, so that they can be registered again when a registry restarts.</summary>
 internal sealed class HeldIds
 {
     private readonly Dictionary<PeerId, HubSession>?[] _books = new Dictionary<PeerId, HubSession>?[IdBook.Count];

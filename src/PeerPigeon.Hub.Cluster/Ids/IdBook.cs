@@ -2,13 +2,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Ids are written into so many books, each of which is one entity of the cluster.</summary>
+/// <summary>Partitions peer ids over a fixed number of registries, each of which is one sharded entity.</summary>
 internal static class IdBook
 {
-    /// <summary>How many books there are. All processes of a hub must agree on it, whatever their version.</summary>
+    /// <summary>The number of registries. All processes of a hub must agree on it, whatever their version.</summary>
     public const int Count = 256;
 
-    /// <summary>The book in which an id stands.</summary>
+    /// <summary>The registry that is responsible for an id.</summary>
     public static int Of(PeerId peer)
     {
         Span<byte> bytes = stackalloc byte[PeerId.ByteLength];

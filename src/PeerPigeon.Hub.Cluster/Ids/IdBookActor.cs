@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Knows which process has each of some ids. It decides nothing: where an id is in use, whoever has it asks its session for a sign of life, as
-/// on a hub of one process.
+/// The sharded entity that records which process owns each peer id of one partition. It does not resolve conflicts: it passes them to the owning
+/// process, which pings its session as a single-process hub does.
 /// </summary>
 internal sealed class IdBookActor : UntypedActor
 {

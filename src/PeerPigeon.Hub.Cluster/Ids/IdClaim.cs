@@ -2,23 +2,23 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>A session that waits for its id, or has to defend it.</summary>
+/// <summary>The state of a pending claim by a session that is waiting for its id, or has to defend it.</summary>
 internal sealed class IdClaim(HubSession session, DateTimeOffset askAt, DateTimeOffset due)
 {
     public HubSession Session { get; } = session;
 
-    /// <summary>When the others are asked, if the book has said nothing by then; null: they were asked, or need not be.</summary>
+    /// <summary>When to ask the other processes if the registry has not replied; null if they were asked or need not be.</summary>
     public DateTimeOffset? AskAt { get; set; } = askAt;
 
-    /// <summary>When the id is the session's, if nobody has objected by then.</summary>
+    /// <summary>When the session gets the id if no process has objected.</summary>
     public DateTimeOffset Due { get; set; } = due;
 
-    /// <summary>How many others were asked.</summary>
+    /// <summary>How many other processes were asked.</summary>
     public int Asked { get; set; }
 
-    /// <summary>Paths of the others that were asked, and have said that they do not know the id.</summary>
+    /// <summary>The actor paths of the processes that replied that they do not hold the id.</summary>
     public HashSet<string> Strangers { get; } = [];
 
-    /// <summary>The process that has the id; null: it has not said so.</summary>
+    /// <summary>The process that holds the id; null until it has sent a challenge.</summary>
     public IActorRef? Holder { get; set; }
 }

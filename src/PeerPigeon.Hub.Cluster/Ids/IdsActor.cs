@@ -4,25 +4,25 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Sees to it that an id is one session's in the whole cluster. It asks the id's book. If the process with the book or the one with the id is gone
-/// without a word, clients are not to feel it: the id is given away as soon as a session that does not answer would lose it on a hub of one process.
+/// Ensures that each peer id belongs to one session in the whole cluster, by claiming it at the id's registry. If the process with the registry or
+/// the id fails silently, the id is granted after about the time in which a single-process hub would replace an unresponsive session.
 /// </summary>
 internal sealed class IdsActor : UntypedActor, IWithTimers
 {
-    // A book that is there answers within milliseconds.
+    // A running registry replies within milliseconds.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    // What a book asks for later than this was said when it could not be reached, and may not hold any more.
+    // A claim older than this was delayed while the registry was unreachable, and may be outdated.
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2);
 
-    // For the way to another process and back.
+    // Allows for a round trip to another process.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
 
-    // What was said to a book that ended just then is lost, and is said again.
+    // A claim sent to a registry that was just stopping is lost, so unconfirmed claims are resent.
     private static readonly TimeSpan SayAgainAfter = TimeSpan.FromSeconds(2);
 
-    // Sessions are numbered from 1. Who is asked on behalf of this one is asked for a sign of life alone, whatever the id.
+    // Sessions are numbered from 1. A query with this number is only a heartbeat, and its id is ignored.
     private const long NoSession = 0;
     private static readonly PeerId AnyId = PeerId.FromBytes(new byte[PeerId.ByteLength]);
 
@@ -34,7 +34,7 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
     private readonly SignsOfLife _signs;
     private readonly Dictionary<long, IdClaim> _claims = [];
     private readonly Dictionary<(IActorRef Process, long Number), HubSession> _guests = [];
-    private readonly Dictionary<PeerId, DateTimeOffset> _unconfirmed = [];      // ids that are held, but that no book has granted
+    private readonly Dictionary<PeerId, DateTimeOffset> _unconfirmed = [];      // ids in use here that no registry has confirmed
     private readonly IActorRef?[] _places = new IActorRef?[IdBook.Count];
     private bool _isLooking;
 
@@ -42,7 +42,7 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
         (_settings, _books, _others, _signs) = (context.Settings, books, others, new(context.Settings.TakeOverWait));
 
     /// <param name="context">What the hub's actors share.</param>
-    /// <param name="books">Leads to the <see cref="IdBookActor"/>s.</param>
+    /// <param name="books">The shard region of the <see cref="IdBookActor"/> entities.</param>
     /// <param name="others">The actors of this kind at other processes that can be reached.</param>
     public static Props Props(HubContext context, IActorRef books, Func<IReadOnlyCollection<ActorSelection>> others) =>
         Akka.Actor.Props.Create<IdsActor>(context, books, others);
@@ -97,7 +97,7 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
                 _hub.Tell(new HubProtocol.Ended(guest, ""));
                 Context.Stop(guest.Actor);
                 break;
-            case IdMessages.Proved or IdMessages.Withdrawn: break;      // the contest has ended
+            case IdMessages.Proved or IdMessages.Withdrawn: break;      // the conflict is already resolved
             case GuestGone m: _guests.Remove(m.Guest); break;
             case AskForSigns: OnAskForSigns(); break;
             case Look: OnLook(); break;
@@ -128,10 +128,10 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
             _hub.Tell(new HubProtocol.Granted(claim.Session));
         }
         else
-            ReleaseUnused(granted.Peer);      // the session has gone meanwhile
+            ReleaseUnused(granted.Peer);      // the session has ended meanwhile
     }
 
-    // The book begins anew elsewhere when its process goes, and then has to be told. It may speak before we hear that the old one is gone.
+    // A registry restarts elsewhere when its process goes, and needs our ids again. It may reply before the old one's Terminated arrives.
     private void Place(PeerId peer, IActorRef actor)
     {
         int book = IdBook.Of(peer);
@@ -173,10 +173,10 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
         if (Now - DateTimeOffset.FromUnixTimeMilliseconds(repeat.SaidAt) <= Fresh)
             Sender.Tell(new IdMessages.Claim(repeat.Peer, repeat.Number, IsSettled: true, repeat.SaidAt, IsRepeated: true));
         else
-            Claim(session, isSettled: false);      // another may have come rightly meanwhile
+            Claim(session, isSettled: false);      // another session may have legitimately taken the id meanwhile
     }
 
-    // Nobody who can be reached has the id. Whoever cannot be would not show a sign of life either.
+    // If no reachable process holds the id, take it: a session at an unreachable process would not answer a ping either.
     private void OnUnknown(long number, IdClaim claim)
     {
         claim.Strangers.Add(SignsOfLife.PathOf(Sender));
@@ -240,7 +240,7 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
     {
         if (!_claims.TryGetValue(challenge.Number, out IdClaim? claim))
         {
-            // It has its id here already, and so has a session elsewhere: the processes did not reach each other for a while.
+            // The session already holds its id here, and so does one elsewhere: the processes were partitioned for a while.
             if (_held.Find(challenge.Peer) is not { } session || session.Number != challenge.Number)
             {
                 Sender.Tell(new IdMessages.Withdrawn(challenge.Peer, challenge.Number));
@@ -328,7 +328,7 @@ internal sealed class IdsActor : UntypedActor, IWithTimers
             other.Tell(new IdMessages.Contend(claim.Session.Peer, number, IsAsked: true), Self);
     }
 
-    // Another with its id may have been faster here. The hub decides between them.
+    // Another local session with this id may have been faster. The hub actor decides between them.
     private void Hold(HubSession session)
     {
         if (_held.Find(session.Peer) is null)

@@ -3,23 +3,23 @@ using Akka.Actor;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Which other processes have stopped answering. The cluster takes longer to call them unreachable, for it may give them up then; here no more is at
-/// stake than with one session that does not answer.
+/// A fast heartbeat failure detector for the other processes, used for id claims. The cluster's own detector is slower because it can lead to downing
+/// a process; here only one unresponsive session's id is at stake.
 /// </summary>
 /// <param name="patience">How long a process may be silent.</param>
 internal sealed class SignsOfLife(TimeSpan patience)
 {
-    /// <summary>How often all are asked.</summary>
+    /// <summary>The heartbeat interval.</summary>
     public static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
-    // By then the cluster has given up whoever is gone, and what it had begins anew elsewhere.
+    // After this time the cluster has removed a lost process and restarted its entities elsewhere.
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private Dictionary<string, DateTimeOffset> _heard = new(StringComparer.Ordinal);
     private DateTimeOffset _askedAt = DateTimeOffset.MinValue;
     private DateTimeOffset _lostOneAt = DateTimeOffset.MinValue;
 
-    /// <summary>All are asked now.</summary>
+    /// <summary>Records that a heartbeat was sent to these processes.</summary>
     public void OnAsked(IEnumerable<ActorSelection> others, DateTimeOffset now)
     {
         Dictionary<string, DateTimeOffset> known = StoodStill(now) ? [] : _heard;
@@ -29,7 +29,7 @@ internal sealed class SignsOfLife(TimeSpan patience)
         _askedAt = now;
     }
 
-    /// <summary>One has answered.</summary>
+    /// <summary>Records a heartbeat reply.</summary>
     public void OnAnswered(IActorRef process, DateTimeOffset now)
     {
         string path = PathOf(process);
@@ -41,16 +41,16 @@ internal sealed class SignsOfLife(TimeSpan patience)
     public bool IsSilent(ActorSelection process, DateTimeOffset now) =>
         !StoodStill(now) && _heard.TryGetValue(PathOf(process), out DateTimeOffset heard) && now - heard > patience;
 
-    /// <summary>Whether one has not answered for too long, or has gone lately. It may have had the book of an id.</summary>
+    /// <summary>Whether any process is silent or was lost recently. It may have hosted an id's registry.</summary>
     public bool IsOneMissing(DateTimeOffset now) =>
         !StoodStill(now) && (now - _lostOneAt < Memory || _heard.Values.Any(heard => now - heard > patience));
 
-    /// <summary>Where an actor of another process is.</summary>
+    /// <summary>The full path of an actor at another process.</summary>
     public static string PathOf(IActorRef process) => $"{process.Path.Address}{process.Path.ToStringWithoutAddress()}";
 
     /// <inheritdoc cref="PathOf(IActorRef)"/>
     public static string PathOf(ActorSelection process) => $"{process.Anchor.Path.Address}{process.PathString}";
 
-    // What others answered while this process stood still is yet to be read.
+    // After a pause of this process, replies may still be unread in the mailbox.
     private bool StoodStill(DateTimeOffset now) => now - _askedAt > Every + Every;
 }

@@ -4,22 +4,22 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>A client whose socket is at another process. So the hub's own actors need not know that there are several.</summary>
-/// <param name="process">The actor there that knows its session.</param>
+/// <summary>A proxy socket for a client at another process, which keeps the hub's ordinary actors unaware of the cluster.</summary>
+/// <param name="process">The actor at that process that delivers frames to the session.</param>
 /// <param name="peer">Its id.</param>
 internal sealed class DistantSocket(IActorRef process, PeerId peer) : IHubSocket
 {
-    /// <summary>The actor at its process that knows its session.</summary>
+    /// <summary>The actor at the client's process that delivers frames to its session.</summary>
     public IActorRef Process { get; } = process;
 
     /// <inheritdoc />
     public string? RemoteAddress => null;
 
     /// <inheritdoc />
-    /// <remarks>What waits is counted where the socket is, and whoever reads too slowly is dropped there.</remarks>
+    /// <remarks>The process with the real socket counts pending bytes and drops slow readers.</remarks>
     public long PendingBytes => 0;
 
-    /// <summary>A session of it, as the hub's own actors want one.</summary>
+    /// <summary>Creates a placeholder session with such a socket.</summary>
     public static HubSession Open(IActorRef process, PeerId peer)
     {
         HubSession session = new(new DistantSocket(process, peer), unhandledLimit: 1) { Peer = peer, IsGuest = true };

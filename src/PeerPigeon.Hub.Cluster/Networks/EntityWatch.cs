@@ -2,15 +2,15 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Where the entity of a network is. Whenever it begins anew, or may have missed something, it is told everything again.</summary>
-/// <param name="watch">Watches it.</param>
-/// <param name="tellAgain">Tells it everything.</param>
+/// <summary>Tracks the sharded entity of a network, and triggers a resend of all local state when it restarts or may have missed messages.</summary>
+/// <param name="watch">Starts watching the entity.</param>
+/// <param name="tellAgain">Resends all local state.</param>
 internal sealed class EntityWatch(Action<IActorRef> watch, Action tellAgain)
 {
-    /// <summary>After so long without a word from it, it is told again: it may have ended just then, before anybody could watch it.</summary>
+    /// <summary>State is resent if the entity has not replied in this time, because it may have stopped before it could be watched.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long two processes may both have a member: the one whose session is dead loses it meanwhile, as it loses the id.</summary>
+    /// <summary>How long two processes may both claim a member. Within this time the one with the dead session loses it, along with the id.</summary>
     public static readonly TimeSpan Doubt = TimeSpan.FromSeconds(6);
 
     private IActorRef? _entity;
@@ -19,9 +19,10 @@ internal sealed class EntityWatch(Action<IActorRef> watch, Action tellAgain)
     /// <summary>Whether there is an entity that knows this process.</summary>
     public bool IsThere => _entity is not null;
 
-    /// <summary>An entity does not know this process.</summary>
+    /// <summary>An entity has acknowledged this process, possibly for the first time.</summary>
     /// <param name="entity">The entity.</param>
-    /// <param name="told">How many members it was told of. While an entity moves, some of what is said is lost, and some waits for the new one.</param>
+    /// <param name="told">How many members were sent to it. While an entity moves, some messages are lost and others are buffered for the new
+    /// one.</param>
     public void OnBegun(IActorRef entity, int told)
     {
         if (entity.Equals(_entity))

@@ -5,12 +5,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// One network of the whole cluster. The actors of a hub of one process do the work: <see cref="HubNetworkActor"/> and <see cref="HomeCountsActor"/>.
-/// This one shows them the sessions of other processes as if they were here.
+/// The sharded entity for one network across the cluster. It runs the ordinary <see cref="HubNetworkActor"/> and <see cref="HomeCountsActor"/>, and
+/// presents the sessions of all processes to them as local ones.
 /// </summary>
 internal sealed class NetworkEntity : UntypedActor, IWithTimers
 {
-    // When an entity begins anew, its members come back within moments of each other. Counts that are told before would say that most have gone.
+    // After a restart the members register again within moments. Counts pushed before that would suggest that most have left.
     private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
 
     private readonly HubContext _context;
@@ -58,7 +58,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
             Sender.Tell(new NetworkMessages.Begun(network));
         }
         else if (message is NetworkMessages.Join { IsAgain: true } or NetworkMessages.Seat { IsAgain: true })
-            Sender.Tell(new NetworkMessages.Begun(network));      // it may not have heard the first one
+            Sender.Tell(new NetworkMessages.Begun(network));      // the first one may have been lost
 
         switch (message)
         {
@@ -79,7 +79,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         {
             if (session is not null && join.IsAgain)
             {
-                Sender.Tell(new NetworkMessages.Moved(join.Peer));      // whoever still has it in a while is right
+                Sender.Tell(new NetworkMessages.Moved(join.Peer));      // the process that still has the session after the grace period wins
                 return;
             }
 
@@ -91,7 +91,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         _network.Tell(new NetworkProtocol.Join(session, join.Announcement) { IsAgain = join.IsAgain });
     }
 
-    // Its old process has not said yet that it is gone, and may not be able to.
+    // Its old process has not reported the leave yet, and may be unable to.
     private void OnMoved(HubSession old)
     {
         _network.Tell(new NetworkProtocol.Leave(old, Goodbye: null));
@@ -155,7 +155,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
             _counted[seat.Peer] = session = DistantSocket.Open(Sender, seat.Peer);
         }
 
-        // Of whoever is here and has its home elsewhere, that network's own entity tells.
+        // A member whose home is another network gets its counts from that network's entity.
         HomeCountsProtocol.Placed place = seat.Home == network
             ? new(session, seat.Active, network, seat.WantsCounts)
             : new(session, network, network, WantsCounts: false);

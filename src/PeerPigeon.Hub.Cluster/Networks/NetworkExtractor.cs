@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Which entity a network is, and in which shard. Its id does not give the name away: ids appear in logs, and a network may be unlisted.
+/// Maps a network name to its entity id and shard. The id is a hash, because ids appear in logs and a network may be unlisted.
 /// </summary>
 internal sealed class NetworkExtractor : IMessageExtractor
 {

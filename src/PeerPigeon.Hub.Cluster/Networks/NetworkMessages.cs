@@ -3,31 +3,33 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>What processes of a hub say about the members of a network. Whose member is meant follows from its id and from who speaks.</summary>
+/// <summary>The messages between a hub's processes and the network entities. A member is identified by its peer id and the sending process.</summary>
 internal static class NetworkMessages
 {
-    /// <summary>To the entity of a network.</summary>
+    /// <summary>The sharding envelope for a message to a network's entity.</summary>
     public sealed record ToNetwork(NetworkName Network, IClusterMessage Message) : IClusterMessage;
 
-    /// <summary>The sender has a new member, or one that said something new of itself.</summary>
-    /// <param name="Peer">Who.</param>
-    /// <param name="Announcement">What it said.</param>
-    /// <param name="IsAgain">Whether it was a member before, and the entity has begun anew since.</param>
+    /// <summary>The sender has a new member, or a member with a new announcement.</summary>
+    /// <param name="Peer">The member.</param>
+    /// <param name="Announcement">Its announcement.</param>
+    /// <param name="IsAgain">Whether an existing member is being registered again, as after a restart of the entity.</param>
     public sealed record Join(PeerId Peer, Announcement Announcement, bool IsAgain) : IClusterMessage;
 
-    /// <param name="Peer">Who leaves.</param>
-    /// <param name="Goodbye">What its acquaintances are to get first; null: it said nothing.</param>
+    /// <summary>A member of the sender has left the network.</summary>
+    /// <param name="Peer">The member.</param>
+    /// <param name="Goodbye">The goodbye frame to forward to its contacts first; null if it sent none.</param>
     public sealed record Leave(PeerId Peer, ReadOnlyMemory<byte>? Goodbye) : IClusterMessage;
 
     /// <summary>
-    /// The first signal of a member to another. Both then know each other, and the sender hears where the other is. The number comes back to it.
+    /// A first signal between two members, routed through the entity, which makes them contacts. The sender learns the target's process from a
+    /// <see cref="Reached"/> with the same number.
     /// </summary>
     public sealed record Relay(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame, long Number) : IClusterMessage;
 
-    /// <summary>Somebody counts in the network, being in it or having its home there.</summary>
+    /// <summary>Adds a peer to the network's counts, because it is in the network or has its home there.</summary>
     public sealed record Seat(PeerId Peer, NetworkName Active, NetworkName Home, bool WantsCounts, bool IsAgain) : IClusterMessage;
 
-    /// <summary>Somebody does not count in the network any more.</summary>
+    /// <summary>Removes a peer from the network's counts.</summary>
     public sealed record Unseat(PeerId Peer) : IClusterMessage;
 
     /// <summary>
@@ -36,24 +38,26 @@ internal static class NetworkMessages
     /// </summary>
     public sealed record Roster(ImmutableArray<PeerId> Peers) : IClusterMessage;
 
-    /// <summary>From the entity to a process that it has not heard of before: it has members of nobody else there.</summary>
+    /// <summary>
+    /// From the entity to a process that is new to it or registers members again: the entity may lack that process's other members.
+    /// </summary>
     public sealed record Begun(NetworkName Network) : IClusterMessage;
 
     /// <summary>From the entity: a frame for a session of the receiver.</summary>
     public sealed record Deliver(PeerId Peer, ReadOnlyMemory<byte> Frame) : IClusterMessage;
 
-    /// <summary>From the entity: a member is elsewhere now than it was.</summary>
+    /// <summary>From the entity: a member is now at another process.</summary>
     public sealed record Moved(PeerId Peer) : IClusterMessage;
 
-    /// <summary>From the entity, right behind a signal: whoever gets this tells the sender where the target is.</summary>
+    /// <summary>From the entity, right after a signal: asks the target's process to send <see cref="Reached"/> to the signal's origin.</summary>
     public sealed record Confirm(PeerId From, PeerId Target, long Number) : IClusterMessage;
 
-    /// <summary>The target of a signal is at the sender. Later ones may go there at once.</summary>
+    /// <summary>A signal has reached its target at the sender. Later ones can be sent there directly.</summary>
     public sealed record Reached(PeerId From, PeerId Target, long Number) : IClusterMessage;
 
-    /// <summary>A later signal of a member to another, from process to process.</summary>
+    /// <summary>A later signal between two members, sent directly from process to process.</summary>
     public sealed record Signal(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame) : IClusterMessage;
 
-    /// <summary>A signal comes back: the target, or for the entity the member that it is from, is not known there.</summary>
+    /// <summary>Returns an undeliverable signal: the process does not know its target, or the entity does not know its sender.</summary>
     public sealed record Astray(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame) : IClusterMessage;
 }

@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// The members of one network whose sockets are at this process. It stands in the place of a <see cref="HubNetworkActor"/>: the hub and its sessions
-/// tell it the same. It leaves introductions to the network's entity, and takes signals to where their targets are.
+/// The local proxy for one network in a cluster. It replaces <see cref="HubNetworkActor"/> and accepts the same messages. It tracks this process's
+/// members, leaves introductions to the network's entity, and routes signals to the processes of their targets.
 /// </summary>
 internal sealed class OutpostActor : UntypedActor, IWithTimers
 {
@@ -25,9 +25,9 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
         _entity = new(entity => self.Watch(entity), TellAgain);
     }
 
-    /// <param name="network">Whose members.</param>
+    /// <param name="network">The network.</param>
     /// <param name="context">What the hub's actors share.</param>
-    /// <param name="entities">Leads to the <see cref="NetworkEntity"/> of each network.</param>
+    /// <param name="entities">The shard region of the <see cref="NetworkEntity"/> actors.</param>
     public static Props Props(NetworkName network, HubContext context, IActorRef entities) =>
         Akka.Actor.Props.Create<OutpostActor>(network, context, entities);
 
@@ -108,7 +108,7 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
         Tell(new NetworkMessages.Relay(from, target, frame, number));
     }
 
-    // Both were here. The target may be at another process by now.
+    // Both peers were local, but the target may have moved to another process.
     private void Deliver(PeerId from, PeerId target, ReadOnlyMemory<byte> frame)
     {
         if (FindSession(target) is { } session)
@@ -145,7 +145,7 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
         _routes.OnReached(reached.From, reached.Target, reached.Number, Sender);
     }
 
-    // Either the target has moved, or the entity has begun anew and not heard of the sender yet: it does so first.
+    // Either the target has moved, or the entity has restarted and does not know the sender yet, so register the sender first.
     private void OnAstray(NetworkMessages.Astray astray)
     {
         _routes.Forget(astray.Target);
@@ -155,7 +155,7 @@ internal sealed class OutpostActor : UntypedActor, IWithTimers
         RelayByEntity(astray.From, astray.Target, astray.Frame);
     }
 
-    // If it is still here after the time that a dead session has, it is the other one that has gone.
+    // If the member is still here after the grace period, the session at the other process was the dead one.
     private void OnMoved(PeerId peer)
     {
         _routes.Forget(peer);

@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Tells the entities of networks who of this process counts in them, and passes on the counts. It stands in the place of the hub's
-/// <see cref="HomeCountsActor"/>.
+/// The cluster's replacement for <see cref="HomeCountsActor"/>. It reports the active and home network of each local session to the network entities,
+/// and delivers the counts that they push.
 /// </summary>
 internal sealed class SeatsActor : UntypedActor, IWithTimers
 {
@@ -16,7 +16,7 @@ internal sealed class SeatsActor : UntypedActor, IWithTimers
 
     public SeatsActor(IActorRef entities) => _entities = entities;
 
-    /// <param name="entities">Leads to the <see cref="NetworkEntity"/> of each network.</param>
+    /// <param name="entities">The shard region of the <see cref="NetworkEntity"/> actors.</param>
     public static Props Props(IActorRef entities) => Akka.Actor.Props.Create<SeatsActor>(entities);
 
     private sealed record TellOne(PeerId Peer);
@@ -93,7 +93,7 @@ internal sealed class SeatsActor : UntypedActor, IWithTimers
         network.Entity.OnBegun(Sender, network.Peers.Count);
     }
 
-    // The entity of a network without members here says nothing when one comes back, for it knows this process. It ends when it has none at all.
+    // Keep a network without local members until its entity stops: the entity already knows this process, and would not acknowledge it again.
     private void OnTerminated(IActorRef entity)
     {
         if (!_names.Remove(entity, out NetworkName name) || !_networks.TryGetValue(name, out CountedNetwork? network))

@@ -4,21 +4,21 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Which signals go straight to the process of their target. The first ones of a member to another go by the network's entity, so that both know
-/// each other there. Later ones follow when the last of these has arrived: none overtakes another.
+/// Caches which signals can go directly to their target's process. The first signals between two members go through the network's entity, which makes
+/// them contacts. Direct routing starts only after the last of those has arrived, so signals stay in order.
 /// </summary>
-/// <param name="most">How many pairs and places are remembered. Who is forgotten is found again by the entity.</param>
+/// <param name="most">The maximum number of cached pairs and targets. Evicted ones are routed through the entity again.</param>
 internal sealed class SignalRoutes(int most)
 {
     private readonly Dictionary<PeerId, IActorRef> _places = [];
     private readonly Dictionary<(PeerId From, PeerId Target), (long Last, bool HasArrived)> _pairs = [];
     private long _number;
 
-    /// <summary>The process to which a signal may go at once; null: it is to go by the entity.</summary>
+    /// <summary>The process to send a signal to directly; null if it must go through the entity.</summary>
     public IActorRef? Find(PeerId from, PeerId target) =>
         _pairs.TryGetValue((from, target), out (long Last, bool HasArrived) pair) && pair.HasArrived ? _places.GetValueOrDefault(target) : null;
 
-    /// <summary>A signal goes by the entity.</summary>
+    /// <summary>Records a signal sent through the entity.</summary>
     /// <returns>Its number.</returns>
     public long OnSent(PeerId from, PeerId target)
     {
@@ -28,7 +28,7 @@ internal sealed class SignalRoutes(int most)
         return _number;
     }
 
-    /// <summary>One that went by the entity has arrived.</summary>
+    /// <summary>Records that a signal sent through the entity has arrived.</summary>
     public void OnReached(PeerId from, PeerId target, long number, IActorRef process)
     {
         if (!_pairs.TryGetValue((from, target), out (long Last, bool HasArrived) pair) || pair.Last != number)
@@ -39,10 +39,10 @@ internal sealed class SignalRoutes(int most)
         _places[target] = process;
     }
 
-    /// <summary>A member is elsewhere, or nowhere.</summary>
+    /// <summary>Removes the route to a member that has moved or left.</summary>
     public void Forget(PeerId target) => _places.Remove(target);
 
-    /// <summary>A process is gone.</summary>
+    /// <summary>Removes all routes to a process that is gone.</summary>
     public void Forget(IActorRef process)
     {
         foreach (PeerId peer in _places.Where(place => place.Value.Equals(process)).Select(place => place.Key).ToArray())

@@ -36,7 +36,7 @@ internal sealed class CertificateReloadActor(CertificateFiles files, TimeSpan in
         }
     }
 
-    // Beside the actor: a file system that hangs must not keep the process from stopping.
+    // On the thread pool: a file system that hangs must not keep the process from stopping.
     private void OnPoll() => Task.Run(() => files.Reload(TimeProvider.System.GetUtcNow())).PipeTo(
         Self, success: static hasChanged => new Polled(hasChanged, null), failure: static fault => new Polled(false, fault.Message));
 

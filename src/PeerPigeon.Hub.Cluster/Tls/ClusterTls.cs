@@ -24,7 +24,7 @@ internal sealed class ClusterTls
             certificates().Own, suppressValidation: false, requireMutualAuthentication: true, validateCertificateHostname: false, Validate);
     }
 
-    /// <summary>What Akka.Remote is given.</summary>
+    /// <summary>The TLS setup for Akka.Remote.</summary>
     public DotNettySslSetup Setup { get; }
 
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();

@@ -7,14 +7,14 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>
-/// Writes what processes of one hub say to each other. The manifest names the kind of a message. Fields are only ever added, at the end, and
-/// kinds are never used anew, so that processes of two versions understand each other while a hub is upgraded.
+/// Serializes the messages between the processes of a clustered hub. The manifest names the message type. Fields are only appended and manifests are
+/// never reused, so that different versions interoperate during a rolling upgrade.
 /// </summary>
 /// <param name="system">The actor system that makes the serializer.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HubClusterSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    // What the hub at the other end has read within its own limits.
+    // The sending process has already validated this JSON against its own limits.
     private static readonly ProtocolLimits Checked = ProtocolLimits.Default with
     {
         MaxDepth = ProtocolLimits.DeepestNesting, MaxMessageBytes = int.MaxValue,
@@ -175,7 +175,7 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
         return (IClusterMessage)FromBinary(wire.ReadBytes().ToArray(), manifest);
     }
 
-    // With its length, so that it can grow although more follows.
+    // Length-prefixed, so that fields can be appended although other data follows.
     private static WireWriter Add(WireWriter wire, Announcement said)
     {
         using WireWriter part = new();

@@ -5,12 +5,12 @@ using Akka.Serialization;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Stands where Akka.NET has one that writes and reads any object, and does neither.</summary>
+/// <summary>Replaces Akka.NET's fallback serializer for arbitrary objects, and refuses to serialize or deserialize anything.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NoSerializer : Serializer
 {
     /// <param name="system">The actor system that makes the serializer.</param>
-    /// <param name="settings">Those of the serializer in whose place it stands.</param>
+    /// <param name="settings">The settings of the replaced serializer; ignored.</param>
     public NoSerializer(ExtendedActorSystem system, Config settings)
         : base(system)
     {

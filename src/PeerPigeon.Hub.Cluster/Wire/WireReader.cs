@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Reads what <see cref="WireWriter"/> wrote.</summary>
+/// <summary>Reads the fields of a cluster message in the format of <see cref="WireWriter"/>.</summary>
 /// <param name="bytes">The message.</param>
 internal ref struct WireReader(ReadOnlySpan<byte> bytes)
 {

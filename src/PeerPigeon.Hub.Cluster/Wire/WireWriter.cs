@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>Writes the fields of a message one after the other. A later version may add fields behind them; earlier ones do not read these.</summary>
+/// <summary>Writes the fields of a cluster message in sequence. A later version may append fields, which earlier versions ignore.</summary>
 internal sealed class WireWriter : IDisposable
 {
     private readonly MemoryStream _bytes = new();
