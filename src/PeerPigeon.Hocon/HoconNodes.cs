@@ -7,11 +7,13 @@ internal abstract class HoconNode(int at)
     public int At { get; } = at;
 }
 
+/// <summary>A literal: a string, number, boolean or null.</summary>
 internal sealed class HoconScalarNode(int at, HoconValue value) : HoconNode(at)
 {
     public HoconValue Value { get; } = value;
 }
 
+/// <summary>An array with unresolved elements.</summary>
 internal sealed class HoconArrayNode(int at, List<HoconNode> elements) : HoconNode(at)
 {
     public List<HoconNode> Elements { get; } = elements;
@@ -42,6 +44,7 @@ internal sealed class HoconPreviousNode(int at, HoconAssignment owner) : HoconNo
     public HoconAssignment Owner { get; } = owner;
 }
 
+/// <summary>An object, with its fields in source order.</summary>
 internal sealed class HoconObjectNode(int at) : HoconNode(at)
 {
     public OrderedDictionary<string, HoconField> Fields { get; } = [];
@@ -89,6 +92,7 @@ internal sealed class HoconField
     }
 }
 
+/// <summary>One assignment to a key, with its position among the assignments to that key.</summary>
 internal sealed class HoconAssignment
 {
     public HoconNode Value { get; set; } = null!;

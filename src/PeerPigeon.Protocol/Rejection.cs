@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>Why bytes were refused. One counter per reason, so the list is closed and short.</summary>
+/// <summary>Why a decoder rejected its input. Each reason has a counter, so the list is closed and short.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum RejectReason
 {
@@ -13,7 +13,7 @@ public enum RejectReason
     /// <summary>The text breaks the grammar of RFC 8259, or something follows the value.</summary>
     NotJson,
 
-    /// <summary>A JSON value other than an object stands where an object must.</summary>
+    /// <summary>An object was expected, but the value has another JSON type.</summary>
     NotAnObject,
 
     /// <summary>More bytes than the limit for this kind of message.</summary>
@@ -22,7 +22,7 @@ public enum RejectReason
     /// <summary>Arrays and objects are nested deeper than the limit.</summary>
     TooDeep,
 
-    /// <summary>An object has more members, or a list more entries, than its limit.</summary>
+    /// <summary>An object has more fields, or a list more entries, than its limit.</summary>
     TooManyMembers,
 
     /// <summary>A known text is longer than its limit.</summary>
@@ -31,13 +31,13 @@ public enum RejectReason
     /// <summary>A gossip frame has passed more peers than the limit.</summary>
     PathTooLong,
 
-    /// <summary>A known member stands twice; two parsers could see two values.</summary>
+    /// <summary>A known field occurs twice, so two parsers could read different values.</summary>
     DuplicateMember,
 
-    /// <summary>A required member is absent, null or empty.</summary>
+    /// <summary>A required field is absent, null or empty.</summary>
     MissingMember,
 
-    /// <summary>A known member has a JSON type that it cannot have.</summary>
+    /// <summary>A known field has the wrong JSON type.</summary>
     WrongType,
 
     /// <summary>A peer id is not 40 hexadecimal characters.</summary>
@@ -53,15 +53,15 @@ public enum RejectReason
     BadValue,
 }
 
-/// <summary>A refusal, for counters and logs.</summary>
-/// <param name="Reason">What to count.</param>
-/// <param name="Detail">The member, the value's size and the bound; never text of the payload.</param>
+/// <summary>The reason why a decoder rejected its input, for counters and logs.</summary>
+/// <param name="Reason">The category.</param>
+/// <param name="Detail">The field, the value's size and the limit; never payload text.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Rejection(RejectReason Reason, string Detail)
 {
     private readonly string? _detail = Detail;
 
-    /// <summary>The member, the value's size and the bound; never text of the payload. Empty when nothing is wrong.</summary>
+    /// <summary>The field, the value's size and the limit; never payload text. Empty when nothing is wrong.</summary>
     public string Detail => _detail ?? "";
 
     /// <inheritdoc />

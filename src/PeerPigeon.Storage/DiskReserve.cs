@@ -1,6 +1,6 @@
 namespace PeerPigeon.Storage;
 
-/// <summary>A file that holds space on the disk, and gives it up piece by piece when a deletion cannot be written otherwise.</summary>
+/// <summary>A file that reserves disk space, and releases it in pieces so that deletions can still be written on a full disk.</summary>
 /// <param name="path">Its path.</param>
 internal sealed class DiskReserve(string path)
 {
@@ -9,8 +9,8 @@ internal sealed class DiskReserve(string path)
 
     private bool _isWhole;
 
-    /// <summary>Takes all its space, so that no write uses up what deletions need.</summary>
-    /// <exception cref="IOException">There is not so much.</exception>
+    /// <summary>Allocates the whole reserve, so that other writes cannot use the space that deletions need.</summary>
+    /// <exception cref="IOException">There is not enough free space.</exception>
     public void Fill()
     {
         if (_isWhole || (_isWhole = new FileInfo(path) is { Exists: true, Length: Bytes }))

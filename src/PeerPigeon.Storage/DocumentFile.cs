@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>The file of documents and its SQL. Used by one thread at a time.</summary>
+/// <summary>The SQL access layer for the SQLite document file. Used by one thread at a time.</summary>
 internal sealed class DocumentFile : IDisposable
 {
     private const string SelectEntries = "SELECT number, pending, written, proof, signer, checksum, entry FROM entries WHERE network = $network";
@@ -59,7 +59,7 @@ internal sealed class DocumentFile : IDisposable
         }
     }
 
-    /// <summary>What is there of a network; a row that is damaged is left out and counted.</summary>
+    /// <summary>Loads a network's entries. Damaged rows are skipped and counted.</summary>
     public IReadOnlyList<StoredEntry> Load(NetworkName network, out int damaged)
     {
         using SqliteCommand command = Command($"{SelectEntries} ORDER BY number", transaction: null, "$network");
@@ -150,7 +150,7 @@ internal sealed class DocumentFile : IDisposable
         }
     }
 
-    // What goes is first, so that what comes finds its room.
+    // Deletions run first, to make room for the inserts.
     private void Commit(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         using SqliteTransaction transaction = _connection.BeginTransaction(deferred: false);

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>What one store has changed and the disk has not yet. The store's actor adds, the writer takes.</summary>
+/// <summary>One record store's changes that are not on disk yet. The store's actor adds them, and the writer thread takes them.</summary>
 internal sealed class PendingChanges
 {
     private readonly Lock _gate = new();
@@ -28,7 +28,7 @@ internal sealed class PendingChanges
     }
 
     /// <summary>Completes when the changes so far are written.</summary>
-    /// <param name="isFirst">Whether nobody has asked for them yet, so that the writer must be told.</param>
+    /// <param name="isFirst">Whether this is the first commit request for these changes, so that the caller must notify the writer.</param>
     public ValueTask<string?> WhenWritten(out bool isFirst)
     {
         lock (_gate)
@@ -41,7 +41,7 @@ internal sealed class PendingChanges
         }
     }
 
-    /// <summary>Tells whoever asked that the changes stay where they are.</summary>
+    /// <summary>Fails the waiting commit request. The changes stay pending.</summary>
     public void Refuse(string error)
     {
         TaskCompletionSource<string?>? waiting;
@@ -50,7 +50,7 @@ internal sealed class PendingChanges
         waiting?.SetResult(error);
     }
 
-    /// <summary>The changes that are asked for; <see cref="Finish"/> follows.</summary>
+    /// <summary>Takes the pending changes for writing. Call <see cref="Finish"/> afterwards.</summary>
     public IReadOnlyDictionary<DhtKey, ProvenRecord?> Take()
     {
         lock (_gate)
@@ -62,7 +62,7 @@ internal sealed class PendingChanges
         }
     }
 
-    /// <summary>Tells whoever waits. What was not written waits again, unless it has changed since.</summary>
+    /// <summary>Completes the waiting commit request. After an error, the changes are pending again unless newer ones replaced them.</summary>
     public void Finish(IReadOnlyDictionary<DhtKey, ProvenRecord?> taken, string? error)
     {
         TaskCompletionSource<string?>? waiting;

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>The file and its SQL. Used by one thread.</summary>
+/// <summary>The SQL access layer for the SQLite file of DHT records. Used by one thread.</summary>
 /// <remarks>
 /// <code>
 /// records(network, slot, key, expires, proof, signer, record)     primary key (network, slot, key); slot = 16 bits of the ring position
@@ -41,7 +41,7 @@ internal sealed class RecordFile : IDisposable
     public static RecordFile Open(string file, SqliteRecordOptions options, out string? warning) =>
         new(SqliteFileOpener.Open(file, Layout, options, out warning));
 
-    /// <summary>Writes all changes or, when it throws, none. What goes is first, so that what comes finds its room.</summary>
+    /// <summary>Writes all changes in one transaction. Deletions run first, to make room for the inserts.</summary>
     public void Write(IReadOnlyList<RecordChange> changes)
     {
         using SqliteTransaction transaction = _connection.BeginTransaction(deferred: false);
@@ -51,7 +51,7 @@ internal sealed class RecordFile : IDisposable
         transaction.Commit();
     }
 
-    /// <summary>What is there of a slice of a network's ring; a record that cannot be read is left out and counted.</summary>
+    /// <summary>Loads the records of one slice of a network's ring. Unreadable rows are skipped and counted.</summary>
     public List<ProvenRecord> Load(NetworkName network, int slice, int slices, out int unreadable)
     {
         using SqliteCommand command = Command(
@@ -118,7 +118,7 @@ internal sealed class RecordFile : IDisposable
     }
 }
 
-/// <summary>One key whose row is to be another.</summary>
-/// <param name="Key">Which.</param>
-/// <param name="Record">What is to be there; null: nothing.</param>
+/// <summary>A pending upsert or deletion of one record's row.</summary>
+/// <param name="Key">The record's key.</param>
+/// <param name="Record">The new record; null to delete the row.</param>
 internal sealed record RecordChange(DhtKey Key, ProvenRecord? Record);

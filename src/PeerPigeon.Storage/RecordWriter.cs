@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>The thread that does all reading and writing of the file. What is asked for while it writes goes into its next transaction.</summary>
+/// <summary>The dedicated thread for all I/O on the record file. Commits requested during a write are grouped into the next transaction.</summary>
 internal sealed class RecordWriter
 {
     private readonly object _gate = new();      // a monitor: the thread waits on it for work
@@ -27,7 +27,7 @@ internal sealed class RecordWriter
 
     public long Written => Interlocked.Read(ref _written);
 
-    /// <summary>Begins; the file is opened by the thread that uses it.</summary>
+    /// <summary>Starts the thread, which opens the file.</summary>
     public Task<string?> StartAsync(Func<(RecordFile File, string? Warning)> open)
     {
         var opened = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -35,7 +35,7 @@ internal sealed class RecordWriter
         return opened.Task;
     }
 
-    /// <summary>Whether the changes will be written; false when it is too late.</summary>
+    /// <summary>Queues the changes for the next transaction; false if the writer is closing.</summary>
     public bool TryEnlist(PendingChanges changes)
     {
         lock (_gate)
@@ -105,7 +105,7 @@ internal sealed class RecordWriter
         _ended.SetResult();
     }
 
-    // What was acknowledged is in the file or its log already. A disk that fails now must neither end the process nor keep whoever waits for the end.
+    // Acknowledged data is already in the file or its log. A disk error now must neither crash the process nor block callers waiting for the close.
     private void Close(RecordFile file)
     {
         try
@@ -152,7 +152,7 @@ internal sealed class RecordWriter
         }
         catch (Exception fault)
         {
-            // Whatever it is, somebody waits for it, and an exception that left this thread would end the process.
+            // Catch everything: a caller is waiting, and an unhandled exception on this thread would crash the process.
             Interlocked.Increment(ref _failures);
             StorageMetrics.CountFailure();
             _fault = error = SqliteFaults.NotWritten(_path, fault);

@@ -32,13 +32,13 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     /// <summary>Why the last transaction failed, the disk being full for example; null: it did not.</summary>
     public string? Fault => _fault;
 
-    /// <summary>Says that the file or its disk is nearly full; null: neither is.</summary>
+    /// <summary>A warning that the file or its disk is nearly full; otherwise null.</summary>
     internal string? Shortage => _shortage;
 
-    /// <summary>Names the file; it is opened later.</summary>
+    /// <summary>Creates the storage. The file is opened on first use.</summary>
     /// <param name="file">Its path; the directory must be there.</param>
     /// <param name="options">Flushing and bounds.</param>
-    /// <param name="warn">Hears what somebody should know of how the file was found: that it was damaged, and where it lies now.</param>
+    /// <param name="warn">Receives warnings, such as that the file was damaged and where it was moved.</param>
     public static SqliteDocumentStorage Of(string file, SqliteRecordOptions options, Action<string> warn)
     {
         ArgumentException.ThrowIfNullOrEmpty(file);
@@ -48,7 +48,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     }
 
     /// <inheritdoc />
-    /// <exception cref="RecordStorageException">The file cannot be used: rights, room, another program's, or of a later version.</exception>
+    /// <exception cref="RecordStorageException">The file is inaccessible, has no space, or is from another program or a later version.</exception>
     public async ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network) => await UseAsync(file => Reading(() =>
     {
         IReadOnlyList<StoredEntry> found = file.Load(network, out int damaged);
@@ -111,7 +111,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
         catch (Exception error)
         {
-            // Whatever it is, somebody waits for it.
+            // Catch everything: the caller expects an error message, not an exception.
             return _fault = SqliteFaults.Refused(_path, error);
         }
     }
@@ -135,7 +135,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         }
     }
 
-    // On the pool: the disk may take its time.
+    // Runs on the thread pool, because disk I/O can block.
     private async Task<T> UseAsync<T>(Func<DocumentFile, T> use)
     {
         await _gate.WaitAsync();

@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>What SQLite's errors mean to whoever keeps records in it.</summary>
+/// <summary>Classifies SQLite errors, and turns them into messages that say what to do.</summary>
 internal static class SqliteFaults
 {
     public const int Corrupt = 11;

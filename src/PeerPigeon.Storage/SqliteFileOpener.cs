@@ -3,8 +3,8 @@ using Microsoft.Data.Sqlite;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>Opens a file of ours: makes it, checks it, sets it aside when it is damaged.</summary>
-/// <remarks><c>application_id</c> marks the file as ours, <c>user_version</c> is the version of its layout.</remarks>
+/// <summary>Opens a PeerPigeon SQLite file: creates or migrates it, checks its integrity, and moves it aside if it is damaged.</summary>
+/// <remarks><c>application_id</c> identifies the file type, and <c>user_version</c> is the schema version.</remarks>
 internal static class SqliteFileOpener
 {
     public const int PageBytes = 4096;
@@ -13,9 +13,9 @@ internal static class SqliteFileOpener
     private const int LogBytes = 4 << 20;
 
     /// <param name="file">The full path.</param>
-    /// <param name="layout">What is in it.</param>
+    /// <param name="layout">The expected schema.</param>
     /// <param name="options">Flushing and size.</param>
-    /// <param name="warning">Null, or what somebody should know: a damaged file that was set aside.</param>
+    /// <param name="warning">A warning if a damaged file was moved aside; otherwise null.</param>
     /// <exception cref="RecordStorageException">The file cannot be used; the message says why.</exception>
     public static SqliteConnection Open(string file, SqliteLayout layout, SqliteRecordOptions options, out string? warning)
     {
@@ -132,7 +132,7 @@ internal static class SqliteFileOpener
         }
     }
 
-    // With its log, under names by which SQLite still finds the two together.
+    // Moves the file and its log, under names that SQLite still pairs.
     private static string SetAside(string file)
     {
         for (var n = 1; ; n++)
@@ -178,11 +178,11 @@ internal static class SqliteFileOpener
     }
 }
 
-/// <summary>What is in a file of ours.</summary>
-/// <param name="ApplicationId">Marks the file.</param>
-/// <param name="Version">Of the layout.</param>
-/// <param name="Content">In a word, for people.</param>
-/// <param name="Statements">Make the tables.</param>
+/// <summary>The schema of a PeerPigeon SQLite file.</summary>
+/// <param name="ApplicationId">Identifies the file type.</param>
+/// <param name="Version">The schema version.</param>
+/// <param name="Content">A one-word description of the content, for messages.</param>
+/// <param name="Statements">The statements that create the tables.</param>
 internal sealed record SqliteLayout(int ApplicationId, int Version, string Content, params IReadOnlyList<string> Statements)
 {
     /// <summary>Returns the statements that move the rows of the earlier layout into the new tables, in the same transaction.</summary>

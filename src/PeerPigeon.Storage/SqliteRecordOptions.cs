@@ -1,13 +1,15 @@
 namespace PeerPigeon.Storage;
 
-/// <summary>What a commit waits for. Either way a killed process loses nothing that was acknowledged.</summary>
+/// <summary>The durability level of a commit. At either level, a killed process loses no acknowledged data.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskSync
 {
-    /// <summary>Until the system has the bytes. A power failure or a crash of the system may lose the last commits; the file stays sound.</summary>
+    /// <summary>
+    /// Waits until the operating system has the data. A power failure or system crash may lose the last commits, but not corrupt the file.
+    /// </summary>
     Normal,
 
-    /// <summary>Until the disk says that it has them: they outlive a power failure.</summary>
+    /// <summary>Waits until the data is flushed to disk, so that it survives a power failure.</summary>
     Full,
 }
 
@@ -19,7 +21,7 @@ public sealed record SqliteRecordOptions
     /// <value>Default <see cref="DiskSync.Full"/>: one flush of the disk per group of commits.</value>
     public DiskSync Sync { get; init; } = DiskSync.Full;
 
-    /// <summary>How large the file may become, its log apart; commits fail beyond.</summary>
+    /// <summary>The maximum file size, excluding the log. Commits fail beyond it.</summary>
     /// <value>Bytes, default 1 GiB, at least 64 KiB.</value>
     public long MaxFileBytes
     {
@@ -30,7 +32,7 @@ public sealed record SqliteRecordOptions
     } = 1L << 30;
 
     /// <summary>Changes of one store that may wait for the disk; beyond, new records are refused as if the store were full.</summary>
-    /// <value>Records, default 16,384. More: a slow disk is noticed later.</value>
+    /// <value>Records, default 16,384. With a larger value, a slow disk is noticed later.</value>
     public int MaxPending
     {
         get;

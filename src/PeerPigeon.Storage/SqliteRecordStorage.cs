@@ -25,7 +25,7 @@ public sealed class SqliteRecordStorage : IRecordStorage
         Warning = warning;
     }
 
-    /// <summary>What somebody should know of how the file was found: it was damaged, and where it lies now. Null if it was sound.</summary>
+    /// <summary>A warning that the file was damaged, with the path it was moved to; null if it was intact.</summary>
     public string? Warning { get; }
 
     /// <summary>What was written since the start; of all files of the process together in the metrics <c>peerpigeon.dht.store</c>.</summary>
@@ -38,7 +38,7 @@ public sealed class SqliteRecordStorage : IRecordStorage
     /// <param name="file">Its path; the directory must be there.</param>
     /// <param name="options">Flushing and bounds.</param>
     /// <param name="now">The present time.</param>
-    /// <exception cref="RecordStorageException">It cannot be used: rights, room, another program's, or of a later version.</exception>
+    /// <exception cref="RecordStorageException">The file is inaccessible, has no space, or is from another program or a later version.</exception>
     public static async Task<SqliteRecordStorage> OpenAsync(string file, SqliteRecordOptions options, DateTimeOffset now)
     {
         ArgumentException.ThrowIfNullOrEmpty(file);
@@ -86,7 +86,7 @@ public sealed class SqliteRecordStorage : IRecordStorage
     public async ValueTask DisposeAsync() => await _writer.CloseAsync();
 }
 
-/// <summary>What happened to a file of records since it was opened.</summary>
+/// <summary>The write and error counters of a record file since it was opened.</summary>
 /// <param name="Commits">Transactions; one may answer many <see cref="IRecordStore.CommitAsync"/>.</param>
 /// <param name="Failures">Transactions that failed; what they held is tried again.</param>
 /// <param name="Written">Rows written or deleted.</param>

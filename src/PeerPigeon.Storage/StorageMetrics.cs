@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>What the files of records do, for whoever listens to the meter.</summary>
+/// <summary>The metrics of the storage files: commits, failures, rows written and unreadable rows.</summary>
 internal static class StorageMetrics
 {
     private static readonly Meter Meter = new("PeerPigeon.Storage");

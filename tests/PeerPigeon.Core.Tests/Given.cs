@@ -10,7 +10,7 @@ internal static class Given
 {
     public static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Strangers and newcomers may take any link here; where they may not, a test says so.</summary>
+    /// <summary>Rules that let unsolicited and new peers take any link. Tests that need limits set them.</summary>
     public static TopologyRules Rules { get; } = new() { MinPeers = 2, MaxPeers = 3, StrangerShare = 1, UnprovenLinks = 50 };
 
     /// <summary>Ids in the order of their numbers.</summary>
@@ -30,7 +30,7 @@ internal static class Given
 
     public static DateTimeOffset At(double seconds) => Start + TimeSpan.FromSeconds(seconds);
 
-    /// <summary>A native peer that was heard of.</summary>
+    /// <summary>A discovered native peer.</summary>
     public static TopologyState Knowing(this TopologyState state, int peer, double at = 0) =>
         Core.Topology.Discovered(state, Peer(peer), PeerTraits.Ours, Rules, At(at));
 

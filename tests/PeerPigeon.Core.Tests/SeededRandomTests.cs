@@ -3,7 +3,7 @@ namespace PeerPigeon.Core.Tests;
 public sealed class SeededRandomTests
 {
     [Fact]
-    public void A_seed_names_one_sequence_for_ever()
+    public void Seed_produces_a_fixed_sequence()
     {
         var random = new SeededRandom(0);
 
@@ -13,7 +13,7 @@ public sealed class SeededRandomTests
     }
 
     [Fact]
-    public void A_fork_and_its_source_go_their_own_ways()
+    public void Fork_is_independent_of_its_source()
     {
         var source = new SeededRandom(1);
         SeededRandom fork = source.Fork();

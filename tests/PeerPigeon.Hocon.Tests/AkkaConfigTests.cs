@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace PeerPigeon.Hocon.Tests;
 
-/// <summary>What Akka.NET, and our settings behind it, make of a text.</summary>
+/// <summary>How parsed HOCON appears to Akka.NET and to the settings reader.</summary>
 public sealed class AkkaConfigTests
 {
     [Fact]
@@ -33,11 +33,11 @@ public sealed class AkkaConfigTests
     }
 
     [Theory, InlineData("yes", true), InlineData("no", false), InlineData("on", true), InlineData("false", false)]
-    public void Akka_understands_every_spelling_of_a_switch(string text, bool expected) =>
+    public void Akka_understands_every_spelling_of_a_boolean(string text, bool expected) =>
         Assert.Equal(expected, HoconConfig.Parse($"akka.log-config-on-start = {text}").GetBoolean("akka.log-config-on-start", !expected));
 
     [Fact]
-    public void A_text_for_Akka_that_looks_like_a_switch_stays_one_in_quotes() =>
+    public void Quoted_string_that_looks_like_a_boolean_is_unchanged_for_Akka() =>
         Assert.Equal("no", HoconConfig.Parse("akka.cluster.singleton.role = \"no\"").GetString("akka.cluster.singleton.role"));
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class AkkaConfigTests
     }
 
     [Fact]
-    public void A_missing_resource_is_named_with_those_that_there_are() =>
+    public void Missing_resource_error_lists_the_available_resources() =>
         Assert.Contains(
             "embeds no resource nothing.conf",
             Assert.Throws<ConfigurationException>(() => HoconConfig.FromResource("nothing.conf", typeof(AkkaConfigTests).Assembly)).Message,

@@ -18,7 +18,7 @@ public sealed class HoconFileTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Encodings))]
-    public void What_a_byte_order_mark_says_is_read_and_without_one_UTF8(string name, bool marked)
+    public void Encoding_follows_the_byte_order_mark_and_defaults_to_UTF8(string name, bool marked)
     {
         var encoding = Encoding.GetEncoding(name);
         File.WriteAllBytes(_file, [.. marked ? encoding.GetPreamble() : [], .. encoding.GetBytes(Text)]);
@@ -30,7 +30,7 @@ public sealed class HoconFileTests : IDisposable
     [InlineData("\n")]
     [InlineData("\r\n")]
     [InlineData("\r")]
-    public void Lines_end_as_on_any_system(string end)
+    public void All_line_ending_styles_are_accepted(string end)
     {
         File.WriteAllText(_file, Text.Replace("\n", end, StringComparison.Ordinal));
 
@@ -42,7 +42,7 @@ public sealed class HoconFileTests : IDisposable
     [InlineData("")]
     [InlineData("\ufeff")]
     [InlineData("# nothing\r")]
-    public void A_file_that_says_nothing_changes_nothing(string text)
+    public void File_without_settings_changes_nothing(string text)
     {
         File.WriteAllText(_file, text);
 
@@ -72,7 +72,7 @@ public sealed class HoconFileTests : IDisposable
     }
 
     [Fact]
-    public void A_file_without_end_is_given_up()
+    public void Endless_file_is_rejected()
     {
         File.WriteAllBytes(_file, new byte[TextFile.MaxBytes + 1]);
 

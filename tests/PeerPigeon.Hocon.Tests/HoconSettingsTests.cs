@@ -84,7 +84,7 @@ public sealed class HoconSettingsTests
     }
 
     [Fact]
-    public void An_object_or_an_array_is_no_text()
+    public void Object_or_array_is_not_read_as_a_string()
     {
         var config = Settings("a { b = [1] }");
 

@@ -41,7 +41,7 @@ public sealed class HoconSubstitutionTests
         Assert.Equal(expected, Settings(hocon).GetValue("x")!.ToString());
 
     [Fact]
-    public void The_environment_answers_what_the_text_does_not_hold()
+    public void Undefined_path_is_resolved_from_the_environment()
     {
         const string Name = "PEERPIGEON_HOCON_TEST";
         Environment.SetEnvironmentVariable(Name, "from outside");
@@ -60,7 +60,7 @@ public sealed class HoconSubstitutionTests
     [InlineData("x { y = ${x} }", "substitution ${x} leads back to itself")]
     [InlineData("a = [1]\nx = ${a} text", "line 2, column 10: the value begins with an array and goes on with something else")]
     [InlineData("a { b = 1 }\nx = text ${a}", "line 2, column 10: the value begins with text and goes on with something else")]
-    public void A_substitution_that_cannot_be_put_in_is_refused(string hocon, string expected) =>
+    public void Unresolvable_substitution_is_rejected(string hocon, string expected) =>
         Assert.Contains(expected, Assert.Throws<HoconParserException>(() => Settings(hocon)).Message, StringComparison.Ordinal);
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class HoconSubstitutionTests
     [InlineData("[${0}, ${0}]")]
     [InlineData("{ l = ${0}, r = ${0} }")]
     [InlineData("${0} ${0} { k# = 1 }")]
-    public void Texts_that_double_themselves_are_refused(string doubling)
+    public void Exponential_expansion_is_rejected(string doubling)
     {
         var levels = Enumerable.Range(1, 60).Select(
             i => $"a{i} = {doubling.Replace("0", $"a{i - 1}", StringComparison.Ordinal).Replace("#", $"{i}", StringComparison.Ordinal)}");

@@ -16,7 +16,7 @@ public class BridgeTests
     internal static string Bridged => Golden.Text(Frame(Trail).Utf8.Span);
 
     [Fact]
-    public void A_grant_is_read_as_it_was_written_and_holds_under_its_secret_alone()
+    public void Grant_round_trips_and_verifies_only_with_its_secret()
     {
         Assert.True(BridgeGrant.TryParse(Grant.ToString(), out BridgeGrant? read));
 
@@ -27,7 +27,7 @@ public class BridgeTests
     }
 
     [Fact]
-    public void Whatever_is_changed_in_a_grant_breaks_it()
+    public void Any_change_invalidates_a_grant()
     {
         BridgeGrant[] changed =
         [
@@ -53,7 +53,7 @@ public class BridgeTests
     }
 
     [Fact]
-    public void No_text_but_a_whole_grant_is_one()
+    public void Malformed_grant_text_is_rejected()
     {
         string text = Grant.ToString();
         for (var length = 0; length < text.Length; length++)
@@ -63,7 +63,7 @@ public class BridgeTests
     }
 
     [Fact]
-    public void A_grant_with_another_character_does_not_hold_and_does_not_throw()
+    public void Grant_with_a_changed_character_fails_verification_without_throwing()
     {
         string text = Grant.ToString();
         for (var at = 0; at < text.Length; at++)
@@ -78,7 +78,7 @@ public class BridgeTests
     }
 
     [Fact]
-    public void The_trail_of_a_frame_reads_the_same_here_and_there()
+    public void Trail_round_trips_in_a_frame()
     {
         GossipFrame made = Frame(Trail), read = Golden.Gossip(Golden.Text(made.Utf8.Span));
 
@@ -94,7 +94,7 @@ public class BridgeTests
     }
 
     [Fact]
-    public void The_signature_covers_the_trail_and_a_frame_without_one_has_the_bytes_it_always_had()
+    public void Signature_covers_the_trail_and_is_unchanged_for_frames_without_one()
     {
         byte[] without = Frame(null).SignedBytes();
 
@@ -115,7 +115,7 @@ public class BridgeTests
     [InlineData("""{"message":"MM","origin":"AA","network":"a:b","bridges":["AA"],"grant":""}""")]
     [InlineData("""{"message":"MM","origin":"AA","network":"n","bridges":["AA","AA","AA","AA","AA","AA","AA","AA","AA"],"grant":""}""")]
     [InlineData("""{"message":"MM","origin":"AA","network":"n","bridges":["AA"]}""")]
-    public void A_trail_that_lacks_something_is_none(string json)
+    public void Incomplete_trail_is_rejected(string json)
     {
         string text = json.Replace("MM", SomeId.ToString(), StringComparison.Ordinal).Replace("AA", Golden.A, StringComparison.Ordinal);
 

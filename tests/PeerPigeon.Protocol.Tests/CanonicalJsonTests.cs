@@ -49,7 +49,7 @@ public class CanonicalJsonTests
     [InlineData("0.00001", "0.00001")]
     [InlineData("1e-400", "0")]
     [InlineData("9007199254740993", "9007199254740992")]
-    public void Spellings_of_one_number_meet(string text, string expected) => Assert.Equal(expected, Canonical(text));
+    public void Equivalent_numbers_have_the_same_canonical_text(string text, string expected) => Assert.Equal(expected, Canonical(text));
 
     [Fact]            // RFC 8785 §3.2.2
     public void The_example_of_the_standard_is_reproduced() => Assert.Equal(
@@ -63,7 +63,7 @@ public class CanonicalJsonTests
             """));
 
     [Fact]            // RFC 8785 §3.2.3; the emoji's surrogates sort below U+FB33 though its code point is greater
-    public void Members_are_ordered_by_UTF16_units() => Assert.Equal(
+    public void Fields_are_ordered_by_UTF16_units() => Assert.Equal(
         "{\"\\r\":0,\"1\":1,\"\u0080\":2,\"\u00f6\":3,\"\u20ac\":4,\"\U0001f600\":5,\"\ufb33\":6}",
         Canonical("""{"\u20ac":4,"\r":0,"\ufb33":6,"1":1,"\ud83d\ude00":5,"\u0080":2,"\u00f6":3}"""));
 
@@ -74,7 +74,7 @@ public class CanonicalJsonTests
     [InlineData("{\"\\udc00\":1}", RejectReason.NotUtf8)]
     [InlineData("{\"a\":1,\"\\u0061\":1}", RejectReason.DuplicateMember)]
     [InlineData("[{\"b\":{\"a\":1,\"x\":0,\"a\":2}}]", RejectReason.DuplicateMember)]
-    public void What_has_no_canonical_text_is_refused_and_nothing_written(string text, RejectReason reason)
+    public void Value_without_a_canonical_form_is_rejected_and_nothing_is_written(string text, RejectReason reason)
     {
         var output = new ArrayBufferWriter<byte>();
 
@@ -83,7 +83,7 @@ public class CanonicalJsonTests
     }
 
     [Fact]
-    public void No_value_has_no_canonical_text()
+    public void Absent_value_has_no_canonical_text()
     {
         Assert.False(CanonicalJson.TryWrite(default, new ArrayBufferWriter<byte>(), out Rejection rejection));
         Assert.Equal(RejectReason.MissingMember, rejection.Reason);

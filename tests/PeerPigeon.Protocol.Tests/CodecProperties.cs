@@ -17,7 +17,7 @@ public class CodecProperties
     });
 
     [Fact]
-    public void The_canonical_text_means_what_the_value_means() => Check(tree =>
+    public void Canonical_text_preserves_the_value() => Check(tree =>
     {
         string spelled = tree.Spell(new Random(3));
 
@@ -25,7 +25,7 @@ public class CodecProperties
     });
 
     [Fact]
-    public void Values_survive_an_application() => Check(tree =>
+    public void Values_round_trip_through_tokens() => Check(tree =>
     {
         string spelled = tree.Spell(new Random(4));
 
@@ -44,9 +44,9 @@ public class CodecProperties
     });
 
     [Fact]
-    public void Forwarding_changes_ttl_and_path_alone_also_among_members_to_come() => Check(tree =>
+    public void Forwarding_changes_only_ttl_and_path_among_unknown_fields() => Check(tree =>
     {
-        // The frame's own members, shuffled among unknown ones of any value.
+        // The frame's own fields, shuffled among unknown ones of any value.
         JsonObject members = JsonNode.Parse(Golden.GossipText(("to", $"\"{Golden.B}\"")))!.AsObject();
         var names = new List<string>(members.Select(m => m.Key)) { "x", "y", "Ttl", "paths" };
         var random = new Random(tree.ToString().Length);
@@ -66,7 +66,7 @@ public class CodecProperties
     });
 
     [Fact]
-    public void A_signal_round_trips_with_any_data_and_unknown_members() => Check(tree =>
+    public void Signal_round_trips_with_any_data_and_unknown_fields() => Check(tree =>
     {
         string text = $$"""{"x":{{tree.Spell(new Random(7))}},"data":{{tree.Spell(new Random(8))}},"networkName":"n","type":"offer","y":{{tree.Spell(new Random(9))}}}""";
 

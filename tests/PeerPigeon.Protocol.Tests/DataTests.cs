@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace PeerPigeon.Protocol.Tests;
 
-/// <summary>What is ours in signalling data and on links: exact text, bounds, and what is left to others.</summary>
+/// <summary>Native extensions of signalling data and link frames: exact text, limits, and unknown fields.</summary>
 public class DataTests
 {
     private const string Token = "0123456789abcdef-_AZ";
@@ -49,9 +49,9 @@ public class DataTests
     [Theory, MemberData(nameof(Written))]
     public void A_message_of_a_native_peer_is_written_in_its_documented_bytes(string written, string expected) => Assert.Equal(expected, written);
 
-    // What everybody says is read once and remembered.
+    // Capability lists are parsed once and cached.
     [Fact]
-    public void Who_understands_something_else_is_not_taken_for_the_one_before()
+    public void Different_capability_list_is_not_confused_with_a_cached_one()
     {
         foreach (int number in Enumerable.Range(0, 300).SelectMany(number => (int[])[number, number, number / 2]))
         {
@@ -95,7 +95,7 @@ public class DataTests
     }
 
     [Fact]
-    public void Unknown_members_are_kept()
+    public void Unknown_fields_are_kept()
     {
         SignalMessage message = Golden.Signal(
             $$"""{"x" : [1], "type":"announce","\u0079":{"z":1},"data":{"peerId":"{{Golden.A}}","port":1,"agent":"a", "port":2},"w":"é"}""");
@@ -110,7 +110,7 @@ public class DataTests
     }
 
     [Fact]
-    public void An_introduction_holds_nothing_that_was_for_the_hub()
+    public void Introduction_omits_the_fields_meant_for_the_hub()
     {
         RawJson data = Golden.Json(
             $$"""{"peerId":"{{Golden.B}}","isHub":true,"agent":"a","capabilities":["c"],"unlisted":true,"homeNetwork":"h","proof":{"key":"a","signature":"b"},"hubProof":"s","port":1}""");
@@ -122,7 +122,7 @@ public class DataTests
     }
 
     [Fact]
-    public void A_hub_claim_is_true_itself_or_nothing()
+    public void Only_literal_true_counts_as_a_hub_claim()
     {
         foreach (string claim in (string[])["1", "\"true\"", "null", "false", "{}"])
         {
@@ -142,7 +142,7 @@ public class DataTests
     }
 
     [Fact]
-    public void A_control_of_a_kind_to_come_is_unknown_and_not_an_offence() =>
+    public void Unknown_control_kind_is_not_an_error() =>
         Assert.Equal(
             (DataFrameKind.Unknown, "pigeon"),
             (Golden.Frame("""{"type":"pigeon","kind":"later"}""").Kind, Golden.Frame("""{"type":"pigeon","kind":"later"}""").Type));

@@ -83,7 +83,7 @@ public sealed class ExactNumberTests
         Assert.Equal("[5]", ExactNumbers.Restore(Json("[5]"), RawJson.FromString(list)).ToString());
 
     [Fact]
-    public void A_frame_without_such_numbers_has_no_added_members()
+    public void Frame_without_such_numbers_has_no_extra_fields()
     {
         GossipFrame frame = Frame(Json("""{"a":[1,-2.5,1e+21,"1.10"]}"""));
 
@@ -119,7 +119,7 @@ public sealed class ExactNumberTests
         _ => string.Create(CultureInfo.InvariantCulture, $"0.{random.NextInt64()}{random.NextInt64()}e{random.Next(-40, 40)}"),
     };
 
-    // The canonical form has JavaScript's numbers, and reorders members as it may.
+    // The canonical form has JavaScript's numbers, and may reorder fields.
     private static string AsJavaScript(RawJson value)
     {
         var output = new ArrayBufferWriter<byte>();

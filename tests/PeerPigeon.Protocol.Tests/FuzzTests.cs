@@ -155,7 +155,7 @@ public class FuzzTests
         _ = KeyProof.TryRead(data, out _, out _);
     }
 
-    // Faults of grammar are told as such, and others never are.
+    // Only grammar errors are reported as such.
     private static void AssertTells(bool isJson, Rejection rejection)
     {
         bool tellsGrammar = rejection.Reason is RejectReason.NotJson or RejectReason.NotUtf8 or RejectReason.TooDeep;

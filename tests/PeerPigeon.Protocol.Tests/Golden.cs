@@ -55,7 +55,7 @@ internal static class Golden
 
     public static GossipFrame Gossip(string text) => Frame(text).Gossip ?? throw new FormatException($"not gossip: {text}");
 
-    /// <summary>A sound frame, with members replaced, added, or removed (null).</summary>
+    /// <summary>A valid frame, with fields replaced, added, or removed (null).</summary>
     public static string GossipText(params (string Member, string? Json)[] changes)
     {
         var members = new List<(string Member, string? Json)>

@@ -42,7 +42,7 @@ public class GoldenTests
     }
 
     [Theory, MemberData(nameof(FrameLines))]
-    public void Relaying_changes_ttl_and_path_alone(string line)
+    public void Forwarding_changes_only_ttl_and_path(string line)
     {
         if (Golden.Frame(line).Gossip is not { } gossip)
             return;
@@ -59,7 +59,7 @@ public class GoldenTests
     }
 
     [Fact]
-    public void Capture_holds_every_kind_that_two_tabs_exchange()
+    public void Capture_contains_every_kind_that_two_legacy_peers_exchange()
     {
         HashSet<SignalKind> signals = [.. Golden.Signals().Select(line => Golden.Signal(line).Kind)];
         HashSet<DataFrameKind> frames = [.. Golden.Frames().Select(line => Golden.Frame(line).Kind)];

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol.Tests;
 
-/// <summary>What native neighbours say to each other about gossip by ids.</summary>
+/// <summary>The control frames of lazy gossip.</summary>
 public sealed class GossipControlTests
 {
     private static readonly FrameId One = FrameId.FromText("one"), Two = FrameId.FromText("two");
@@ -46,7 +46,7 @@ public sealed class GossipControlTests
     }
 
     [Theory, MemberData(nameof(Malformed))]
-    public void What_is_malformed_is_refused_with_its_reason(string text, RejectReason reason)
+    public void Malformed_control_frame_is_rejected_with_its_reason(string text, RejectReason reason)
     {
         Assert.False(DataFrameCodec.TryDecode(Golden.Utf8(text), ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection));
 
@@ -64,7 +64,7 @@ public sealed class GossipControlTests
     }
 
     [Fact]
-    public void A_kind_of_a_later_version_is_no_fault() =>
+    public void Unknown_kind_is_not_an_error() =>
         Assert.Null(Golden.Frame("""{"type":"pigeon","kind":"choke","ids":[7]}""").Control);
 
     private static string Ids(int count) => string.Join(',', Enumerable.Range(0, count).Select(number => $"\"{FrameId.FromText($"{number}")}\""));

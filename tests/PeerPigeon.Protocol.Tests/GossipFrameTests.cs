@@ -14,7 +14,7 @@ public class GossipFrameTests
             Golden.PeerA, null, NetworkName.Global, 1795346091194).Utf8.Span));
 
     [Fact]
-    public void A_new_frame_reads_the_same_here_and_there()
+    public void New_frame_round_trips()
     {
         var signature = new FrameSignature("AAEC-_", "BBBB");
         var made = GossipFrame.Create(
@@ -41,7 +41,7 @@ public class GossipFrameTests
         """ { "path" : [ "A1" , "B2" ,"C3"] ,"x":{"ttl":9},"ttl" : 38 , "x":1, REST } """)]
     [InlineData("""{"ttl":10,"path":[],REST}""", """{"ttl":9,"path":["C3"],REST}""")]
     [InlineData("""{"p\u0061th":[ ],REST,"\u0074tl":40.0}""", """{"p\u0061th":[ "C3"],REST,"\u0074tl":39}""")]
-    public void Every_byte_but_ttl_and_path_stays(string before, string after)
+    public void Forwarding_keeps_every_byte_except_ttl_and_path(string before, string after)
     {
         GossipFrame frame = Golden.Gossip(Fill(before));
 
@@ -91,7 +91,7 @@ public class GossipFrameTests
     [Theory]
     [InlineData("null")]
     [InlineData("\"\"")]
-    public void A_missing_addressee_is_nobody(string json) => Assert.Null(Golden.Gossip(Golden.GossipText(("to", json))).To);
+    public void Missing_addressee_is_null(string json) => Assert.Null(Golden.Gossip(Golden.GossipText(("to", json))).To);
 
     [Theory]
     [InlineData("null")]
@@ -109,7 +109,7 @@ public class GossipFrameTests
     [InlineData("-0", 0, 40, false)]
     [InlineData("-7", -7, 47, false)]
     [InlineData("64", 64, 0, true)]
-    public void Ttl_is_a_number_of_JavaScript(string json, int ttl, int hops, bool canForward)
+    public void Ttl_is_parsed_as_a_JavaScript_number(string json, int ttl, int hops, bool canForward)
     {
         GossipFrame frame = Golden.Gossip(Golden.GossipText(("ttl", json)));
 
@@ -126,7 +126,7 @@ public class GossipFrameTests
     }
 
     [Fact]
-    public void Ids_of_another_form_count_by_their_hash()
+    public void Ids_in_another_form_are_hashed()
     {
         Assert.Equal("a68da611f3652742af5dd3318b25caaa", FrameId.FromText("a68da611f3652742af5dd3318b25caaa").ToString());
         foreach (string text in (string[])["x", "A68DA611F3652742AF5DD3318B25CAAA", "g68da611f3652742af5dd3318b25caaa", "ünï"])
@@ -147,7 +147,7 @@ public class GossipFrameTests
     [InlineData("{\"key\":\"a\",\"value\":1}")]
     [InlineData("{\"key\":\"a+b\",\"value\":\"a\"}")]
     [InlineData("{\"key\":\"a\",\"key\":\"b\",\"value\":\"a\"}")]
-    public void A_signature_of_another_form_is_none_and_is_relayed(string json)
+    public void Signature_in_an_unknown_form_is_ignored_and_forwarded(string json)
     {
         GossipFrame frame = Golden.Gossip(Golden.GossipText(("sig", json)));
 

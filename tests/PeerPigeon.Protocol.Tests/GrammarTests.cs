@@ -59,7 +59,7 @@ public class GrammarTests
     [InlineData("\u00a01")]
     [InlineData("[1\u2028]")]
     [InlineData("[\f1]")]
-    public void What_is_not_JSON_is_refused(string text) => AssertRefused(Golden.Utf8(text), RejectReason.NotJson);
+    public void Invalid_JSON_is_rejected(string text) => AssertRefused(Golden.Utf8(text), RejectReason.NotJson);
 
     [Theory]
     [InlineData("0")]
@@ -80,7 +80,7 @@ public class GrammarTests
     [InlineData("22 f4 90 80 80 22")]        // beyond U+10FFFF
     [InlineData("22 e2 82 22")]
     [InlineData("ff fe 31 00")]
-    public void What_is_not_UTF8_is_refused(string hex) =>
+    public void Invalid_UTF8_is_rejected(string hex) =>
         AssertRefused(Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal)), RejectReason.NotUtf8);
 
     [Theory]
@@ -101,7 +101,7 @@ public class GrammarTests
     }
 
     [Fact]
-    public void A_million_brackets_cost_no_stack()
+    public void Million_brackets_do_not_overflow_the_stack()
     {
         AssertRefused(Encoding.ASCII.GetBytes(new string('[', 1_000_000)), RejectReason.TooDeep);
         AssertRefused(Encoding.ASCII.GetBytes("{\"a\":" + new string('[', 1_000_000)), RejectReason.TooDeep);

@@ -38,6 +38,6 @@ public sealed class IdentityConverterTests
     [InlineData("\"a:b\"", typeof(NetworkName), "separates network and key")]
     [InlineData("7", typeof(NetworkName), "written as a string")]
     [InlineData("\"xyz\"", typeof(PeerId), "xyz")]
-    public void What_is_none_is_refused_with_the_reason(string json, Type type, string said) =>
+    public void Invalid_text_is_rejected_with_the_reason(string json, Type type, string said) =>
         Assert.Contains(said, Assert.Throws<JsonException>(() => JsonSerializer.Deserialize(json, type)).Message, StringComparison.Ordinal);
 }

@@ -36,7 +36,7 @@ internal static class JsonTrees
     /// <summary>One value.</summary>
     public sealed record Tree(char Kind, string Value, string[] Names, Tree[] Children)
     {
-        /// <summary>The value spelled at random: order of members, white space, escapes.</summary>
+        /// <summary>The value with random formatting: field order, white space, escapes.</summary>
         public string Spell(Random random)
         {
             var text = new StringBuilder();

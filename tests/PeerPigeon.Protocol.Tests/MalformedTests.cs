@@ -138,7 +138,7 @@ public class MalformedTests
     }
 
     [Fact]
-    public void What_is_not_UTF8_is_refused_by_both()
+    public void Invalid_UTF8_is_rejected_by_both_codecs()
     {
         byte[] bytes = [.. "{\"type\":\"ping\",\"x\":\""u8, 0xff, .. "\"}"u8];
 

@@ -10,7 +10,7 @@ public sealed class NameSpellingTests
     [InlineData("\ud83d\udc68\u200d\ud83d\udc69\u200d\ud83d\udc67")]      // a family, joined by invisible joiners
     [InlineData("\u2764\ufe0f")]
     [InlineData("\ud55c\uad6d")]
-    public void What_most_keyboards_write_is_shown_as_it_is(string text)
+    public void Ordinary_name_is_shown_unchanged(string text)
     {
         NetworkName name = NetworkName.Parse(text);
 
@@ -28,7 +28,7 @@ public sealed class NameSpellingTests
     [InlineData("cafe\u0301", "another form", "cafe\\u{301}")]
     [InlineData("\u212bngstrom", "another form", "\\u{212b}ngstrom")]
     [InlineData("\u1112\u1161\u11ab", "another form", "\u1112\\u{1161}\u11ab")]
-    public void What_looks_like_another_name_is_named_and_made_visible(string text, string pitfall, string visible)
+    public void Lookalike_name_is_reported_and_escaped(string text, string pitfall, string visible)
     {
         NetworkName name = NetworkName.Parse(text);
 
@@ -56,7 +56,7 @@ public sealed class NameSpellingTests
     [InlineData("\u2126", true)]
     [InlineData("\uf900", true)]
     [InlineData("\u8c48", false)]
-    public void What_NFC_would_write_otherwise_is_known_without_data_of_cultures(string letter, bool isRewritten)
+    public void Non_NFC_text_is_detected_without_culture_data(string letter, bool isRewritten)
     {
         Assert.True("e\u0301".IsNormalized(), "this runs without data of cultures");
         Assert.Equal(

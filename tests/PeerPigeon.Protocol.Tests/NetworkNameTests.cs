@@ -6,7 +6,7 @@ public class NetworkNameTests
     [InlineData(null)]
     [InlineData("")]
     [InlineData("global")]
-    public void Nothing_and_global_are_the_shared_network(string? text)
+    public void Null_empty_and_global_are_the_global_network(string? text)
     {
         Assert.Equal(NetworkName.Global, NetworkName.Parse(text));
         Assert.True(NetworkName.Parse(text).IsGlobal);
@@ -26,7 +26,7 @@ public class NetworkNameTests
     [InlineData("a\nb", "control")]
     [InlineData("a\u0085b", "control")]
     [InlineData("a\u007f", "control")]
-    public void Texts_that_are_no_name_are_refused_with_the_reason(string text, string reason)
+    public void Invalid_names_are_rejected_with_the_reason(string text, string reason)
     {
         Assert.False(NetworkName.TryParse(text, out _, out string? error));
         Assert.Contains(reason, error, StringComparison.Ordinal);

@@ -38,7 +38,7 @@ public class RawJsonTests
     [InlineData(double.NaN)]
     [InlineData(double.NegativeInfinity)]
     [InlineData(float.PositiveInfinity)]
-    public void What_is_no_number_in_JSON_is_refused_where_nothing_may_be_lost(double number)
+    public void Non_finite_numbers_are_rejected_by_FromFinite(double number)
     {
         var token = new JObject { ["a"] = new JArray(1.5, number) };
 
@@ -47,7 +47,7 @@ public class RawJsonTests
     }
 
     [Fact]
-    public void Values_of_applications_keep_what_JSON_can_say()
+    public void Application_values_are_converted_to_their_JSON_form()
     {
         var token = new JObject
         {
@@ -90,7 +90,7 @@ public class RawJsonTests
     [InlineData("""{"\u0061":{"a":3}}""", "a", """{"a":3}""")]
     [InlineData("""{"b":0}""", "a", "")]
     [InlineData("[]", "a", "")]
-    public void Of_a_member_that_stands_twice_the_last_counts(string text, string name, string expected)
+    public void Last_duplicate_field_wins(string text, string name, string expected)
     {
         Assert.Equal(expected != "", Golden.Json(text).TryGetMember(name, out RawJson value));
         Assert.Equal(expected, value.ToString());

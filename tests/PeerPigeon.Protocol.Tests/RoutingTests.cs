@@ -26,11 +26,11 @@ public sealed class RoutingTests
     [InlineData("""{"search":"x"}""")]
     [InlineData("""{"search":"x","found":"nobody"}""")]
     [InlineData("""{"found":"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"}""")]
-    public void What_says_nothing_of_the_kind_is_no_notice(string json) =>
+    public void Other_content_is_not_a_route_notice(string json) =>
         Assert.False(RouteNotice.TryRead(RawJson.From(Newtonsoft.Json.Linq.JToken.Parse(json)), out _));
 
     [Fact]
-    public void A_neighbour_says_that_it_took_a_frame_or_has_no_way_on()
+    public void Taken_and_NoWay_round_trip()
     {
         foreach (LinkControl control in (LinkControl[])[new LinkControl.Taken(Id), new LinkControl.NoWay(Id)])
         {
@@ -40,7 +40,7 @@ public sealed class RoutingTests
     }
 
     [Fact]
-    public void A_frame_under_another_id_is_the_same_in_all_else()
+    public void WithId_changes_only_the_id()
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(
             """{"type":"gossip","ttl":38,"id":"odd \u0041","subtype":"dm","content":{"id":"inner"},"from":"PEER","to":"PEER","networkName":"n","timestamp":1,"path":["PEER"],"message":"MESSAGE"}"""

@@ -5,7 +5,7 @@ public class SealedContentTests
     private static readonly SealedContent Example = new("0123456789abcdef", new byte[] { 4, 5 }, 7, new byte[] { 1, 2, 3 });
 
     [Fact]
-    public void What_is_encoded_is_read_back()
+    public void Sealed_content_round_trips()
     {
         foreach (SealedContent content in (SealedContent[])[Example, Example with { IsPacked = true }])
         {
@@ -22,5 +22,5 @@ public class SealedContentTests
     [InlineData("""{"sealed":{"key":"0123456789abcdef","share":"B!U","number":7,"data":"AQID"}}""")]
     [InlineData("""{"text":"hello"}""")]
     [InlineData("\"sealed\"")]
-    public void Any_other_content_is_what_it_says(string json) => Assert.False(SealedContent.TryRead(Golden.Json(json), out _));
+    public void Other_content_is_not_parsed_as_sealed(string json) => Assert.False(SealedContent.TryRead(Golden.Json(json), out _));
 }

@@ -5,7 +5,7 @@ public class SightingTests
     [Theory]
     [InlineData("AAAAAAAAAAAAAAAAA")]                  // a length that base64url does not have
     [InlineData("AAAAAAAAAAAAAAAAAB")]                 // last bits that stand for nothing
-    public void A_sighting_that_only_looks_like_base64url_is_of_no_network(string text)
+    public void Sighting_with_invalid_base64url_matches_no_network(string text)
     {
         RawJson json = Golden.Json($$"""{"salt":"{{text}}","tag":"{{text}}"}""");
         Assert.True(Sighting.TryRead(json, out Sighting? sighting, out _));

@@ -10,7 +10,7 @@ public class SignatureTreeTests
     [InlineData(8)]
     [InlineData(129)]
     [InlineData(SignatureTree.MostFrames)]
-    public void Every_frame_of_a_tree_leads_to_what_is_signed(int count)
+    public void Proof_of_every_frame_yields_the_signed_root(int count)
     {
         GossipFrame[] frames = Frames(count);
         var tree = new SignatureTree(frames);
@@ -20,7 +20,7 @@ public class SignatureTreeTests
     }
 
     [Fact]
-    public void A_frame_that_was_changed_or_stands_elsewhere_leads_to_something_else()
+    public void Changed_or_misplaced_frame_yields_a_different_root()
     {
         GossipFrame[] frames = Frames(5);
         var tree = new SignatureTree(frames);
@@ -46,15 +46,15 @@ public class SignatureTreeTests
     [InlineData(-1, "AAAAAAAAAAAAAAAAAAAAAA")]
     [InlineData(2, "AAAAAAAAAAAAAAAAAAAAAA")]
     [InlineData(int.MaxValue, "AAAAAAAAAAAAAAAAAAAAAA")]
-    public void A_place_that_no_tree_has_covers_nothing(int leaf, string path) =>
+    public void Malformed_proof_is_rejected(int leaf, string path) =>
         Assert.False(new TreePlace(leaf, path).TryGetSignedBytes(Frames(1)[0], out _));
 
     [Fact]
-    public void A_path_longer_than_any_tree_covers_nothing() =>
+    public void Overlong_proof_is_rejected() =>
         Assert.False(new TreePlace(0, Text(new byte[17 * 16])).TryGetSignedBytes(Frames(1)[0], out _));
 
     [Fact]
-    public void A_shared_signature_stands_last_and_survives_a_relay()
+    public void Shared_signature_is_the_last_field_and_survives_forwarding()
     {
         GossipFrame[] frames = Frames(2);
         var frame = GossipFrame.Create(

@@ -30,7 +30,7 @@ public class SigningTests
     }
 
     [Fact]
-    public void A_frame_is_a_copy_of_itself_on_another_way_and_of_no_other_frame()
+    public void IsCopyOf_matches_only_the_same_frame_on_another_path()
     {
         GossipFrame frame = Golden.Gossip(Golden.GossipText());
         GossipFrame relayed = Golden.Gossip(Golden.Text(frame.EncodeForward(Golden.PeerB)));
@@ -48,7 +48,7 @@ public class SigningTests
     }
 
     [Fact]
-    public void No_two_different_frames_share_what_is_signed()
+    public void Different_frames_have_different_signed_bytes()
     {
         string[] texts =
         [
@@ -85,7 +85,7 @@ public class SigningTests
         Golden.Gossip(Golden.GossipText(("ttl", "3"), ("path", "[]"), ("sig", "{\"key\":\"a\",\"value\":\"b\"}"), ("x", "1"))).SignedBytes());
 
     [Fact]
-    public void What_is_signed_is_fixed_for_ever()
+    public void Signed_bytes_match_the_fixed_format()
     {
         byte[] expected = SHA256.HashData("\"hi all\""u8);
 

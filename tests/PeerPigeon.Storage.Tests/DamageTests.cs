@@ -46,7 +46,7 @@ public class DamageTests
     [InlineData(10)]
     [InlineData(40)]
     [InlineData(90)]
-    public async Task A_log_that_ends_in_the_middle_costs_the_last_commits_alone(int percent)
+    public async Task Truncated_log_loses_only_the_last_commits(int percent)
     {
         using var directory = new StorageDirectory();
         string copy = directory.File + ".copy";
@@ -93,7 +93,7 @@ public class DamageTests
     }
 
     [Fact]
-    public async Task A_row_that_is_no_record_is_passed_over_and_counted()
+    public async Task Unreadable_row_is_skipped_and_counted()
     {
         using var directory = new StorageDirectory();
         await FillAsync(directory);

@@ -15,7 +15,7 @@ public sealed class DocumentStorageTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task What_was_written_is_there_again_with_who_lacks_it_and_what_was_removed_is_not()
+    public async Task Entries_pending_flags_and_removals_survive_a_reopen()
     {
         StoredEntry kept = Entry("a", isPending: true), shared = Entry("b", isPending: false), gone = Entry("c", isPending: true);
         await using (SqliteDocumentStorage storage = Open())

@@ -10,7 +10,7 @@ public class DurabilityTests
     [Theory]
     [InlineData(DiskSync.Normal)]
     [InlineData(DiskSync.Full)]
-    public async Task What_was_committed_is_there_at_the_next_start_as_it_was(DiskSync sync)
+    public async Task Committed_records_survive_a_restart(DiskSync sync)
     {
         using var directory = new StorageDirectory();
         var proven = new ProvenRecord(
@@ -42,7 +42,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public async Task Networks_and_slices_are_apart_and_the_slices_may_be_others_next_time()
+    public async Task Networks_and_slices_are_separate_and_the_slice_count_can_change()
     {
         using var directory = new StorageDirectory();
         await using (SqliteRecordStorage storage = await directory.OpenAsync())
@@ -69,7 +69,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public async Task What_expired_meanwhile_is_gone_from_the_file_whatever_its_network()
+    public async Task Expired_records_of_all_networks_are_deleted_on_open()
     {
         using var directory = new StorageDirectory();
         await using (SqliteRecordStorage storage = await directory.OpenAsync())
@@ -98,7 +98,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public async Task Commits_that_are_asked_for_while_the_disk_is_busy_share_one()
+    public async Task Commits_requested_while_the_disk_is_busy_share_one_transaction()
     {
         using var directory = new StorageDirectory();
         var writer = new RecordWriter(directory.File);
@@ -131,7 +131,7 @@ public class DurabilityTests
     }
 
     [Fact]
-    public async Task Closing_writes_what_was_asked_for_and_answers_whoever_comes_later()
+    public async Task Closing_writes_requested_commits_and_fails_later_ones()
     {
         using var directory = new StorageDirectory();
         SqliteRecordStorage storage = await directory.OpenAsync();
@@ -149,7 +149,7 @@ public class DurabilityTests
 
     [UnixFact("file modes")]
     [UnsupportedOSPlatform("windows")]
-    public async Task A_file_of_records_is_readable_by_its_owner_alone()
+    public async Task Record_file_is_readable_only_by_its_owner()
     {
         using var directory = new StorageDirectory();
         await using SqliteRecordStorage storage = await directory.OpenAsync();

@@ -7,7 +7,7 @@ namespace PeerPigeon.Storage.Tests;
 public class FullDiskTests
 {
     [Fact]
-    public async Task What_finds_no_room_on_the_disk_is_told_and_written_once_there_is_some()
+    public async Task Commit_on_a_full_disk_fails_and_is_written_once_there_is_room()
     {
         using var directory = new StorageDirectory();
         string[] held;
@@ -42,7 +42,7 @@ public class FullDiskTests
     }
 
     [Fact]
-    public async Task While_the_disk_takes_nothing_no_more_is_taken_than_may_wait()
+    public async Task Pending_changes_are_limited_while_the_disk_is_full()
     {
         using var directory = new StorageDirectory();
         await using SqliteRecordStorage storage = await directory.OpenAsync(new() { MaxFileBytes = 65_536, MaxPending = 3 });
@@ -58,7 +58,7 @@ public class FullDiskTests
     }
 
     [Fact]
-    public async Task What_expires_waits_for_the_disk_like_any_change_and_makes_room_with_the_next_commit()
+    public async Task Expiry_is_a_pending_change_and_frees_space_with_the_next_commit()
     {
         using var directory = new StorageDirectory();
         await using SqliteRecordStorage storage = await directory.OpenAsync(new() { MaxPending = 3 });
@@ -74,7 +74,7 @@ public class FullDiskTests
 
     // Other tests may count meanwhile, so there may be more.
     [Fact]
-    public async Task Whoever_listens_to_the_meter_sees_transactions_and_their_failures()
+    public async Task Metrics_count_transactions_and_failures()
     {
         long written = 0, failed = 0, rows = 0;
         using var listener = new MeterListener();
@@ -105,7 +105,7 @@ public class FullDiskTests
     [InlineData("missing/records.db")]
     [InlineData("file/records.db")]
     [InlineData(".")]
-    public async Task A_place_that_cannot_be_written_is_refused_with_its_name(string path)
+    public async Task Unwritable_path_is_rejected_with_its_name(string path)
     {
         using var directory = new StorageDirectory();
         File.WriteAllText(Path.Combine(directory.Path, "file"), "");

@@ -5,7 +5,7 @@ using static PeerPigeon.Storage.Tests.StorageDirectory;
 
 namespace PeerPigeon.Storage.Tests;
 
-/// <summary>A real process that is killed at any moment: what it had been told is durable is there at the next start.</summary>
+/// <summary>Kills a real process at random moments, and checks that all acknowledged commits survive.</summary>
 public class KillTests
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(4);
@@ -57,7 +57,7 @@ public class KillTests
             process.Kill();
         }
 
-        // What it could still say counts too.
+        // Acknowledgements printed just before the kill count too.
         while (await process.StandardOutput.ReadLineAsync(stop) is { } line)
         {
             if (long.TryParse(line, CultureInfo.InvariantCulture, out long number) && number > last && (number + 1 - first) % perCommit == 0)
@@ -68,7 +68,7 @@ public class KillTests
         return last;
     }
 
-    // Of each key the last number that was acknowledged must be there, or a later one; where the next run may go on is returned.
+    // Each key must hold its last acknowledged number or a later one. Returns the number at which the next run continues.
     private static async Task<long> CheckAsync(StorageDirectory directory, long last)
     {
         await using SqliteRecordStorage storage = await directory.OpenAsync();

@@ -74,5 +74,6 @@ public sealed class Holders
         return ImmutableCollectionsMarshal.AsImmutableArray(ids);
     }
 
+    /// <summary>A member with its precomputed ring position.</summary>
     private sealed record Member(PeerId Id, RingPosition Position);
 }

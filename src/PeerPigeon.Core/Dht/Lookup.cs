@@ -155,6 +155,7 @@ public sealed class Lookup
     // If there is no candidate at the position, returns the bitwise complement of the insertion index.
     private int IndexOf(RingPosition position) => CollectionsMarshal.AsSpan(_candidates).BinarySearch(new Distance(Target, position));
 
+    /// <summary>The query state of a candidate.</summary>
     private enum State
     {
         Known,
@@ -164,11 +165,13 @@ public sealed class Lookup
         Failed,
     }
 
+    /// <summary>A member known to the lookup, with its referral depth and query state.</summary>
     private sealed record Candidate(PeerId Peer, RingPosition Position, int Hops, bool IsLeftOut)
     {
         public State State { get; set; }
     }
 
+    /// <summary>The binary search key that orders candidates by XOR distance to the target.</summary>
     private readonly struct Distance(RingPosition target, RingPosition position) : IComparable<Candidate>
     {
         public int CompareTo(Candidate? other) => target.Nearer(position, other!.Position);

@@ -3,13 +3,13 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// One router's part in the tree by which the leader's last beacon reached everybody. Beacons flood, so that each link that is no branch carries them
-/// both ways: both of its ends know that everybody is reached without it.
+/// Tracks which of a router's links are outside the spanning tree formed by the leader's last beacon. Beacons are flooded, so such a link carries the
+/// beacon in both directions, and both ends learn that all peers are reachable without it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BeaconBranches
 {
-    // By then the copies have come as well.
+    // The time by which duplicates of a beacon have arrived.
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(1);
 
     private FrameId? _beacon;
@@ -17,7 +17,7 @@ public sealed class BeaconBranches
     private LinkSet _redundant;
     private LinkSet _before;
 
-    /// <summary>A beacon of the leader came for the first time.</summary>
+    /// <summary>Records the first arrival of a leader beacon.</summary>
     public void Begin(FrameId beacon, DateTimeOffset now)
     {
         _before = Redundant(now);
@@ -25,17 +25,17 @@ public sealed class BeaconBranches
         (_beacon, _since) = (beacon, now);
     }
 
-    /// <summary>It came again, by this link.</summary>
+    /// <summary>Records a duplicate of the beacon on this link.</summary>
     public void CameAgain(FrameId beacon, int slot)
     {
         if (beacon == _beacon)
             _redundant = _redundant.With(slot);
     }
 
-    /// <summary>The links that are no branches.</summary>
+    /// <summary>The links that are not part of the tree.</summary>
     public LinkSet Redundant(DateTimeOffset now) => now - _since < Settled ? _before : _redundant;
 
-    /// <summary>A link is gone; its slot will be another's.</summary>
+    /// <summary>Clears a closed link's slot so that it can be reused.</summary>
     public void Forget(int slot)
     {
         _redundant = _redundant.Without(slot);

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Frames of one network that are kept for neighbours that missed them, bounded in number, bytes and age.</summary>
+/// <summary>A cache of one network's recent frames for neighbours that missed them, bounded by count, bytes and age.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FrameHistory
 {
@@ -30,10 +30,10 @@ public sealed class FrameHistory
     /// <summary>Bytes held.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Frames that went before their time for want of room.</summary>
+    /// <summary>The number of frames evicted early because the cache was full.</summary>
     public long ForgottenEarly { get; private set; }
 
-    /// <summary>The last one kept first.</summary>
+    /// <summary>The frames, newest first.</summary>
     public IEnumerable<KeptFrame> Newest
     {
         get
@@ -43,7 +43,7 @@ public sealed class FrameHistory
         }
     }
 
-    /// <summary>Keeps a frame; the oldest make room.</summary>
+    /// <summary>Adds a frame, evicting the oldest if needed.</summary>
     public void Add(KeptFrame frame)
     {
         ArgumentNullException.ThrowIfNull(frame);
@@ -62,14 +62,14 @@ public sealed class FrameHistory
     /// <summary>The frame, if it is kept.</summary>
     public KeptFrame? Find(FrameId id) => _byId.GetValueOrDefault(id);
 
-    /// <summary>Lets go of what is too old.</summary>
+    /// <summary>Removes expired frames.</summary>
     public void Expire(DateTimeOffset now)
     {
         while (_byTime.First is { } oldest && now - oldest.Value.KeptAt > _age)
             RemoveOldest();
     }
 
-    /// <summary>A link is gone; its slot will be another's.</summary>
+    /// <summary>Clears a closed link's slot so that it can be reused.</summary>
     public void Forget(int slot)
     {
         foreach (KeptFrame frame in _byTime)
@@ -85,50 +85,50 @@ public sealed class FrameHistory
     }
 }
 
-/// <summary>A frame as it is passed on, and who has it.</summary>
+/// <summary>An entry of <see cref="FrameHistory"/>: an encoded frame, and the neighbours known to have it.</summary>
 /// <param name="id">Its id.</param>
-/// <param name="origin">Who said it.</param>
-/// <param name="subtype">What kind of gossip.</param>
-/// <param name="utf8">As it is passed on.</param>
-/// <param name="acceptedAt">When it was said, as far as is known: when the first of us on its way here accepted it.</param>
-/// <param name="keptAt">When it came here.</param>
+/// <param name="origin">The peer that published it.</param>
+/// <param name="subtype">The gossip subtype.</param>
+/// <param name="utf8">The encoded frame, as it is forwarded.</param>
+/// <param name="acceptedAt">The estimated publication time: when the first native peer on its path accepted it.</param>
+/// <param name="keptAt">When it arrived here.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeptFrame(FrameId id, PeerId origin, string subtype, ReadOnlyMemory<byte> utf8, DateTimeOffset acceptedAt, DateTimeOffset keptAt)
 {
     /// <summary>Its id.</summary>
     public FrameId Id => id;
 
-    /// <summary>Who said it.</summary>
+    /// <summary>The peer that published it.</summary>
     public PeerId Origin => origin;
 
-    /// <summary>What kind of gossip.</summary>
+    /// <summary>The gossip subtype.</summary>
     public string Subtype => subtype;
 
-    /// <summary>As it is passed on.</summary>
+    /// <summary>The encoded frame, as it is forwarded.</summary>
     public ReadOnlyMemory<byte> Utf8 => utf8;
 
-    /// <summary>When it was said, as far as is known.</summary>
+    /// <summary>The estimated publication time.</summary>
     public DateTimeOffset AcceptedAt => acceptedAt;
 
     /// <summary>When it came here.</summary>
     public DateTimeOffset KeptAt => keptAt;
 
-    /// <summary>Whether its signature is yet to be checked before somebody gets it.</summary>
+    /// <summary>Whether its signature must still be verified before it is served.</summary>
     public bool IsUnchecked { get; set; }
 
-    /// <summary>Whether the signature turned out to be wrong: nobody gets it.</summary>
+    /// <summary>Whether its signature is invalid, so it is never served.</summary>
     public bool IsForged { get; set; }
 
-    /// <summary>The best way by which it came; <see cref="LinkSet.None"/> for our own, and from a neighbour that only floods.</summary>
+    /// <summary>The slot of the best link it arrived on; <see cref="LinkSet.None"/> for own frames and those from a flood-only neighbour.</summary>
     public int Via { get; set; } = LinkSet.None;
 
-    /// <summary>Links passed on that way.</summary>
+    /// <summary>The hop count on that path.</summary>
     public int Hops { get; set; }
 
     /// <summary>Neighbours that have it: they sent it, or its id.</summary>
     public LinkSet Known { get; set; }
 
-    /// <summary>How often neighbours that do not seem to have it were told again.</summary>
+    /// <summary>How often its id was re-announced to neighbours that seem to lack it.</summary>
     public int Repeats { get; set; }
 
     internal void Forget(int slot)

@@ -3,11 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Through which neighbours an origin was heard: the ways back to it.</summary>
+/// <summary>Reverse-path routes: for each origin, the neighbours through which its frames arrived.</summary>
 /// <remarks>
-/// Two tables. Anybody can forge an origin, so what a frame teaches is a hint. What a signed announcement teaches is verified: the fresher
-/// one wins, and neither a hint nor a flood of hints for made-up origins takes its place. A verified route may lead nowhere all the same,
-/// since a neighbour need not bring on what it is given; hints are what is tried after it.
+/// There are two tables. An origin can be forged, so an ordinary frame yields only a hint. A signed announcement yields a verified route, which a
+/// fresher one replaces, but never a hint or a flood of hints for fake origins. A verified route can still fail, because a neighbour may drop frames;
+/// hints are tried next.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LearnedRoutes
@@ -18,9 +18,9 @@ public sealed class LearnedRoutes
     private readonly TimeSpan _verifiedAge;
 
     /// <summary>Empty tables.</summary>
-    /// <param name="capacity">Origins remembered at most in each table; the one learned longest ago goes first.</param>
-    /// <param name="hintAge">How long a hint is believed.</param>
-    /// <param name="verifiedAge">How long a verified route is.</param>
+    /// <param name="capacity">The maximum number of origins in each table; the least recently learned is evicted first.</param>
+    /// <param name="hintAge">How long a hint is valid.</param>
+    /// <param name="verifiedAge">How long a verified route is valid.</param>
     public LearnedRoutes(int capacity, TimeSpan hintAge, TimeSpan verifiedAge)
     {
         _hints = new(capacity);
@@ -36,15 +36,15 @@ public sealed class LearnedRoutes
     public int Verified => _verified.Count;
 
     /// <summary>Notes that a frame of <paramref name="origin"/> came first through <paramref name="neighbour"/>.</summary>
-    /// <param name="origin">Whom the frame names.</param>
-    /// <param name="frame">Which frame.</param>
-    /// <param name="neighbour">Who brought it.</param>
+    /// <param name="origin">The frame's claimed origin.</param>
+    /// <param name="frame">The frame's id.</param>
+    /// <param name="neighbour">The neighbour that delivered it.</param>
     /// <param name="now">The time.</param>
-    /// <param name="claimsKey">Whether the frame is signed, truly or not: 1.1.3 signs nothing.</param>
+    /// <param name="claimsKey">Whether the frame has a signature, valid or not. Legacy peers never sign.</param>
     /// <param name="mayDetour">
-    /// Whether the frame need not have taken a short way, as a routed one; it then displaces no hint that is believed.
+    /// Whether the frame may have taken a detour, as routed frames do; it then does not replace a valid hint.
     /// </param>
-    /// <param name="links">How many links the origin is away on this way, by the frame's word.</param>
+    /// <param name="links">The hop count to the origin on this path, according to the frame.</param>
     /// <returns>Whether anything was learned.</returns>
     public bool Learn(PeerId origin, FrameId frame, PeerId neighbour, DateTimeOffset now, bool claimsKey, bool mayDetour = false, int links = 1)
     {
@@ -56,11 +56,11 @@ public sealed class LearnedRoutes
         return true;
     }
 
-    /// <summary>Notes that another neighbour has the frame that taught a route: an alternative.</summary>
-    /// <param name="origin">Whom the frame names.</param>
-    /// <param name="frame">Which frame.</param>
-    /// <param name="neighbour">Who brought it too, or says that it has it.</param>
-    /// <param name="links">How many links the origin is away on this way; one that leads through us is no alternative.</param>
+    /// <summary>Adds an alternative next hop: another neighbour has the frame from which the route was learned.</summary>
+    /// <param name="origin">The frame's claimed origin.</param>
+    /// <param name="frame">The frame's id.</param>
+    /// <param name="neighbour">The neighbour that also delivered or announced it.</param>
+    /// <param name="links">The hop count to the origin on this path. A path that leads through this peer is ignored.</param>
     public void LearnAgain(PeerId origin, FrameId frame, PeerId neighbour, int links = 1)
     {
         if (_hints.Find(origin) is { } hint && hint.Frame == frame)
@@ -70,11 +70,11 @@ public sealed class LearnedRoutes
     }
 
     /// <summary>Notes that an announcement which <paramref name="origin"/> signed came through <paramref name="neighbour"/>.</summary>
-    /// <param name="origin">Who signed.</param>
-    /// <param name="neighbour">Who brought it.</param>
-    /// <param name="incarnation">Which run of the origin.</param>
-    /// <param name="sequence">Which announcement of that run.</param>
-    /// <param name="frame">The frame that carried it, if known: whoever brings the same one later is an alternative.</param>
+    /// <param name="origin">The signer.</param>
+    /// <param name="neighbour">The neighbour that delivered it.</param>
+    /// <param name="incarnation">The origin's incarnation number.</param>
+    /// <param name="sequence">The announcement's sequence number in that incarnation.</param>
+    /// <param name="frame">The frame that carried it, if known. Neighbours that deliver the same frame later become alternatives.</param>
     /// <param name="now">The time.</param>
     /// <returns>Whether it was fresher than what was known.</returns>
     public bool Verify(PeerId origin, PeerId neighbour, long incarnation, long sequence, FrameId? frame, DateTimeOffset now)
@@ -89,7 +89,7 @@ public sealed class LearnedRoutes
 
         RouteTable.Route route = _verified.Touch(origin, now);
         route.Freshness = freshness;
-        if (frame is not null && route.Frame == frame)      // its signature was checked on the way in, and it taught this already
+        if (frame is not null && route.Frame == frame)      // already learned from this frame, when its signature was verified on arrival
             return true;
         RouteTable.Route? hint = frame is not null && _hints.Find(origin) is { } last && last.Frame == frame ? last : null;
         route.Begin(frame, neighbour, hint?.LinksOf(neighbour) ?? RouteTable.UnknownLinks);
@@ -99,18 +99,18 @@ public sealed class LearnedRoutes
         return true;
     }
 
-    /// <summary>Notes that a frame which <paramref name="origin"/> signed came through <paramref name="neighbour"/>: the way is open now.</summary>
-    /// <param name="origin">Who signed.</param>
-    /// <param name="neighbour">Who brought it.</param>
-    /// <param name="frame">Which frame.</param>
-    /// <param name="signedAt">The frame's timestamp; an older one than before is a repetition, and teaches nothing.</param>
+    /// <summary>Confirms the route through <paramref name="neighbour"/>, which delivered a frame signed by <paramref name="origin"/>.</summary>
+    /// <param name="origin">The signer.</param>
+    /// <param name="neighbour">The neighbour that delivered it.</param>
+    /// <param name="frame">The frame's id.</param>
+    /// <param name="signedAt">The frame's timestamp. A frame older than the last one is ignored as a replay.</param>
     /// <param name="now">The time.</param>
-    /// <param name="links">How many links the origin is away on this way, by the frame's word.</param>
+    /// <param name="links">The hop count to the origin on this path, according to the frame.</param>
     /// <param name="mayDetour">
-    /// Whether the frame need not have taken a short way; it then displaces no shorter one that is as fresh as a hint. Else it is the answer to
-    /// a search, or came where another way had failed, and broadcasts displace it only after as long.
+    /// Whether the frame may have taken a detour; it then does not replace a shorter route younger than the hint age. Otherwise it answered a route
+    /// search or arrived after another route failed, and broadcasts replace its route only after the hint age.
     /// </param>
-    /// <returns>Whether it was news.</returns>
+    /// <returns>Whether the route was updated.</returns>
     public bool Confirm(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, DateTimeOffset now, int links = 1, bool mayDetour = false)
     {
         if (_verified.Find(origin) is { } known
@@ -125,10 +125,10 @@ public sealed class LearnedRoutes
     }
 
     /// <summary>
-    /// Notes that a broadcast which <paramref name="origin"/> signed came first through <paramref name="neighbour"/>: all older ways give way to
-    /// it, but for one that has just been proved. Who brings broadcasts may swallow what goes back.
+    /// Replaces the route with <paramref name="neighbour"/>, which first delivered a broadcast signed by <paramref name="origin"/>. A recently
+    /// confirmed next hop stays preferred, because a neighbour that delivers broadcasts may still drop replies.
     /// </summary>
-    /// <remarks>Only for who is proven already: anybody may make keys, and a flood of them must push nobody out.</remarks>
+    /// <remarks>Applies only to origins that are already verified: keys are free to create, and a flood of them must not evict others.</remarks>
     /// <inheritdoc cref="Confirm" />
     public bool Renew(PeerId origin, PeerId neighbour, FrameId frame, long signedAt, DateTimeOffset now, int links)
     {
@@ -147,7 +147,7 @@ public sealed class LearnedRoutes
         return true;
     }
 
-    /// <summary>Notes that a neighbour had no way on to <paramref name="target"/>: others are asked first from now on.</summary>
+    /// <summary>Demotes a neighbour that had no route to <paramref name="target"/>, so that others are tried first.</summary>
     public void Fail(PeerId target, PeerId neighbour)
     {
         _hints.Find(target)?.Demote(neighbour);
@@ -155,9 +155,9 @@ public sealed class LearnedRoutes
     }
 
     /// <summary>
-    /// The neighbours that lead to <paramref name="target"/>, the best first: verified ones, then hints. Empty if nothing is believed.
+    /// The next hops to <paramref name="target"/>, best first: verified routes, then hints. Empty if there is no valid route.
     /// </summary>
-    /// <param name="target">Where to.</param>
+    /// <param name="target">The destination.</param>
     /// <param name="now">The time.</param>
     /// <param name="verified">How many of them are verified.</param>
     public ImmutableArray<PeerId> WaysTo(PeerId target, DateTimeOffset now, out int verified)
@@ -174,10 +174,10 @@ public sealed class LearnedRoutes
     /// <summary>Whether the peer ever showed that it has the key behind its id, and this is still remembered.</summary>
     public bool IsProven(PeerId peer) => _verified.Find(peer) is not null;
 
-    /// <summary>Whether something that it said claimed to be signed, so that it is a native peer; anybody could have said it.</summary>
+    /// <summary>Whether a frame in this peer's name had a signature, which suggests a native peer. The claim is not verified.</summary>
     public bool ClaimsKey(PeerId peer) => _hints.Find(peer) is { ClaimsKey: true };
 
-    /// <summary>Forgets what led through a neighbour that is gone. Who is proven stays so.</summary>
+    /// <summary>Removes a disconnected neighbour from all routes. Verified origins stay verified.</summary>
     public void ForgetNeighbour(PeerId neighbour)
     {
         _hints.ForgetNeighbour(neighbour, keepEmpty: false);

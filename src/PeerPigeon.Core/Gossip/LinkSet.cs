@@ -1,14 +1,14 @@
 namespace PeerPigeon.Core;
 
-/// <summary>Some of the links of one router, each by its slot; one word per frame and origin, however many there are of those.</summary>
+/// <summary>A bit set of one router's links, indexed by slot. It has a fixed size, so it is cheap to keep per frame and per origin.</summary>
 /// <param name="Bits">Bit n stands for slot n.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LinkSet(UInt128 Bits)
 {
-    /// <summary>Slots: 0 to one less than this.</summary>
+    /// <summary>The number of slots.</summary>
     public const int Slots = 128;
 
-    /// <summary>The slot of what came from no link that takes ids.</summary>
+    /// <summary>The slot value for a frame that did not arrive on a lazy gossip link.</summary>
     public const int None = -1;
 
     /// <summary>Whether there is none.</summary>
@@ -26,14 +26,14 @@ public readonly record struct LinkSet(UInt128 Bits)
     /// <summary>These without the slot.</summary>
     public LinkSet Without(int slot) => slot < 0 ? this : new(Bits & ~Bit(slot));
 
-    /// <summary>Both.</summary>
+    /// <summary>The union of both sets.</summary>
     public LinkSet Or(LinkSet other) => new(Bits | other.Bits);
 
     /// <summary>These without the others.</summary>
     public LinkSet Except(LinkSet other) => new(Bits & ~other.Bits);
 
     /// <summary>
-    /// The first slot among them after <paramref name="slot"/>, beginning again at the front; <see cref="None"/> if there is none at all.
+    /// The first slot in the set after <paramref name="slot"/>, wrapping around; <see cref="None"/> if the set is empty.
     /// </summary>
     public int NextAfter(int slot)
     {

@@ -2,8 +2,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Frames whose ids came before they did: who has them, whom to ask, and when.</summary>
-/// <remarks>The full frame is mostly under way, so it is asked for after a while only; and then of one neighbour after another.</remarks>
+/// <summary>Tracks frames that were announced by id but have not arrived, and schedules the requests for them.</summary>
+/// <remarks>The full frame is usually in flight, so it is requested only after a delay, and then from one neighbour at a time.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MissingFrames(GossipRules rules)
 {
@@ -12,7 +12,7 @@ public sealed class MissingFrames(GossipRules rules)
     /// <summary>Ids held.</summary>
     public int Count => _byId.Count;
 
-    /// <summary>Ids that found no room.</summary>
+    /// <summary>The number of ids dropped because the table was full.</summary>
     public long Overflows { get; private set; }
 
     /// <summary>When the next of them is to be asked for; null: there is none.</summary>
@@ -27,12 +27,12 @@ public sealed class MissingFrames(GossipRules rules)
         }
     }
 
-    /// <summary>A neighbour named a frame that is not here.</summary>
+    /// <summary>Records that a neighbour announced a frame that has not arrived.</summary>
     /// <param name="id">The frame.</param>
     /// <param name="slot">The neighbour.</param>
-    /// <param name="hops">Links that it passed to the neighbour; null: not said.</param>
-    /// <param name="acceptedAt">When it was said, by what the neighbour says.</param>
-    /// <param name="patience">How long it may come by itself; the shortest counts.</param>
+    /// <param name="hops">The frame's hop count at the neighbour; null if not reported.</param>
+    /// <param name="acceptedAt">The publication time, according to the neighbour.</param>
+    /// <param name="patience">How long to wait before requesting it; the earliest deadline applies.</param>
     /// <param name="now">The time.</param>
     public void Heard(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan patience, DateTimeOffset now)
     {
@@ -56,9 +56,9 @@ public sealed class MissingFrames(GossipRules rules)
             });
     }
 
-    /// <summary>The frame came.</summary>
-    /// <param name="id">Which.</param>
-    /// <param name="now">The time; it was said no later.</param>
+    /// <summary>Stops tracking a frame that has arrived, and returns what was known about it.</summary>
+    /// <param name="id">The frame's id.</param>
+    /// <param name="now">The current time, an upper bound for the publication time.</param>
     public MissedFrame Take(FrameId id, DateTimeOffset now) => _byId.Remove(id, out Missing? missing)
         ? new(missing.From, missing.AcceptedAt < now ? missing.AcceptedAt : now, missing.Tries > 0, missing.Nearest, missing.NearestHops)
         : new(default, now, WasPulled: false, LinkSet.None, int.MaxValue);
@@ -93,7 +93,7 @@ public sealed class MissingFrames(GossipRules rules)
         return due ?? [];
     }
 
-    /// <summary>A link is gone; what it alone named is given up.</summary>
+    /// <summary>Removes a closed link, and abandons the frames that only it announced.</summary>
     public void Forget(int slot)
     {
         List<FrameId>? given = null;
@@ -108,6 +108,7 @@ public sealed class MissingFrames(GossipRules rules)
             _byId.Remove(id);
     }
 
+    /// <summary>The request state of one missing frame.</summary>
     private sealed class Missing
     {
         public LinkSet From { get; set; }
@@ -120,7 +121,7 @@ public sealed class MissingFrames(GossipRules rules)
 
         public int LastAsked { get; set; } = LinkSet.None;
 
-        /// <summary>Of those who named it, the nearest to its origin.</summary>
+        /// <summary>The slot of the announcing neighbour nearest to the origin.</summary>
         public int Nearest { get; set; }
 
         public int NearestHops { get; set; }
@@ -128,17 +129,17 @@ public sealed class MissingFrames(GossipRules rules)
 }
 
 /// <summary>What was known of a frame before it came.</summary>
-/// <param name="From">Who has it.</param>
-/// <param name="AcceptedAt">When it was said, as far as is known.</param>
-/// <param name="WasPulled">Whether it had to be asked for.</param>
-/// <param name="Nearest">Of those who have it, the nearest to its origin.</param>
-/// <param name="NearestHops">Links that it passed to that one; the greatest number if nobody said.</param>
+/// <param name="From">The neighbours that announced it.</param>
+/// <param name="AcceptedAt">The estimated publication time.</param>
+/// <param name="WasPulled">Whether it had to be requested.</param>
+/// <param name="Nearest">The slot of the announcing neighbour nearest to the origin.</param>
+/// <param name="NearestHops">The hop count at that neighbour; <see cref="int.MaxValue"/> if none was reported.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct MissedFrame(LinkSet From, DateTimeOffset AcceptedAt, bool WasPulled, int Nearest, int NearestHops);
 
-/// <summary>One frame to be asked for.</summary>
-/// <param name="Id">Which.</param>
-/// <param name="Slot">Of whom.</param>
-/// <param name="Grafts">Whether the tree broke, so that the neighbour is to send what that origin says in full from now on.</param>
+/// <summary>A request for one missing frame.</summary>
+/// <param name="Id">The frame's id.</param>
+/// <param name="Slot">The slot of the neighbour to ask.</param>
+/// <param name="Grafts">Whether the request also repairs the tree, so that the neighbour sends this origin's frames in full from now on.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Pull(FrameId Id, int Slot, bool Grafts);

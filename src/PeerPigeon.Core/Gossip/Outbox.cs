@@ -25,7 +25,7 @@ public sealed class Outbox<T>
     /// <summary>Adds an item; false if the outbox is full.</summary>
     /// <param name="item">What waits.</param>
     /// <param name="now">When it begins to wait here.</param>
-    /// <param name="until">When it has waited long enough, if it waited elsewhere before; it then takes its place among those of its time.</param>
+    /// <param name="until">Its expiry time, if it already waited in another outbox. Items are ordered by expiry time.</param>
     public bool TryAdd(T item, DateTimeOffset now, DateTimeOffset? until = null)
     {
         if (_waiting.Count >= _capacity)
@@ -52,7 +52,7 @@ public sealed class Outbox<T>
         return true;
     }
 
-    /// <summary>Takes every item that fits, oldest first, and until when it may wait; the others keep their place and their time.</summary>
+    /// <summary>Removes and returns the matching items with their expiry times, oldest first. The others are unchanged.</summary>
     public IReadOnlyList<(T Item, DateTimeOffset Until)> TakeWhere(Func<T, bool> fits)
     {
         ArgumentNullException.ThrowIfNull(fits);

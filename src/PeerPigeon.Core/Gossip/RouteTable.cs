@@ -2,13 +2,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>For each of a bounded number of origins, the neighbours through which it was heard, the preferred one first.</summary>
+/// <summary>A bounded table that maps each origin to the neighbours its frames arrived through, preferred neighbour first.</summary>
 internal sealed class RouteTable
 {
     /// <summary>Neighbours remembered for one origin.</summary>
     public const int MostHops = 3;
 
-    /// <summary>As many links as a frame can pass.</summary>
+    /// <summary>The hop count assumed when it is unknown: the maximum.</summary>
     public const int UnknownLinks = GossipFrame.InitialTtl;
 
     private readonly int _capacity;
@@ -26,7 +26,7 @@ internal sealed class RouteTable
 
     public Route? Find(PeerId origin) => _byOrigin.TryGetValue(origin, out LinkedListNode<Route>? node) ? node.Value : null;
 
-    /// <summary>The route of an origin, a new one if there is none, as the one that was learned last.</summary>
+    /// <summary>Returns an origin's route, creating it if needed, and marks it as most recently learned.</summary>
     public Route Touch(PeerId origin, DateTimeOffset now)
     {
         if (_byOrigin.TryGetValue(origin, out LinkedListNode<Route>? node))
@@ -49,8 +49,8 @@ internal sealed class RouteTable
     }
 
     /// <summary>Takes a neighbour out of every route.</summary>
-    /// <param name="neighbour">Which.</param>
-    /// <param name="keepEmpty">Whether an origin stays known to which no way is left.</param>
+    /// <param name="neighbour">The neighbour.</param>
+    /// <param name="keepEmpty">Whether to keep origins that have no next hop left.</param>
     public void ForgetNeighbour(PeerId neighbour, bool keepEmpty)
     {
         for (LinkedListNode<Route>? node = _byAge.First; node is not null;)
@@ -66,7 +66,7 @@ internal sealed class RouteTable
         }
     }
 
-    /// <summary>The ways back to one origin.</summary>
+    /// <summary>The next hops towards one origin.</summary>
     internal sealed class Route(PeerId origin)
     {
         public PeerId Origin => origin;
@@ -76,7 +76,7 @@ internal sealed class RouteTable
         // How many links away the origin is through each.
         private List<int> Links { get; } = new(1);
 
-        /// <summary>The frame that taught the hops; another neighbour that brings the same one is another way.</summary>
+        /// <summary>The frame from which the hops were learned. Another neighbour that delivers the same frame is an alternative.</summary>
         public FrameId? Frame { get; private set; }
 
         public DateTimeOffset At { get; set; }
@@ -86,10 +86,10 @@ internal sealed class RouteTable
         /// <summary>How new the announcement is that the origin signed.</summary>
         public (long Incarnation, long Sequence) Freshness { get; set; } = (long.MinValue, long.MinValue);
 
-        /// <summary>When the origin last signed something that showed a way, by its own clock.</summary>
+        /// <summary>The timestamp of the origin's last signed frame that updated the route, by the origin's clock.</summary>
         public long SignedAt { get; set; } = long.MinValue;
 
-        /// <summary>The neighbour through which an answer came after another one had been tried in vain, and when.</summary>
+        /// <summary>The neighbour that delivered a reply after another one had failed, and when.</summary>
         public (PeerId Hop, DateTimeOffset At)? Proved { get; set; }
 
         public int LinksOf(PeerId hop) => Hops.IndexOf(hop) is var at && at < 0 ? RouteTable.UnknownLinks : Links[at];
@@ -122,7 +122,8 @@ internal sealed class RouteTable
         }
 
         /// <summary>
-        /// Adds an alternative behind the first hop, by distance; not one that is farther from the origin than we are: its way leads through us.
+        /// Adds an alternative after the first hop, ordered by distance. Skips a neighbour farther from the origin than we are, since its path leads
+        /// through us.
         /// </summary>
         public void TryAdd(PeerId neighbour, int links)
         {

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>What is to be done about a routed frame.</summary>
+/// <summary>The next action for a routed frame that is being forwarded.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TransitStep
 {
@@ -12,14 +12,14 @@ public abstract record TransitStep
     /// <summary>The frame that it is about.</summary>
     public Transit Transit { get; }
 
-    /// <summary>Give it to this neighbour.</summary>
+    /// <summary>Send the frame to this neighbour.</summary>
     public sealed record Send(Transit Transit, PeerId Hop) : TransitStep(Transit);
 
-    /// <summary>No way is left: tell whoever brought it, or the one of us who made it.</summary>
+    /// <summary>No next hop is left: notify the previous hop, or the local sender.</summary>
     public sealed record GiveUp(Transit Transit) : TransitStep(Transit);
 }
 
-/// <summary>A routed frame that was given to a neighbour which tells what becomes of it.</summary>
+/// <summary>A pending forward: a routed frame sent to a neighbour that acknowledges it or reports failure.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Transit
 {
@@ -32,13 +32,13 @@ public sealed class Transit
     /// <summary>The frame, as it came or was made.</summary>
     public GossipFrame Frame { get; }
 
-    /// <summary>Who brought it; null: it is our own.</summary>
+    /// <summary>The previous hop; null for our own frame.</summary>
     public PeerId? From { get; }
 
-    /// <summary>The frame as it goes on.</summary>
+    /// <summary>The encoded frame, as it is forwarded.</summary>
     public ReadOnlyMemory<byte> Utf8 { get; }
 
-    /// <summary>Whether its neighbour has been given it twice.</summary>
+    /// <summary>Whether it was retransmitted to the current next hop.</summary>
     public bool IsRepeated { get; internal set; }
 
     internal Queue<PeerId> Left { get; }
@@ -55,18 +55,17 @@ public sealed class Transit
 }
 
 /// <summary>
-/// Routed frames on their way: a neighbour says that it took one, or that no way leads on from it. One that says nothing gets the frame
-/// again, once; then the next way is tried, and after the last one whoever brought the frame is told. So a frame looks for its way as
-/// one walks a maze, bounded by the ways that each peer knows and by the frame's hops.
+/// The pending forwards of routed frames, with hop-by-hop acknowledgement. A neighbour either acknowledges a frame or reports that it has no route.
+/// After a timeout the frame is retransmitted once, then the next hop is tried, and after the last one the previous hop is notified. The result is a
+/// depth-first search, bounded by each peer's known routes and the frame's hop limit.
 /// </summary>
 /// <remarks>
-/// Neighbours that are busy take their time. They are given four times what they took lately, or the load that made them slow would grow
-/// with every frame that is sent again.
+/// The timeout is four times the recent acknowledgement latency, so that retransmissions do not add to the load of busy neighbours.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Transits
 {
-    // So many frames that are late at once are no accident of one neighbour.
+    // This many simultaneous timeouts indicate congestion, not one faulty neighbour.
     private const int Crowd = 8;
 
     private readonly SortedDictionary<FrameId, Transit> _all = [];
@@ -80,31 +79,31 @@ public sealed class Transits
     private TimeSpan _patience;
     private DateTimeOffset _soonest = DateTimeOffset.MaxValue;      // nothing is due before
 
-    /// <summary>Nothing on its way.</summary>
+    /// <summary>Creates an empty table.</summary>
     /// <param name="capacity">Frames at most.</param>
     /// <param name="mostBytes">Bytes of them at most.</param>
-    /// <param name="hopTimeout">How long a neighbour has at least to say that it took a frame; half of <paramref name="hold"/> at most.</param>
-    /// <param name="hold">How long a frame that was taken is kept, should no way lead on after all.</param>
+    /// <param name="hopTimeout">The minimum acknowledgement timeout, which can grow to half of <paramref name="hold"/>.</param>
+    /// <param name="hold">How long an acknowledged frame is kept, in case the neighbour later reports that it has no route.</param>
     public Transits(int capacity, long mostBytes, TimeSpan hopTimeout, TimeSpan hold) =>
         (_capacity, _mostBytes, _hopTimeout, _hold, _patience) = (capacity, mostBytes, hopTimeout, hold, hopTimeout);
 
-    /// <summary>Frames on their way.</summary>
+    /// <summary>The number of pending frames.</summary>
     public int Count => _all.Count;
 
-    /// <summary>How long a neighbour has now to say that it took a frame.</summary>
+    /// <summary>The current acknowledgement timeout.</summary>
     public TimeSpan Patience => _patience;
 
-    /// <summary>Nothing is overdue before; null: nothing is on its way.</summary>
+    /// <summary>A lower bound for the next timeout; null if nothing is pending.</summary>
     public DateTimeOffset? Due => _all.Count == 0 ? null : _soonest;
 
     /// <summary>Bytes held for them.</summary>
     public long Bytes => _bytes;
 
-    /// <summary>Takes a frame on. Null: there is no room, or it is on its way already; then it has its first way alone.</summary>
+    /// <summary>Starts tracking a frame. Null if the table is full or the frame is already pending; only its first next hop is then tried.</summary>
     /// <param name="frame">The frame.</param>
-    /// <param name="from">Who brought it; null: our own.</param>
-    /// <param name="utf8">As it goes on.</param>
-    /// <param name="ways">Neighbours, the best first; at least one.</param>
+    /// <param name="from">The previous hop; null for our own frame.</param>
+    /// <param name="utf8">The encoded frame, as it is forwarded.</param>
+    /// <param name="ways">The next hops, best first; at least one.</param>
     public Transit? TryBegin(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> ways)
     {
         ArgumentNullException.ThrowIfNull(frame);
@@ -117,7 +116,7 @@ public sealed class Transits
         return transit;
     }
 
-    /// <summary>The next way of a frame.</summary>
+    /// <summary>Advances a frame to its next candidate hop, or gives up.</summary>
     public TransitStep Next(Transit transit, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(transit);
@@ -132,7 +131,7 @@ public sealed class Transits
         return new TransitStep.Send(transit, hop);
     }
 
-    /// <summary>Nothing more is to be heard of a frame.</summary>
+    /// <summary>Stops tracking a frame.</summary>
     public void End(Transit transit)
     {
         ArgumentNullException.ThrowIfNull(transit);
@@ -143,13 +142,13 @@ public sealed class Transits
             _byMessage.Remove(message);
     }
 
-    /// <summary>Who brought the message last: the way back that it has just come. Null: nobody, or that was too long ago.</summary>
+    /// <summary>The neighbour that last delivered the message, for replies; null if there is none or it is no longer tracked.</summary>
     public PeerId? BringerOf(FrameId message) => _byMessage.GetValueOrDefault(message)?.From;
 
     /// <summary>Whether the frame is on its way and <paramref name="neighbour"/> brought it.</summary>
     public bool CameFrom(FrameId frame, PeerId neighbour) => _all.TryGetValue(frame, out Transit? transit) && transit.From == neighbour;
 
-    /// <summary>The neighbour took the frame.</summary>
+    /// <summary>Records the neighbour's acknowledgement of the frame.</summary>
     public void Taken(FrameId frame, PeerId by, DateTimeOffset now)
     {
         if (!_all.TryGetValue(frame, out Transit? transit) || transit.Hop != by)
@@ -165,7 +164,7 @@ public sealed class Transits
     }
 
     /// <summary>
-    /// The neighbour, to whom the message is addressed, has it. The frame that was on its way there; null: none was, or that is no news.
+    /// Records that the addressee, a neighbour, has the message. Returns the pending frame; null if there is none or it was already acknowledged.
     /// </summary>
     public Transit? Received(FrameId message, PeerId by, DateTimeOffset now)
     {
@@ -175,15 +174,15 @@ public sealed class Transits
         return transit;
     }
 
-    /// <summary>No way leads on from the neighbour; null if that is no news.</summary>
+    /// <summary>Handles a neighbour's report that it has no route; null if the report is stale.</summary>
     public TransitStep? NoWay(FrameId frame, PeerId from, DateTimeOffset now) =>
         _all.TryGetValue(frame, out Transit? transit) && transit.Hop == from ? Next(transit, now) : null;
 
-    /// <summary>The link to a neighbour ended: what it did not take goes another way.</summary>
+    /// <summary>Reroutes the unacknowledged frames of a neighbour whose link closed.</summary>
     public IReadOnlyList<TransitStep> Lost(PeerId neighbour, DateTimeOffset now) =>
         [.. _all.Values.Where(transit => transit.Hop == neighbour && !transit.IsTaken).ToArray().Select(transit => Next(transit, now))];
 
-    /// <summary>What is overdue.</summary>
+    /// <summary>Returns the retransmissions, reroutes and failures that are due.</summary>
     public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now)
     {
         if (now < _soonest)

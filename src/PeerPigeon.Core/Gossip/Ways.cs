@@ -3,26 +3,26 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A neighbour that takes frames of the kind in question.</summary>
-/// <param name="Peer">Which.</param>
-/// <param name="IsOurs">Whether it tells what becomes of a frame; a legacy peer does not.</param>
+/// <summary>A neighbour that is a candidate next hop for a routed frame.</summary>
+/// <param name="Peer">The neighbour's id.</param>
+/// <param name="IsOurs">Whether it is a native peer, which acknowledges routed frames. A legacy peer does not.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct WayNeighbour(PeerId Peer, bool IsOurs);
 
-/// <summary>Which neighbour gets a routed frame, and which one if that was in vain.</summary>
+/// <summary>Selects the next hops for a routed frame, in the order in which to try them.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Ways
 {
     /// <summary>
-    /// The ways for a frame that is passed on: the addressee itself; else the routes that were learned; and last the one neighbour that is
-    /// nearest to the addressee by XOR of ids, a native one if there is any. Nobody whom the frame has passed.
+    /// The next hops for a forwarded frame: the addressee if it is a neighbour; otherwise the learned routes, then the one neighbour nearest to the
+    /// addressee by XOR distance, native if possible. Peers on the frame's path are excluded.
     /// </summary>
     /// <param name="target">The addressee.</param>
     /// <param name="learned">Neighbours that lead there, the best first.</param>
-    /// <param name="isOurs">Whether the addressee is known to be a native peer: neighbours that tell nothing then come last.</param>
-    /// <param name="neighbours">All that take the frame.</param>
-    /// <param name="path">Whom the frame has passed.</param>
-    /// <param name="from">Who brought it.</param>
+    /// <param name="isOurs">Whether the addressee is known to be a native peer; legacy neighbours then come last.</param>
+    /// <param name="neighbours">All candidate neighbours.</param>
+    /// <param name="path">The peers that the frame has passed.</param>
+    /// <param name="from">The previous hop.</param>
     public static ImmutableArray<PeerId> On(
         PeerId target, ImmutableArray<PeerId> learned, bool isOurs, IReadOnlyList<WayNeighbour> neighbours, ImmutableArray<PeerId> path, PeerId from)
     {
@@ -34,17 +34,17 @@ public static class Ways
         return isOurs ? [.. Tellers([.. known, .. nearest], open)] : [.. known, .. nearest];
     }
 
-    /// <summary>The ways for a frame of our own: as for others, and then every other link, native peers before legacy ones.</summary>
+    /// <summary>The next hops for our own frame: as for a forwarded one, then all other neighbours, native before legacy.</summary>
     /// <param name="target">The addressee.</param>
     /// <param name="learned">Neighbours that lead there, the best first.</param>
-    /// <param name="isOurs">Whether the addressee is known to be a native peer: neighbours that tell nothing then come last.</param>
-    /// <param name="neighbours">All that take the frame.</param>
-    /// <param name="way">With which of them to begin; more than there are begins anew.</param>
+    /// <param name="isOurs">Whether the addressee is known to be a native peer; legacy neighbours then come last.</param>
+    /// <param name="neighbours">All candidate neighbours.</param>
+    /// <param name="way">The index of the next hop to start with; it wraps around.</param>
     public static ImmutableArray<PeerId> Out(
         PeerId target, ImmutableArray<PeerId> learned, bool isOurs, IReadOnlyList<WayNeighbour> neighbours, int way)
     {
         PeerId? there = Addressee(target, neighbours);
-        // A legacy peer gets what is for it from us, and from nobody else as well.
+        // A legacy addressee that is a neighbour gets the frame directly, and by no other route.
         if (there is { } legacy && !neighbours.First(neighbour => neighbour.Peer == legacy).IsOurs)
             return [legacy];
         PeerId[] known = [.. Known(learned, neighbours).Where(hop => hop != there)];
@@ -55,11 +55,11 @@ public static class Ways
         return all.Length == 0 ? [] : [.. all.Skip(way % all.Length), .. all.Take(way % all.Length)];
     }
 
-    // Whatever it is for, a way that tells goes before one that does not: a legacy peer may lose what is not for itself.
+    // Native neighbours come first for any addressee, because a legacy peer may lose frames addressed to others.
     private static PeerId[] Known(ImmutableArray<PeerId> learned, IReadOnlyList<WayNeighbour> neighbours) =>
         Tellers([.. learned.Where(hop => neighbours.Any(neighbour => neighbour.Peer == hop))], neighbours);
 
-    // A neighbour that tells nothing is the end of the search for a way.
+    // A legacy neighbour reports no failures, so the search for a route ends with it.
     private static PeerId[] Tellers(PeerId[] hops, IReadOnlyList<WayNeighbour> neighbours) =>
         [.. hops.OrderByDescending(hop => neighbours.First(neighbour => neighbour.Peer == hop).IsOurs)];
 

@@ -1,10 +1,12 @@
 namespace PeerPigeon.Core;
 
-/// <summary>When a member announces itself next: on joining, once more when it has settled, then the less often the more members there are.</summary>
+/// <summary>
+/// Schedules a member's announcements: one on joining, a second shortly after, then at an interval that grows with the network size.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AnnouncePlan
 {
-    /// <summary>Pauses last this times what the size of the network asks for, at most.</summary>
+    /// <summary>The largest jitter factor applied to the announcement interval.</summary>
     public const double LongestJitter = 1.2;
 
     private const double ShortestJitter = 0.8;
@@ -21,7 +23,7 @@ public sealed class AnnouncePlan
     private bool _isSecond;
     private bool _isHurried;
 
-    /// <summary>Has nothing to announce yet.</summary>
+    /// <summary>Creates a schedule with no announcement due.</summary>
     public AnnouncePlan(MemberRules rules, Random random)
     {
         _rules = rules;
@@ -31,7 +33,7 @@ public sealed class AnnouncePlan
     /// <summary>When to announce; null: not at all.</summary>
     public DateTimeOffset? Due { get; private set; }
 
-    /// <summary>There is a neighbour to tell, and was none before.</summary>
+    /// <summary>Starts the schedule, when the first neighbour is linked.</summary>
     public void Start(DateTimeOffset now)
     {
         Due = now + (FirstWithin * _random.NextDouble());
@@ -39,14 +41,14 @@ public sealed class AnnouncePlan
         _isHurried = false;
     }
 
-    /// <summary>Nobody is to be told any more.</summary>
+    /// <summary>Stops announcing.</summary>
     public void Stop() => Due = null;
 
-    /// <summary>The announcement goes out now.</summary>
-    /// <returns>How long it holds.</returns>
+    /// <summary>Records that an announcement is sent now, and schedules the next.</summary>
+    /// <returns>The announcement's lease.</returns>
     public TimeSpan Announce(int members, DateTimeOffset now)
     {
-        // The second one reaches those to whom the first neighbours had no way yet.
+        // The second announcement reaches members to which the first neighbours had no route yet.
         TimeSpan pause = _rules.PauseFor(members) * (ShortestJitter + ((LongestJitter - ShortestJitter) * _random.NextDouble()));
         Due = now + (_isSecond ? SecondAfter + (SecondWithin * _random.NextDouble()) : pause);
         _noHurryBefore = _isSecond ? Due.Value + SecondWithin : _noHurryBefore;
@@ -56,8 +58,8 @@ public sealed class AnnouncePlan
         return _rules.LeaseFor(members);
     }
 
-    /// <summary>Somebody believes that we are gone.</summary>
-    /// <param name="isOld">Whether we have announced ourselves since what the suspicion is about.</param>
+    /// <summary>Schedules an early announcement to refute a suspicion about this member.</summary>
+    /// <param name="isOld">Whether the suspicion refers to an announcement older than our latest.</param>
     /// <param name="now">The time.</param>
     /// <returns>Whether it is to be refuted.</returns>
     public bool Refute(bool isOld, DateTimeOffset now)
@@ -70,8 +72,8 @@ public sealed class AnnouncePlan
     }
 
     /// <summary>
-    /// Two parts of the network seem to have met: the other one may not know us. Announced soon, at a time of our own, and at most once in
-    /// half a pause, whatever strangers make us believe.
+    /// Schedules an early announcement because two partitions seem to have merged, and the other may not know this member. It is sent after a random
+    /// delay, and at most once per half interval, so that other peers cannot force a flood.
     /// </summary>
     public void MayHaveMerged(int members, DateTimeOffset now)
     {
@@ -84,7 +86,7 @@ public sealed class AnnouncePlan
         _noHurryBefore = soonest + (_rules.PauseFor(members) / 2);
     }
 
-    /// <summary>A member was heard for the first time that is no newcomer. A few of them in a large network say nothing.</summary>
+    /// <summary>Counts a previously unknown member that is not a newcomer. Enough of them, relative to the network size, indicate a merge.</summary>
     public void HeardStranger(int members, DateTimeOffset now)
     {
         if (++_strangers < Math.Max(1, members / 64))

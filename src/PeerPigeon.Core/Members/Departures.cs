@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Members that went, so that nobody's old word brings them back. Bounded; whoever went first is forgotten first.</summary>
+/// <summary>Tombstones for departed members, so that stale announcements cannot add them again. Bounded; the oldest is evicted first.</summary>
 internal sealed class Departures(int capacity)
 {
     private const int ToldAtOnce = 16;
@@ -13,7 +13,7 @@ internal sealed class Departures(int capacity)
     private readonly SortedDictionary<RingPosition, Departure> _byPosition = [];
     private readonly List<RingPosition> _inOrder = [];
 
-    /// <summary>The last that was known of a member; null: it is not known to have gone.</summary>
+    /// <summary>The last known version of a departed member; null if it is not known to have departed.</summary>
     public KnownMember? Find(RingPosition position) => _byPosition.GetValueOrDefault(position)?.Last;
 
     /// <summary>The last announcement that a departed member signed, if it is remembered.</summary>
@@ -28,14 +28,14 @@ internal sealed class Departures(int capacity)
             Remove(_inOrder[0]);
     }
 
-    /// <summary>The member is back.</summary>
+    /// <summary>Removes the tombstone of a member that has returned.</summary>
     public bool Remove(RingPosition position) => _byPosition.Remove(position) && _inOrder.Remove(position);
 
-    /// <summary>The last who went.</summary>
+    /// <summary>The most recently departed members.</summary>
     public ImmutableArray<KnownMember> Newest() =>
         [.. _inOrder.TakeLast(ToldAtOnce).Select(position => _byPosition[position].Last)];
 
-    /// <summary>Whom to suspect of those whom somebody else still knows, each once a minute at most.</summary>
+    /// <summary>Creates suspicions for departed members that a neighbour still lists, at most once a minute for each.</summary>
     public ImmutableArray<MemberNotice.Suspect> Contradict(ImmutableArray<KnownMember> known, DateTimeOffset now)
     {
         ImmutableArray<MemberNotice.Suspect>.Builder suspects = ImmutableArray.CreateBuilder<MemberNotice.Suspect>();
@@ -59,6 +59,7 @@ internal sealed class Departures(int capacity)
         return suspects.DrainToImmutable();
     }
 
+    /// <summary>The tombstone of one member.</summary>
     private sealed class Departure(KnownMember last, MemberAnnouncement? announcement)
     {
         public KnownMember Last => last;

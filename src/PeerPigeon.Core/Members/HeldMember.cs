@@ -2,14 +2,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A member that is remembered, by its last announcement.</summary>
+/// <summary>An entry of the membership view: a member with its last announcement, lease and suspicion state.</summary>
 /// <param name="position">Where on the ring.</param>
-/// <param name="lot">The smaller, the longer it stays when others come.</param>
-/// <param name="told">Its word that it is here.</param>
+/// <param name="lot">Its random rank for sampling. Members with the highest rank are evicted first.</param>
+/// <param name="told">Its last announcement.</param>
 /// <param name="expiresAt">When its lease ends.</param>
 internal sealed class HeldMember(RingPosition position, ulong lot, MemberAnnouncement told, DateTimeOffset expiresAt)
 {
-    private MemberFact? _fact;          // as last told
+    private MemberFact? _fact;          // cached
 
     public RingPosition Position => position;
 
@@ -19,10 +19,10 @@ internal sealed class HeldMember(RingPosition position, ulong lot, MemberAnnounc
 
     public DateTimeOffset ExpiresAt { get; private set; } = expiresAt;
 
-    /// <summary>Whether it is a neighbour: its link tells whether it lives.</summary>
+    /// <summary>Whether it is a neighbour, whose liveness follows from its link.</summary>
     public bool IsLinked { get; set; }
 
-    /// <summary>Null: nobody believes that it is gone.</summary>
+    /// <summary>The current suspicion; null if it is not suspected.</summary>
     public Suspicion? Suspicion { get; private set; }
 
     public KnownMember Known => new(Told.Id, Told.Notice.Incarnation, Told.Notice.Sequence);
@@ -42,7 +42,7 @@ internal sealed class HeldMember(RingPosition position, ulong lot, MemberAnnounc
         return isOther;
     }
 
-    /// <summary>It may be gone.</summary>
+    /// <summary>Marks the member as suspected.</summary>
     public Suspicion Suspect(DateTimeOffset now)
     {
         if (Suspicion is null)
@@ -51,7 +51,9 @@ internal sealed class HeldMember(RingPosition position, ulong lot, MemberAnnounc
     }
 }
 
-/// <summary>Since when a member is believed to be gone, and by whom. It lasts the shorter the more members share it (Lifeguard).</summary>
+/// <summary>
+/// When a member was first suspected of having failed, and by which peers. The timeout shrinks as more peers confirm it (Lifeguard).
+/// </summary>
 internal sealed class Suspicion(DateTimeOffset since)
 {
     private readonly SortedSet<PeerIdentity> _by = [];
@@ -60,9 +62,9 @@ internal sealed class Suspicion(DateTimeOffset since)
 
     public bool Add(PeerId by) => _by.Add(by);
 
-    /// <summary>When the member is held for gone.</summary>
-    /// <param name="rules">How long it has to refute it.</param>
-    /// <param name="factor">By how much it lasts longer here: <see cref="OwnHealth"/>.</param>
+    /// <summary>When the member is declared gone.</summary>
+    /// <param name="rules">The suspicion timeouts.</param>
+    /// <param name="factor">The local health multiplier: <see cref="OwnHealth"/>.</param>
     public DateTimeOffset EndsAt(MemberRules rules, int factor) => since + (Patience(rules) * factor);
 
     private TimeSpan Patience(MemberRules rules)

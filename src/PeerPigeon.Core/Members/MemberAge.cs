@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Which of two words about one member is the later one.</summary>
+/// <summary>Compares two versions of a member's state by incarnation and sequence number.</summary>
 internal static class MemberAge
 {
     public static bool IsNewerThan(this KnownMember one, KnownMember other) =>

@@ -3,66 +3,66 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A member's word that it is here.</summary>
+/// <summary>A member's announcement that it is alive, with the frame that carried it.</summary>
 /// <param name="Id">The member.</param>
-/// <param name="Notice">What it says.</param>
-/// <param name="Frame">The frame that carried it, to be handed on as it is.</param>
+/// <param name="Notice">The announcement's content.</param>
+/// <param name="Frame">The frame that carried it, which is passed to neighbours unchanged.</param>
 /// <param name="IsProven">Whether the key behind the id signed it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberAnnouncement(PeerId Id, MemberNotice.Alive Notice, RawJson Frame, bool IsProven);
 
-/// <summary>Somebody who is here, as one member sees it.</summary>
-/// <param name="Id">Who.</param>
+/// <summary>A snapshot of one member, as the local membership view sees it.</summary>
+/// <param name="Id">The member's id.</param>
 /// <param name="Position">Where on the ring.</param>
-/// <param name="Capabilities">What it says that it understands. Without proof of its id it owns no records, whatever it says:
-/// <see cref="Capabilities.Dht"/> is left out.</param>
-/// <param name="Agent">What it says that runs there.</param>
+/// <param name="Capabilities">Its announced capabilities. A member without a verified id stores no records, so <see cref="Capabilities.Dht"/> is
+/// removed.</param>
+/// <param name="Agent">Its announced software name and version.</param>
 /// <param name="IsSuspected">Whether it may be gone.</param>
-/// <param name="IsProven">Whether the key behind its id signed its announcement; not where the id was given.</param>
-/// <param name="Incarnation">Greater each time that it begins anew.</param>
+/// <param name="IsProven">Whether the key behind its id signed its announcement; false for an explicitly configured id.</param>
+/// <param name="Incarnation">Increases each time the member restarts.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberFact(
     PeerId Id, RingPosition Position, ImmutableArray<string> Capabilities, string? Agent, bool IsSuspected, bool IsProven, long Incarnation);
 
-/// <summary>What came of an announcement.</summary>
+/// <summary>The result of applying an announcement to the membership view.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum MemberVerdict
 {
     /// <summary>Nothing newer than what is known.</summary>
     Older,
 
-    /// <summary>The id belongs to a member that a key proves, and no key proves the announcement.</summary>
+    /// <summary>The id belongs to a verified member, but the announcement is not verified.</summary>
     Unproven,
 
-    /// <summary>It is true, and there is no room for it among those who are remembered.</summary>
+    /// <summary>The announcement is valid, but the view has no room for the member.</summary>
     NoRoom,
 
-    /// <summary>Its member is here still.</summary>
+    /// <summary>A known member's lease was renewed.</summary>
     Renewed,
 
-    /// <summary>Its member is here.</summary>
+    /// <summary>A new member was added.</summary>
     Joined,
 
-    /// <summary>Its member was held for gone, and is here.</summary>
+    /// <summary>A member that was declared gone was added again.</summary>
     Returned,
 }
 
-/// <summary>What came of a suspicion.</summary>
+/// <summary>The result of applying a suspicion to the membership view.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SuspicionVerdict
 {
-    /// <summary>Nobody who is remembered.</summary>
+    /// <summary>The member is not in the view.</summary>
     Unknown,
 
     /// <summary>The member has announced itself since.</summary>
     Refuted,
 
-    /// <summary>The member is a neighbour: its link tells whether it lives.</summary>
+    /// <summary>The member is a neighbour, whose liveness follows from its link.</summary>
     Linked,
 
-    /// <summary>It was known before, by this suspecter or enough others.</summary>
+    /// <summary>This peer, or enough others, already reported the suspicion.</summary>
     Known,
 
-    /// <summary>It counts.</summary>
+    /// <summary>The suspicion was recorded.</summary>
     Noted,
 }

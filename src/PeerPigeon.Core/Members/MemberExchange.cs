@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Core;
 
 /// <summary>
-/// What one neighbour hands on to another that has said whom it knows: newer announcements of those, those near to it, and any while it
-/// has room.
+/// Anti-entropy for membership: selects the announcements to send in reply to a neighbour's member list. These are newer versions of members it
+/// knows, members near it on the ring, and any others while its view has room.
 /// </summary>
 internal static class MemberExchange
 {

@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>The proven members that are remembered, by their place on the ring.</summary>
-/// <remarks>Bounded: neighbours stay, the nearest on each side of us stay, and of the others those with the smallest lots.</remarks>
+/// <summary>The verified members of the membership view, sorted by ring position.</summary>
+/// <remarks>Bounded: it keeps all neighbours, the nearest members on each side, and a sample of the rest by lowest random rank.</remarks>
 /// <param name="self">Our own place.</param>
 /// <param name="rules">The bounds.</param>
 internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumerable<HeldMember>
@@ -17,7 +17,7 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
     public HeldMember? Find(RingPosition position) => IndexOf(position) is >= 0 and int index ? _members[index] : null;
 
     /// <summary>Adds a member that is not here yet.</summary>
-    /// <returns>Who was forgotten for it, perhaps itself; null: there was room.</returns>
+    /// <returns>The evicted member, which may be the new one; null if there was room.</returns>
     public HeldMember? Add(HeldMember member)
     {
         _members.Insert(~IndexOf(member.Position), member);
@@ -26,8 +26,8 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
 
     public bool Remove(HeldMember member) => _members.Remove(member);
 
-    /// <summary>Forgets somebody if there are too many.</summary>
-    /// <returns>Whom; null: nobody.</returns>
+    /// <summary>Evicts one member if the ring is over capacity.</summary>
+    /// <returns>The evicted member, or null.</returns>
     public HeldMember? MakeRoom()
     {
         if (Spare() is not { } spare)
@@ -37,7 +37,7 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
         return spare;
     }
 
-    /// <summary>How many members the ring has, ourselves included, by how dense it is around us; null: all are remembered.</summary>
+    /// <summary>Estimates the network size, including this peer, from the local ring density; null if the ring holds all members.</summary>
     public int? Estimate(DateTimeOffset now)
     {
         int ring = rules.Ring;
@@ -77,7 +77,7 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
         return others > rules.Sample ? spare : null;
     }
 
-    /// <summary>The member so many places behind us on the ring, 0 the next one; before us if negative, -1 the one before.</summary>
+    /// <summary>The member at an offset from our position: 0 is the successor, -1 the predecessor.</summary>
     private HeldMember At(int step) => _members[(((~IndexOf(self) + step) % Count) + Count) % Count];
 
     private int IndexOf(RingPosition position)

@@ -1,28 +1,28 @@
 namespace PeerPigeon.Core;
 
-/// <summary>How a membership behaves. What each means, with unit, default and effect: <c>peerpigeon.members</c> in <c>reference.conf</c>.</summary>
+/// <summary>The membership settings, <c>peerpigeon.members</c>, as documented in <c>reference.conf</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberRules
 {
     /// <summary>Nearest members that are remembered on each side of the ring.</summary>
     public int Ring { get; init; } = 16;
 
-    /// <summary>Members remembered beside them, drawn by lot.</summary>
+    /// <summary>The size of the random sample of other members.</summary>
     public int Sample { get; init; } = 32;
 
-    /// <summary>Members remembered whose id no key proves.</summary>
+    /// <summary>The maximum number of members without a verified id.</summary>
     public int Unproven { get; init; } = 16;
 
-    /// <summary>Members that are gone and remembered, so that nobody's old word brings them back.</summary>
+    /// <summary>The number of departed members remembered, so that stale announcements cannot add them again.</summary>
     public int Departed { get; init; } = 256;
 
-    /// <summary>Members heard of that are remembered by a hash each, to notice that two parts of a network have met.</summary>
+    /// <summary>The number of member hashes remembered in order to detect that two partitions have merged.</summary>
     public int Heard { get; init; } = 4096;
 
-    /// <summary>Shortest pause between two announcements without a reason.</summary>
+    /// <summary>The minimum interval between periodic announcements.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>What each member adds to that pause once that is more.</summary>
+    /// <summary>The interval per member. It applies once the total exceeds the minimum interval.</summary>
     public TimeSpan IntervalPerMember { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a member that is suspected by many has to refute it.</summary>
@@ -31,7 +31,7 @@ public sealed record MemberRules
     /// <summary>How long a member that is suspected by one has to refute it.</summary>
     public TimeSpan SuspicionMax { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Suspecters that make a suspicion as certain as it gets.</summary>
+    /// <summary>The number of suspecting peers at which the suspicion timeout reaches its minimum.</summary>
     public int Suspecters { get; init; } = 4;
 
     /// <summary>How long a lost link may be replaced before the member at its other end is suspected.</summary>
@@ -40,20 +40,20 @@ public sealed record MemberRules
     /// <summary>Shortest pause between two refutations.</summary>
     public TimeSpan RefutePause { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Members that are handed on to a neighbour at once.</summary>
+    /// <summary>The maximum number of announcements sent to a neighbour in one exchange.</summary>
     public int HandedOn { get; init; } = 64;
 
-    /// <summary>Members remembered in all, neighbours left out.</summary>
+    /// <summary>The capacity of the view, not counting neighbours.</summary>
     public int Capacity => (2 * Ring) + Sample;
 
-    /// <summary>The pause between two announcements in a network of so many, before jitter.</summary>
+    /// <summary>The announcement interval for a network of this size, before jitter.</summary>
     public TimeSpan PauseFor(int members)
     {
         TimeSpan pause = IntervalPerMember * members;
         return pause > Interval ? pause : Interval;
     }
 
-    /// <summary>How long an announcement holds that is made in a network of so many: three of the longest pauses and half a minute.</summary>
+    /// <summary>The lease of an announcement in a network of this size: three of the longest intervals plus 30 seconds.</summary>
     public TimeSpan LeaseFor(int members)
     {
         TimeSpan lease = (PauseFor(members) * 3 * AnnouncePlan.LongestJitter) + TimeSpan.FromSeconds(30);

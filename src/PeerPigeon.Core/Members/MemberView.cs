@@ -3,11 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Whom one member knows to be in its network: its neighbours, the nearest on each side of the ring, and a few drawn by lot.</summary>
+/// <summary>One member's partial view of its network: its neighbours, the nearest members on each side of the ring, and a random sample.</summary>
 /// <remarks>
-/// Bounded whatever is announced: a slot on the ring goes to who stands nearer, which only the hash of a key decides, and the lot of a member
-/// follows from a number that nobody else knows, so that announcing oneself often does not help. Members without proof have slots of their own.
-/// What is told here has been verified; time comes with every call.
+/// The view is bounded for any input. Ring slots go to the nearest members, which depends only on key hashes. The sampling rank depends on a local
+/// secret, so announcing often gives no advantage. Unverified members have separate slots. The caller verifies signatures and passes the current
+/// time.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemberView
@@ -20,10 +20,10 @@ public sealed class MemberView
     private readonly Departures _departures;
     private readonly SortedSet<RingPosition> _links = [];
 
-    /// <summary>Knows nobody.</summary>
-    /// <param name="self">Who we are.</param>
+    /// <summary>Creates an empty view.</summary>
+    /// <param name="self">The local peer.</param>
     /// <param name="rules">The settings.</param>
-    /// <param name="random">The source of the lots.</param>
+    /// <param name="random">The source of the secret for sampling.</param>
     public MemberView(PeerId self, MemberRules rules, Random random)
     {
         ArgumentNullException.ThrowIfNull(rules);
@@ -38,13 +38,13 @@ public sealed class MemberView
     /// <summary>Members remembered.</summary>
     public int Count => _ring.Count + _unproven.Count;
 
-    /// <summary>Grows whenever <see cref="Members"/> would tell something else than before.</summary>
+    /// <summary>Increases whenever the result of <see cref="Members"/> changes.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Links with members that stand.</summary>
+    /// <summary>The number of open links to members.</summary>
     public int Links => _links.Count;
 
-    /// <summary>Whether an announcement would tell anything; asked before its signature is checked, which costs more.</summary>
+    /// <summary>Whether an announcement is newer than what is known. Call it before the more expensive signature check.</summary>
     public bool IsNews(RingPosition position, MemberNotice notice)
     {
         ArgumentNullException.ThrowIfNull(notice);
@@ -53,11 +53,11 @@ public sealed class MemberView
             && (_ring.Find(position) is not { } held || notice.IsNewerThan(held.Known));
     }
 
-    /// <summary>Whether the member is among those whom a suspicion may be about.</summary>
+    /// <summary>Whether the peer is a verified member of the view, and so can be suspected.</summary>
     public bool Knows(PeerId peer) => _ring.Find(RingPosition.OfPeer(peer)) is not null;
 
-    /// <summary>A member says that it is here.</summary>
-    /// <param name="told">Its word, verified unless it is not proven.</param>
+    /// <summary>Applies a member's announcement.</summary>
+    /// <param name="told">The announcement; if it is signed, the caller has verified it.</param>
     /// <param name="left">What is left of its lease.</param>
     /// <param name="now">The time.</param>
     public MemberVerdict Alive(MemberAnnouncement told, TimeSpan left, DateTimeOffset now)
@@ -80,7 +80,7 @@ public sealed class MemberView
         return returns ? MemberVerdict.Returned : MemberVerdict.Joined;
     }
 
-    /// <summary>A member says that it leaves; without proof, only one without proof is believed to.</summary>
+    /// <summary>Applies a leave notice. An unverified notice removes only an unverified member.</summary>
     /// <returns>Whether it was remembered.</returns>
     public bool Gone(PeerId peer, MemberNotice.Gone notice, bool isProven)
     {
@@ -94,7 +94,7 @@ public sealed class MemberView
         return Changed(_ring.Find(position) is { } held && _ring.Remove(held));
     }
 
-    /// <summary>A link with a member opened: it is remembered for as long as the link stands.</summary>
+    /// <summary>Records an opened link. The member stays in the view while the link is open.</summary>
     public void Linked(PeerId peer)
     {
         RingPosition position = RingPosition.OfPeer(peer);
@@ -114,19 +114,19 @@ public sealed class MemberView
         Changed(_ring.MakeRoom() is not null);
     }
 
-    /// <summary>Who is here, by position.</summary>
+    /// <summary>The current members, ordered by ring position.</summary>
     public ImmutableArray<MemberFact> Members()
     {
         IEnumerable<HeldMember> all = _unproven.Count == 0 ? _ring : _ring.Concat(_unproven).OrderBy(member => member.Position);
         return [.. all.Select(member => member.Fact)];
     }
 
-    /// <summary>How many members the network has, ourselves included: counted while all fit in, else by how dense the ring is around us.</summary>
+    /// <summary>The network size, including this peer: exact while the view holds all members, otherwise estimated from the ring density.</summary>
     public int Estimate(DateTimeOffset now) => Math.Max(Count + 1, _ring.Estimate(now) ?? 0);
 
-    /// <summary>A member believes that another may be gone.</summary>
-    /// <param name="notice">Whom, and up to which announcement.</param>
-    /// <param name="by">Who says so; proven.</param>
+    /// <summary>Applies one member's suspicion that another has failed.</summary>
+    /// <param name="notice">The suspected member, and the last announcement that the suspicion covers.</param>
+    /// <param name="by">The verified sender of the suspicion.</param>
     /// <param name="now">The time.</param>
     public SuspicionVerdict Suspect(MemberNotice.Suspect notice, PeerId by, DateTimeOffset now)
     {
@@ -142,15 +142,15 @@ public sealed class MemberView
         return suspicion.Suspecters < _rules.Suspecters && suspicion.Add(by) ? SuspicionVerdict.Noted : SuspicionVerdict.Known;
     }
 
-    /// <summary>What is to be said of a member whose link was lost and not replaced.</summary>
-    /// <returns>Null: nothing, for it is not known, is linked again, or enough others say it already.</returns>
+    /// <summary>Creates the suspicion to broadcast for a member whose link was lost and not replaced.</summary>
+    /// <returns>Null if the member is unknown, is linked again, or is already suspected by enough others.</returns>
     public MemberNotice.Suspect? Doubt(PeerId peer) =>
         _ring.Find(RingPosition.OfPeer(peer)) is { IsLinked: false } held && (held.Suspicion?.Suspecters ?? 0) < _rules.Suspecters
             ? new(held.Told.Id, held.Told.Notice.Incarnation, held.Told.Notice.Sequence)
             : null;
 
-    /// <summary>When <see cref="End"/> has something to do next; null: nobody is remembered who may go.</summary>
-    /// <param name="factor">By how much suspicions last longer: <see cref="OwnHealth"/>.</param>
+    /// <summary>When <see cref="End"/> must be called next; null if no member can expire.</summary>
+    /// <param name="factor">The multiplier for suspicion timeouts: <see cref="OwnHealth"/>.</param>
     public DateTimeOffset? NextEnd(int factor)
     {
         DateTimeOffset next = DateTimeOffset.MaxValue;
@@ -161,8 +161,8 @@ public sealed class MemberView
         return next == DateTimeOffset.MaxValue ? null : next;
     }
 
-    /// <summary>Whoever let its lease end is suspected; whoever was suspected for long enough is gone.</summary>
-    /// <returns>Who is gone.</returns>
+    /// <summary>Suspects members whose lease has expired, and removes those whose suspicion has timed out.</summary>
+    /// <returns>The removed members.</returns>
     public ImmutableArray<PeerId> End(int factor, DateTimeOffset now)
     {
         HeldMember[] ended = [.. _unproven.Concat(_ring).Where(member => EndOf(member, factor) <= now)];
@@ -184,24 +184,24 @@ public sealed class MemberView
         return gone.DrainToImmutable();
     }
 
-    /// <summary>How much is known of those who are here, who knows it being left out.</summary>
+    /// <summary>The known version of each verified member, not including this peer.</summary>
     public ImmutableArray<KnownMember> Known() => [.. _ring.Select(member => member.Known).Take(KnownMember.MaxCount - 1)];
 
-    /// <summary>The last who went, so that nobody offers them again.</summary>
+    /// <summary>The most recently departed members, so that neighbours do not offer them again.</summary>
     public ImmutableArray<KnownMember> LastGone() => _departures.Newest();
 
     /// <summary>
-    /// Whom to suspect, since a neighbour knows of them no more than we did when they went: it may have been out of reach then. Whoever is here
-    /// all the same says so, and each is told of once a minute at most.
+    /// Creates suspicions for departed members that a neighbour still lists with no newer version; it may have been unreachable when they left. A
+    /// live member refutes the suspicion. Each member is reported at most once a minute.
     /// </summary>
     public ImmutableArray<MemberNotice.Suspect> Contradict(ImmutableArray<KnownMember> known, DateTimeOffset now) =>
         _departures.Contradict(known, now);
 
     /// <summary>
-    /// The announcements that a neighbour seems to lack: newer ones of those whom it knows, those near to it, and any while it has room.
+    /// The announcements that a neighbour seems to lack: newer versions of members it knows, members near it, and any others while it has room.
     /// </summary>
-    /// <param name="neighbour">Who is told.</param>
-    /// <param name="known">What it says that it knows.</param>
+    /// <param name="neighbour">The recipient.</param>
+    /// <param name="known">The member versions that it reported.</param>
     /// <param name="now">The time.</param>
     public ImmutableArray<HandedAnnouncement> LackedBy(PeerId neighbour, ImmutableArray<KnownMember> known, DateTimeOffset now) =>
         MemberExchange.LackedBy(neighbour, known, _ring, _rules, now);
@@ -228,7 +228,7 @@ public sealed class MemberView
         return MemberVerdict.Renewed;
     }
 
-    // A neighbour's link tells whether it lives, so nothing ends for it.
+    // A neighbour never expires, because its link shows that it is alive.
     private DateTimeOffset EndOf(HeldMember member, int factor) =>
         member.IsLinked ? DateTimeOffset.MaxValue : member.Suspicion?.EndsAt(_rules, factor) ?? member.ExpiresAt;
 

@@ -84,6 +84,7 @@ public sealed class PeerScores(ScoringRules rules)
         _records.Remove(oldest!.Value.Peer);
     }
 
+    /// <summary>The score and ban state of one peer.</summary>
     private sealed class Record
     {
         public double Points { get; set; }

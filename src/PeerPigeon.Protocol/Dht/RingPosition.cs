@@ -101,5 +101,6 @@ public readonly record struct RingPosition : IComparable<RingPosition>
         return new(BinaryPrimitives.ReadUInt128BigEndian(hash), BinaryPrimitives.ReadUInt128BigEndian(hash[16..]));
     }
 
+    /// <summary>The cached position of one peer.</summary>
     private sealed record Known(PeerId Peer, RingPosition Position);
 }

@@ -141,6 +141,7 @@ public static class CanonicalJson
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Member(JsonSlice Name, JsonSlice Value, bool IsPlain);
 
+    /// <summary>Orders fields by the UTF-16 code units of their names.</summary>
     private readonly struct NameOrder(ReadOnlyMemory<byte> utf8) : IComparer<Member>
     {
         public int Compare(Member x, Member y) => x.IsPlain && y.IsPlain

@@ -115,6 +115,7 @@ internal static class JsonNumber
         return digits[..count].TrimEnd((byte)'0').Length;
     }
 
+    /// <summary>Appends ASCII characters to a span.</summary>
     private ref struct Writer(Span<byte> utf8)
     {
         private readonly Span<byte> _utf8 = utf8;

@@ -47,5 +47,6 @@ internal static class NumberTokens
     public static string? LiteralOf(JValue token) =>
         token.Annotation<Literal>() is { } literal && literal.Nearest.Equals(token.Value) ? literal.Text : null;
 
+    /// <summary>A token annotation with the exact text of a number and the double it was rounded to.</summary>
     private sealed record Literal(string Text, double Nearest);
 }

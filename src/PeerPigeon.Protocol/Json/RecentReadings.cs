@@ -35,5 +35,6 @@ internal sealed class RecentReadings<T>(int slots) where T : notnull
         return mixed ^ (mixed >> 29);
     }
 
+    /// <summary>One cached text with its parsed value.</summary>
     private sealed record Entry(byte[] Utf8, T Reading);
 }

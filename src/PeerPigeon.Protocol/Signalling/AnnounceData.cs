@@ -3,8 +3,10 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Data of <c>announce</c>. 1.1.3's peers send the id alone, its hubs their address and no id; the rest is ours.</summary>
-/// <param name="PeerId">The announced id; null from a legacy hub, whose socket says it.</param>
+/// <summary>
+/// Data of <c>announce</c>. Legacy peers send only the id, and legacy hubs only their address; the other fields are native extensions.
+/// </summary>
+/// <param name="PeerId">The announced id; null from a legacy hub, which is identified by its socket.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnnounceData(PeerId? PeerId) : SignalData
 {
@@ -14,16 +16,16 @@ public sealed record AnnounceData(PeerId? PeerId) : SignalData
     /// <summary>Whether it claims to be a hub; only <c>true</c> itself counts, as in 1.1.3.</summary>
     public bool IsHub { get; init; }
 
-    /// <summary>What runs there, name and version, for people.</summary>
+    /// <summary>The sender's software name and version, for display.</summary>
     public string? Agent { get; init; }
 
     /// <summary>What it understands: <see cref="Protocol.Capabilities"/>.</summary>
     public ImmutableArray<string> Capabilities { get; init; } = [];
 
-    /// <summary>Whether its network is to appear in no list.</summary>
+    /// <summary>Whether its network is hidden from the hub's network list.</summary>
     public bool Unlisted { get; init; }
 
-    /// <summary>The network it was configured with, when it announces another. Native hubs count by it and pass it on to nobody.</summary>
+    /// <summary>The configured home network, if the peer announces another. Native hubs use it for counts and never forward it.</summary>
     public NetworkName? HomeNetwork { get; init; }
 
     /// <summary>Proof of the id's key, in answer to a challenge.</summary>
@@ -32,10 +34,10 @@ public sealed record AnnounceData(PeerId? PeerId) : SignalData
     /// <summary>Proof that a hub claim is backed by the configured secret.</summary>
     public string? HubProof { get; init; }
 
-    /// <summary>By which members of the peer's home recognise it in the global network, where no hub counts.</summary>
+    /// <summary>A tag by which peers of the same home recognise this peer in the global network, when the hub sends no counts.</summary>
     public Sighting? Sighting { get; init; }
 
-    /// <summary>The value as received; absent on one of our own making.</summary>
+    /// <summary>The value as received; absent if it was created locally.</summary>
     public RawJson Raw { get; private init; }
 
     /// <summary>Reads the data of a message.</summary>

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a peer or a native hub may declare that it understands. Nothing of it is ever assumed.</summary>
+/// <summary>The names of the protocol features that a peer or native hub can declare. A feature is used only if it is declared.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class Capabilities
 {
@@ -22,33 +22,33 @@ public static class Capabilities
     /// <summary>A hub: lets the owner of an id's key take its old session over.</summary>
     public const string TakeOver = "take-over/1";
 
-    /// <summary>A hub: it belongs to a member of a network, and takes newcomers there. It reaches them and that member, and nobody else.</summary>
+    /// <summary>A hub: is run by a member to admit newcomers to its network. It reaches only them and that member.</summary>
     public const string Newcomers = "newcomers/1";
 
     /// <summary>Counts of a network's peers are sent, or wanted.</summary>
     public const string Counts = "counts/1";
 
-    /// <summary>Knows the subtypes of ours that tell who is here: <see cref="Subtypes.Member"/>.</summary>
+    /// <summary>Supports the membership protocol: <see cref="Subtypes.Member"/>.</summary>
     public const string Members = "members/1";
 
-    /// <summary>Takes gossip by ids too: full frames on the links of a tree, ids on the others.</summary>
+    /// <summary>Supports lazy gossip: full frames on tree links, ids on the others.</summary>
     public const string LazyGossip = "gossip/1";
 
     /// <summary>Holds records of the DHT and answers for them: <see cref="Subtypes.Dht"/>.</summary>
     public const string Dht = "dht/1";
 
     /// <summary>
-    /// Takes several messages about records in one frame, and is told when a member is busy:
+    /// Supports batched DHT messages and busy responses:
     /// <see cref="RecordMessage.Batch"/>, <see cref="RecordMessage.Busy"/>.
     /// </summary>
     public const string DhtBatches = "dht-batch/1";
 
     /// <summary>
-    /// Tells the neighbour what became of a routed frame, and answers searches: <see cref="LinkControl.Taken"/>, <see cref="Subtypes.Search"/>.
+    /// Acknowledges routed frames hop by hop, and answers route searches: <see cref="LinkControl.Taken"/>, <see cref="Subtypes.Search"/>.
     /// </summary>
     public const string Routing = "routing/1";
 
-    /// <summary>Knows a frame's signature also where other frames share it: <see cref="SignatureTree"/>.</summary>
+    /// <summary>Verifies batch signatures: <see cref="SignatureTree"/>.</summary>
     public const string SharedSignatures = "shared-signatures/1";
 
     /// <summary>
@@ -56,7 +56,7 @@ public static class Capabilities
     /// </summary>
     public const string LinkRecords = "link-records/1";
 
-    /// <summary>Opens direct messages that are encrypted for the key in its announcement: <see cref="SealedContent"/>.</summary>
+    /// <summary>Decrypts direct messages that are encrypted for the key in its announcement: <see cref="SealedContent"/>.</summary>
     public const string Hpke = "hpke/1";
 
     /// <summary>Has all documents of its home network: <see cref="Subtypes.Document"/>, <see cref="RecordMessage.Documents"/>.</summary>
@@ -65,7 +65,7 @@ public static class Capabilities
     /// <summary>Orders documents by causality, and confirms which of them are on its disk.</summary>
     public const string CausalDocuments = "storage/2";
 
-    /// <summary>Is told when broadcasts wait for it, and which ones it will not get.</summary>
+    /// <summary>Accepts notices that broadcasts are queued for it, or were skipped.</summary>
     public const string Backlog = "backlog/1";
 
     /// <summary>Takes streams that resume and are confirmed, also over a link that is opened for them.</summary>

@@ -1,10 +1,10 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a hub says when it ends a connection because of its peer id.</summary>
+/// <summary>The close reasons that a hub sends when it ends a connection because of its peer id.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class CloseReasons
 {
-    /// <summary>Another connection has the id and is alive. As 1.1.3's hub says it.</summary>
+    /// <summary>Another live connection has the id. The text is the same as in 1.1.3's hub.</summary>
     public const string AlreadyConnected = "Peer already connected";
 
     /// <summary>A member's hub for newcomers refuses that member itself, which may have its own address among its hubs.</summary>

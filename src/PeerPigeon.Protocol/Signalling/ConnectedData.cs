@@ -30,10 +30,10 @@ public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : 
     }
 }
 
-/// <summary>How a native hub names itself.</summary>
+/// <summary>A native hub's name, version and capabilities, sent in <c>connected</c>.</summary>
 /// <param name="Name">Product name.</param>
 /// <param name="Version">Product version.</param>
-/// <param name="Epoch">Differs after each restart, so that a client sees that counts and sessions started anew.</param>
+/// <param name="Epoch">Changes with each restart, so that a client can detect that counts and sessions were reset.</param>
 /// <param name="Capabilities">What it understands: <see cref="Protocol.Capabilities"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData

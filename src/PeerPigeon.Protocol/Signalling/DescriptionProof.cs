@@ -2,11 +2,11 @@ using System.Text;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a peer signs with the key behind its id when it offers or answers a WebRTC link.</summary>
+/// <summary>The data that a peer signs to bind its DTLS certificate to its id in a WebRTC offer or answer.</summary>
 /// <remarks>
-/// DTLS proves that the other end holds the certificate whose fingerprint its description names; the signature says whose certificate that
-/// is. So nobody in the middle, the hub included, can put a certificate of its own in place. The offerer cannot know the answerer's yet and signs
-/// its own alone; an answer binds both, and the attempt, so that it fits one offer only.
+/// DTLS proves that the other end holds the certificate named in its description; the signature proves whose certificate it is. So no man in the
+/// middle, including the hub, can substitute its own. An offer signs only the offerer's fingerprint. An answer signs both and the attempt token, so
+/// it matches only one offer.
 /// </remarks>
 /// <param name="Type"><see cref="SessionDescription.Offer"/> or <see cref="SessionDescription.Answer"/>.</param>
 /// <param name="Attempt">The token of the offer.</param>

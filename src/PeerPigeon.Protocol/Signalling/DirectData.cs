@@ -15,7 +15,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
 
     private static readonly MemberNames Names = new("type", "attempt", "token", "urls", "component", "need");
 
-    /// <summary>The smallest id that the offerer knows to be connected with itself: two components meet when theirs differ.</summary>
+    /// <summary>The leader id of the offerer's connected component. Different ids mean that the link merges two components.</summary>
     public PeerId? Component { get; init; }
 
     /// <summary>Why a full peer should make room, if it should.</summary>
@@ -52,7 +52,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
 }
 
 /// <summary>Data of an <c>answer</c> to a <see cref="DirectOffer"/>.</summary>
-/// <param name="Attempt">The offer's.</param>
+/// <param name="Attempt">The offer's attempt token.</param>
 /// <param name="Accepted">Whether a link is to be made.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
@@ -62,7 +62,7 @@ public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
 
     private static readonly MemberNames Names = new("type", "attempt", "accepted", "reason", "token", "urls", "component", "try");
 
-    /// <summary>Why not.</summary>
+    /// <summary>The reason for a refusal.</summary>
     public string? Reason { get; init; }
 
     /// <summary>One-time secret that the offerer shows when it calls one of the answerer's URLs.</summary>

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Data of the hub's reply to <c>ice-servers</c>: what helps a peer through NATs.</summary>
+/// <summary>Data of the hub's reply to <c>ice-servers</c>: the STUN and TURN servers for NAT traversal.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IceServersData : SignalData
 {

@@ -4,7 +4,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// Data of <c>network-counts</c>: how many peers the network has that the message names. Ours; sent to those alone whose home it is.
+/// Data of <c>network-counts</c>: the peer counts of a network. A native hub sends it only to peers whose home that network is.
 /// </summary>
 /// <param name="Active">Sessions in the network now, the receiver included if it is there.</param>
 /// <param name="Away">Sessions whose home it is and that are in another network, the receiver included if it is away.</param>

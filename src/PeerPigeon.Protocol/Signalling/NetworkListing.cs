@@ -1,8 +1,8 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What a hub tells about one network to whoever asks: an entry of its list <c>/networks</c>.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Peers">Peers whose home it is.</param>
-/// <param name="Active">Peers that are in it now, whatever their home.</param>
-/// <param name="Fallback">Peers of it that are away in another network.</param>
+/// <summary>One entry of a hub's public network list, <c>/networks</c>.</summary>
+/// <param name="Name">The network's name.</param>
+/// <param name="Peers">The number of peers that have it as their home network.</param>
+/// <param name="Active">The number of peers currently in it, whatever their home network.</param>
+/// <param name="Fallback">The number of its peers that have fallen back to another network.</param>
 public sealed record NetworkListing(NetworkName Name, int Peers, int Active, int Fallback);

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Data of <c>peer-discovered</c>: what a hub tells of a peer, the announce's public members included.</summary>
+/// <summary>Data of <c>peer-discovered</c>: a hub's introduction of a peer, with the public fields of its announcement.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
 {
@@ -12,16 +12,16 @@ public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
     /// <summary>Whether it is a hub.</summary>
     public bool IsHub { get; init; }
 
-    /// <summary>What runs there; null for a legacy peer.</summary>
+    /// <summary>Its software name and version; null for a legacy peer.</summary>
     public string? Agent { get; init; }
 
     /// <summary>What it understands; empty for a legacy peer.</summary>
     public ImmutableArray<string> Capabilities { get; init; } = [];
 
-    /// <summary>By which members of the peer's home recognise it in the global network; null from peers that are at home.</summary>
+    /// <summary>A tag by which peers of the same home recognise this peer in the global network; null if it is at home.</summary>
     public Sighting? Sighting { get; init; }
 
-    /// <summary>The introduction of an announced peer: its agent, capabilities and unknown members, and nothing that is meant for the hub.</summary>
+    /// <summary>Creates the introduction of a peer from its agent, capabilities and unknown fields, omitting those meant for the hub.</summary>
     /// <param name="peer">The id of the session, whatever the announce says.</param>
     /// <param name="isHub">What the hub knows, whatever the announce says.</param>
     /// <param name="announce">What the peer announced.</param>

@@ -21,7 +21,7 @@ public sealed record ChallengeData(string Nonce) : SignalData
     private protected override void Write(ref JsonOutput output) => output.Text("nonce"u8, Nonce);
 }
 
-/// <summary>Proof that a peer holds the key behind its id; data of <c>proof</c>, and a member of <c>announce</c>.</summary>
+/// <summary>Proof that a peer holds the key behind its id; data of <c>proof</c>, and a field of <c>announce</c>.</summary>
 /// <param name="Key">SubjectPublicKeyInfo, base64url.</param>
 /// <param name="Signature">ECDSA P-256 with SHA-256 over <see cref="SignedBytes"/>, r and s of 32 bytes each, base64url.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

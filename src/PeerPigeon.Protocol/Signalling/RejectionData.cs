@@ -4,7 +4,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>Data of <c>connection-rejected</c>.</summary>
 /// <param name="Reason"><see cref="RoleConflict"/>, <see cref="Full"/>, <see cref="Failed"/>, or another text.</param>
-/// <param name="Details">The same for people.</param>
+/// <param name="Details">A human-readable explanation.</param>
 /// <param name="CurrentCount">Links that the refuser has.</param>
 /// <param name="MaxPeers">Links that it wants at most.</param>
 /// <param name="ShouldInitiate">On a role conflict: false, the refuser will offer itself.</param>
@@ -18,7 +18,7 @@ public sealed record RejectionData(
     /// <summary>No room for another link.</summary>
     public const string Full = "max_peers_reached";
 
-    /// <summary>The handshake led nowhere. 1.1.3 has no such reason, and acts on any: it forgets its half.</summary>
+    /// <summary>The handshake failed. 1.1.3 does not define this reason, but discards its side of the connection for any reason.</summary>
     public const string Failed = "handshake_failed";
 
     private static readonly MemberNames Names = new("reason", "details", "currentCount", "maxPeers", "shouldInitiate");

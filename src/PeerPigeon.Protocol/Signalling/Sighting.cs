@@ -6,10 +6,10 @@ using System.Text;
 namespace PeerPigeon.Protocol;
 
 /// <summary>
-/// How a peer that fell back to the global network lets members of its home recognise it, where no hub counts: a fresh
-/// salt, and an HMAC-SHA-256 over salt and peer id under the home network's secret, or its name where there is no secret.
+/// A tag by which peers of the same home network recognise each other in the global network, when the hub sends no counts. It is a fresh salt and an
+/// HMAC-SHA-256 of the salt and peer id, keyed with the home network's secret, or its name if there is no secret.
 /// </summary>
-/// <remarks>A name can be guessed, so whoever holds a list of names can link the peer to one of them; a secret cannot.</remarks>
+/// <remarks>Without a secret, an observer who guesses the network's name can link the peer to it.</remarks>
 /// <param name="Salt">Random, base64url.</param>
 /// <param name="Tag">The HMAC, base64url.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -4,11 +4,11 @@ using System.Text.Unicode;
 
 namespace PeerPigeon.Protocol;
 
-/// <summary>Signalling messages to and from UTF-8 JSON.</summary>
+/// <summary>Encodes and decodes signalling messages as UTF-8 JSON.</summary>
 /// <remarks>
-/// <c>{"type", "data", "fromPeerId", "targetPeerId", "networkName", "timestamp", "maxPeers", "error", …unknown members}</c>, in this
-/// order when we write. Member names are compared after unescaping, and a known one that stands twice is refused, so that a
-/// native hub and a legacy peer cannot read the same bytes differently.
+/// Fields are written in this order: <c>{"type", "data", "fromPeerId", "targetPeerId", "networkName", "timestamp", "maxPeers", "error", …unknown
+/// fields}</c>. Names are compared after unescaping, and a duplicate known field is rejected, so that a native hub and a legacy peer cannot read the
+/// same bytes differently.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class SignalCodec
@@ -57,7 +57,7 @@ public static class SignalCodec
         text.Dispose();
     }
 
-    /// <summary>Reads a message that stands inside a validated value.</summary>
+    /// <summary>Reads a message that is nested in an already validated value.</summary>
     internal static bool TryRead(RawJson value, ProtocolLimits limits, [NotNullWhen(true)] out SignalMessage? message, out Rejection rejection) =>
         TryRead(new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]), limits, out message, out rejection);
 

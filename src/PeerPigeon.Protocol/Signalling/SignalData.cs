@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>What the <c>data</c> member of a known type holds.</summary>
+/// <summary>The base type for the typed content of a signalling message's <c>data</c> field.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record SignalData
 {
@@ -8,7 +8,7 @@ public abstract record SignalData
     {
     }
 
-    /// <summary>Unknown members as received, joined by commas; <see cref="ToJson"/> writes them again.</summary>
+    /// <summary>Unknown fields as received, joined by commas; <see cref="ToJson"/> writes them again.</summary>
     public ReadOnlyMemory<byte> Extra { get; internal init; }
 
     /// <summary>The value to put into <see cref="SignalMessage.Data"/>.</summary>

@@ -1,6 +1,8 @@
 namespace PeerPigeon.Protocol;
 
-/// <summary>The types of signalling messages: those of 1.1.3 (docs/wire-protocol.md, "Messages between peer and hub"), and four of ours.</summary>
+/// <summary>
+/// The types of signalling messages: those of 1.1.3 (docs/wire-protocol.md, "Messages between peer and hub"), and four native ones.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum SignalKind
 {
@@ -61,13 +63,13 @@ public enum SignalKind
     /// <summary><c>error</c>: the hub refuses a message.</summary>
     Error,
 
-    /// <summary><c>challenge</c>: our hub asks for a proof of the id's key.</summary>
+    /// <summary><c>challenge</c>: a native hub requests proof of the id's key.</summary>
     Challenge,
 
     /// <summary><c>proof</c>: the answer to a challenge.</summary>
     Proof,
 
-    /// <summary><c>network-counts</c>: our hub tells a peer how many there are of its home network.</summary>
+    /// <summary><c>network-counts</c>: a native hub sends a peer the counts of its home network.</summary>
     NetworkCounts,
 
     /// <summary><c>ice-servers</c>: a peer requests the STUN and TURN servers of a native hub, and the hub replies.</summary>

@@ -2,7 +2,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>One message between a client and a hub, or one that a peer wraps for another.</summary>
 /// <remarks>
-/// Its members: docs/wire-protocol.md, "Members of every message". What a sender claims of itself here is a claim: a native hub
+/// Its fields: docs/wire-protocol.md, "Members of every message". The sender's own values are not trusted: a native hub
 /// overwrites <see cref="From"/> and <see cref="Network"/>.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -20,19 +20,19 @@ public sealed record SignalMessage
     /// <summary>What <see cref="Type"/> means.</summary>
     public SignalKind Kind { get; }
 
-    /// <summary>What the type carries; absent if the member is.</summary>
+    /// <summary>The payload; absent if there is no <c>data</c> field.</summary>
     public RawJson Data { get; init; }
 
     /// <summary>The peer that it comes from; null if absent or from the hub itself.</summary>
     public PeerId? From { get; init; }
 
-    /// <summary>Whether the hub itself speaks (<c>fromPeerId: "system"</c>).</summary>
+    /// <summary>Whether the hub itself is the sender (<c>fromPeerId: "system"</c>).</summary>
     public bool FromSystem { get; init; }
 
     /// <summary>The peer that it goes to.</summary>
     public PeerId? Target { get; init; }
 
-    /// <summary>The network; null if the member is absent, which 1.1.3 takes for global.</summary>
+    /// <summary>The network; null if the field is absent, which 1.1.3 treats as global.</summary>
     public NetworkName? Network { get; init; }
 
     /// <summary>The sender's clock, or the hub's on what it relays: milliseconds since 1970.</summary>
@@ -44,7 +44,7 @@ public sealed record SignalMessage
     /// <summary>The text of an <see cref="SignalKind.Error"/>.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Unknown members as received, joined by commas; they are written again when relaying.</summary>
+    /// <summary>Unknown fields as received, joined by commas; they are written again when relaying.</summary>
     public ReadOnlyMemory<byte> Extra { get; internal init; }
 
     /// <summary>A message of a known kind.</summary>

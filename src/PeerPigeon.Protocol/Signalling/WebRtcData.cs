@@ -6,7 +6,7 @@ namespace PeerPigeon.Protocol;
 /// <summary>Data of <c>offer</c> and <c>answer</c> of a WebRTC link, with the checks that 1.1.3 makes.</summary>
 /// <param name="Type"><c>offer</c> or <c>answer</c>; anything else is refused, a <see cref="DirectOffer"/> among it.</param>
 /// <param name="Sdp">At least ten characters, with <c>v=0</c> among them.</param>
-/// <remarks>The other members are ours; a 1.1.3 peer neither sends nor reads them.</remarks>
+/// <remarks>The other fields are native extensions; a legacy peer neither sends nor reads them.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionDescription(string Type, string Sdp) : SignalData
 {
@@ -21,13 +21,13 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     /// <summary>Names the handshake: a token that the offerer chose and the answerer repeats.</summary>
     public string? Attempt { get; init; }
 
-    /// <summary>The smallest id that the sender knows to be connected with itself: two components meet when theirs differ.</summary>
+    /// <summary>The leader id of the sender's connected component. Different ids mean that the link merges two components.</summary>
     public PeerId? Component { get; init; }
 
     /// <summary>Why a full peer should make room, if it should.</summary>
     public string? Need { get; init; }
 
-    /// <summary>The sender's key, SubjectPublicKeyInfo in base64url; stands only beside <see cref="Proof"/>.</summary>
+    /// <summary>The sender's key, SubjectPublicKeyInfo in base64url; present only with <see cref="Proof"/>.</summary>
     public string? Key { get; init; }
 
     /// <summary>The sender's signature over <see cref="DescriptionProof"/>, r and s of 32 bytes each, base64url.</summary>

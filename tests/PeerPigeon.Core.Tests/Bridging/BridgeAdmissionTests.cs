@@ -19,11 +19,11 @@ public class BridgeAdmissionTests
     [InlineData(BridgeAccept.Granted, false, true, BridgeAdmittance.NotGranted)]
     [InlineData(BridgeAccept.Granted, true, false, BridgeAdmittance.NotGranted)]
     [InlineData(BridgeAccept.Any, false, false, BridgeAdmittance.Admitted)]
-    public void The_setting_the_signature_and_the_secret_decide(BridgeAccept accept, bool verified, bool knowsSecret, BridgeAdmittance expected) =>
+    public void Admission_depends_on_the_setting_the_signature_and_the_secret(BridgeAccept accept, bool verified, bool knowsSecret, BridgeAdmittance expected) =>
         Assert.Equal(expected, Admission(accept, knowsSecret ? Secret : null).Judge(Frame(), verified, Start, out _));
 
     [Fact]
-    public void A_grant_that_does_not_fit_the_frame_is_none()
+    public void Grant_that_does_not_match_the_frame_is_rejected()
     {
         BridgeGrant[] wrong =
         [
@@ -49,7 +49,7 @@ public class BridgeAdmissionTests
     }
 
     [Fact]
-    public void What_was_refused_does_not_stand_in_the_way_of_a_granted_copy()
+    public void Rejected_copy_does_not_block_a_later_granted_copy()
     {
         BridgeAdmission admission = Admission();
 
@@ -58,13 +58,13 @@ public class BridgeAdmissionTests
     }
 
     [Fact]
-    public void Ones_own_message_does_not_come_back() =>
+    public void Own_message_is_not_delivered_back() =>
         Assert.Equal(
             BridgeAdmittance.Repeated,
             new BridgeAdmission(BridgeAccept.Any, Secrets(null), Peer(9), Seen()).Judge(Frame(), isVerified: true, Start, out _));
 
     [Fact]
-    public void A_trail_that_contradicts_its_frame_is_malformed_whatever_is_accepted()
+    public void Trail_that_contradicts_its_frame_is_malformed_in_every_accept_mode()
     {
         BridgeTrail good = Trail(Grant.Sign(Secret), 2);
         string text = Encoding.UTF8.GetString(Frame().Utf8.Span);

@@ -3,7 +3,7 @@ using static PeerPigeon.Core.Tests.Given;
 
 namespace PeerPigeon.Core.Tests.Bridging;
 
-/// <summary>Any number of bridges between any networks: whatever is said once is carried on for a while and then no more.</summary>
+/// <summary>In any graph of bridges and networks, a message is relayed only a finite number of times.</summary>
 public class BridgeGraphProperties
 {
     [Fact]

@@ -13,7 +13,7 @@ public class BridgePolicyTests
     private static readonly BridgeRules Rules = new() { A = new(A, Peer(1)), B = new(B, Peer(2)) };
 
     [Fact]
-    public void What_is_said_in_one_network_is_told_in_the_other_with_its_origin_and_that_networks_grant()
+    public void Message_is_relayed_with_its_origin_and_the_destination_grant()
     {
         Assert.Equal(BridgeVerdict.Relay, Policy().Decide(Said(7, network: A), Start, out (BridgeEnd To, BridgeTrail Trail) relay));
 
@@ -26,7 +26,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void A_direction_that_is_off_carries_nothing_and_the_other_does()
+    public void Disabled_direction_relays_nothing_while_the_other_works()
     {
         BridgePolicy policy = Policy(Rules with { BToA = false });
 
@@ -35,7 +35,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void Messages_for_one_peer_other_subtypes_and_other_networks_stay()
+    public void Addressed_messages_other_subtypes_and_other_networks_are_not_relayed()
     {
         BridgePolicy policy = Policy();
 
@@ -54,7 +54,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void What_passed_a_bridge_is_not_carried_by_it_again_even_by_one_that_forgot()
+    public void Message_is_not_relayed_twice_by_a_bridge_even_after_its_cache_is_lost()
     {
         Policy().Decide(Said(1, network: C) with { Network = A }, Start, out (BridgeEnd To, BridgeTrail Trail) first);
         BridgeTrail far = first.Trail with { Network = C };
@@ -68,7 +68,7 @@ public class BridgePolicyTests
     [InlineData(2, 2, BridgeVerdict.TooFar)]
     [InlineData(8, 7, BridgeVerdict.Relay)]
     [InlineData(8, 8, BridgeVerdict.TooFar)]
-    public void No_message_passes_more_bridges_than_it_may(int hops, int passed, BridgeVerdict expected)
+    public void Message_is_dropped_at_the_hop_limit(int hops, int passed, BridgeVerdict expected)
     {
         BridgeTrail trail = new(Frame(1), Peer(9), C, Proven: false, [.. Enumerable.Range(20, passed).Select(Peer)], "");
 
@@ -87,7 +87,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void More_than_the_burst_is_dropped_until_time_has_passed_in_that_direction_alone()
+    public void Rate_limit_applies_to_each_direction_separately()
     {
         BridgePolicy policy = Policy(Rules with { MessagesPerSecond = 2, Burst = 3 });
 
@@ -116,7 +116,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void Ready_made_grants_do_until_they_expire()
+    public void Pre_issued_grants_are_valid_until_they_expire()
     {
         BridgeGrants grants = new(ImmutableSortedDictionary<NetworkName, string>.Empty, [Given(A), Given(B)], TimeSpan.FromHours(1));
         BridgePolicy policy = Policy(grants: grants);
@@ -127,7 +127,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void A_grant_for_another_bridge_or_with_a_wrong_tag_counts_for_nothing()
+    public void Grant_for_another_bridge_or_with_a_wrong_tag_is_ignored()
     {
         var secrets = ImmutableSortedDictionary<NetworkName, string>.Empty.Add(A, Secret);
         BridgeGrant[] useless = [Given(B) with { Writer = Peer(8) }, Given(B) with { Reader = Peer(8) }, Given(A)];
@@ -139,7 +139,7 @@ public class BridgePolicyTests
     }
 
     [Fact]
-    public void A_grant_of_ones_own_making_is_renewed_before_it_ends()
+    public void Self_issued_grant_is_renewed_before_it_expires()
     {
         BridgePolicy policy = Policy();
         for (var hour = 0; hour < 100; hour++)

@@ -9,7 +9,7 @@ public class LookupTests
     private static readonly LookupRules Bounds = new(Alpha: 3, Width: 5, MostAsked: 40);
 
     [Fact]
-    public void A_look_up_ends_at_the_members_that_really_are_nearest_though_nobody_knows_all() => ForSeeds(200, seed =>
+    public void Lookup_finds_the_nearest_members_with_partial_views() => ForSeeds(200, seed =>
     {
         Random random = new SeededRandom((ulong)(uint)seed);
         Ring ring = new(random.Next(2, 300), random);
@@ -26,7 +26,7 @@ public class LookupTests
     [Theory]
     [InlineData(4, true)]
     [InlineData(5, false)]
-    public void Who_is_left_out_or_silent_counts_only_among_the_nearest(int place, bool counts)
+    public void Excluded_and_silent_members_are_reported_only_when_among_the_nearest(int place, bool counts)
     {
         Ring ring = new(12, new SeededRandom(1));
         RingPosition target = RingPosition.OfKey("team:a");
@@ -51,7 +51,7 @@ public class LookupTests
     }
 
     [Fact]
-    public void A_look_up_goes_around_members_that_are_gone() => ForSeeds(200, seed =>
+    public void Lookup_skips_departed_members() => ForSeeds(200, seed =>
     {
         Random random = new SeededRandom((ulong)(uint)seed);
         Ring ring = new(random.Next(20, 200), random);
@@ -66,7 +66,7 @@ public class LookupTests
     });
 
     [Fact]
-    public void Whatever_is_answered_nobody_is_asked_twice_and_no_more_than_the_bound() => ForSeeds(300, seed =>
+    public void Lookup_queries_no_member_twice_and_stays_within_its_limit() => ForSeeds(300, seed =>
     {
         Random random = new SeededRandom((ulong)(uint)seed);
         var made = 0;
@@ -99,7 +99,7 @@ public class LookupTests
     });
 
     [Fact]
-    public void Somebody_slow_holds_up_nobody_else()
+    public void Slow_member_does_not_block_other_queries()
     {
         var lookup = new Lookup(RingPosition.OfKey("team:a"), Peer(0), [.. Enumerable.Range(1, 9).Select(Peer)], Bounds);
         ImmutableArray<PeerId> first = lookup.Next();
@@ -111,7 +111,7 @@ public class LookupTests
     }
 
     [Fact]
-    public void Members_that_somebody_made_up_hold_up_nobody_behind_them()
+    public void Fake_members_do_not_block_queries_to_farther_members()
     {
         PeerId[] near = [
             .. Enumerable.Range(1, 30).Select(Peer).OrderBy(RingPosition.OfPeer, Comparer<RingPosition>.Create(RingPosition.OfKey("team:a").Nearer))];
@@ -138,7 +138,7 @@ public class LookupTests
     }
 
     [Fact]
-    public void A_look_up_says_that_somebody_among_the_nearest_never_answered()
+    public void Lookup_reports_when_a_near_member_never_answered()
     {
         var lookup = new Lookup(RingPosition.OfKey("team:a"), Peer(0), [Peer(1), Peer(2)], Bounds);
         ImmutableArray<PeerId> asked = lookup.Next();

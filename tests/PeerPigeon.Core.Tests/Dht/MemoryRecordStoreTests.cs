@@ -19,7 +19,7 @@ public class MemoryRecordStoreTests
     }
 
     [Fact]
-    public void A_full_store_makes_room_of_what_is_over()
+    public void Full_store_evicts_expired_records_to_make_room()
     {
         var store = new MemoryRecordStore(new(Work), new(MaxRecords: 1));
         store.Put(Record("a", lifetime: 1000), Now);
@@ -38,7 +38,7 @@ public class MemoryRecordStoreTests
     }
 
     [Fact]
-    public void What_is_over_is_not_found_even_before_it_is_swept()
+    public void Expired_record_is_not_returned_before_the_sweep()
     {
         var store = new MemoryRecordStore(new(Work), new());
         ProvenRecord record = Record("a", lifetime: 1000);
@@ -50,7 +50,7 @@ public class MemoryRecordStoreTests
     }
 
     [Fact]
-    public void A_missing_signature_shows_in_the_mark()
+    public void Missing_signature_changes_the_fingerprint()
     {
         ProvenRecord unsigned = Record("a");
         Assert.NotEqual(unsigned.Mark, (unsigned with { Proof = new(ProofLevel.Verified, Given.Peer(1)) }).Mark);

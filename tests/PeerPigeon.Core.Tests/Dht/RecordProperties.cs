@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests.Dht;
 
-/// <summary>Whoever has seen the same records holds the same ones, in whatever order and however often they came.</summary>
+/// <summary>Stores that received the same records converge, regardless of order and duplicates.</summary>
 public class RecordProperties
 {
     private static readonly NetworkName Work = NetworkName.Parse("work");
@@ -25,7 +25,7 @@ public class RecordProperties
     });
 
     [Fact]
-    public void Two_stores_that_give_each_other_everything_agree_and_nothing_changes_afterwards() => Given.ForSeeds(300, seed =>
+    public void Two_stores_converge_after_exchanging_all_records() => Given.ForSeeds(300, seed =>
     {
         var random = new Random(seed);
         MemoryRecordStore left = Fill(Enumerable.Range(0, 8).Select(_ => Any(random))), right = Fill(Enumerable.Range(0, 8).Select(_ => Any(random)));
@@ -49,7 +49,7 @@ public class RecordProperties
     });
 
     [Fact]
-    public void A_store_keeps_its_sums_right_whatever_happens_to_it() => Given.ForSeeds(100, seed =>
+    public void Store_counters_stay_correct_under_random_operations() => Given.ForSeeds(100, seed =>
     {
         var random = new Random(seed);
         DateTimeOffset now = Given.At(100);

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests.Dht;
 
-/// <summary>Which record wins where one of them was written anew only to live on.</summary>
+/// <summary>Conflict resolution when one of the records is a renewal.</summary>
 public class RecordRenewingTests
 {
     private static readonly NetworkName Work = NetworkName.Parse("work");
@@ -27,7 +27,7 @@ public class RecordRenewingTests
     }
 
     [Fact]
-    public void Nobody_replaces_a_signed_record_by_what_only_looks_like_its_renewal()
+    public void Fake_renewal_does_not_replace_a_signed_record()
     {
         ProvenRecord signed = Signed(DhtRecord.Create(Shared, RawJson.FromString("a"), Alice, Ms(10)));
         var forged = new ProvenRecord(
@@ -37,7 +37,7 @@ public class RecordRenewingTests
     }
 
     [Fact]
-    public void Whoever_has_seen_the_same_records_holds_the_same_one_in_whatever_order_they_came()
+    public void Stores_converge_with_renewals_in_any_order()
     {
         var random = new Random(7);
         for (var round = 0; round < 300; round++)

@@ -13,7 +13,7 @@ public class RecordRulesTests
     private static readonly DateTimeOffset Now = Given.Start;
 
     [Fact]
-    public void On_a_shared_key_the_last_writer_wins_and_of_two_at_once_the_greater_id()
+    public void Last_writer_wins_on_a_shared_key_and_the_greater_id_breaks_ties()
     {
         ProvenRecord first = Unsigned(Shared, "a", Alice, 10);
         Assert.Equal(RecordVerdict.Accept, Judge(Unsigned(Shared, "b", Bob, 11), first));
@@ -24,7 +24,7 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void Nobody_replaces_a_signed_record_under_its_own_time_and_publisher()
+    public void Signed_record_is_not_replaced_by_an_unsigned_one_with_the_same_time_and_publisher()
     {
         ProvenRecord signed = Signed(Shared, "a", Alice, 10);
         for (var version = 1; version < 50; version++)
@@ -33,7 +33,7 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void A_copy_that_lost_its_signature_is_known_and_gives_way_to_the_signed_one()
+    public void Unsigned_copy_is_recognised_and_replaced_by_the_signed_one()
     {
         ProvenRecord signed = Signed(Shared, "a", Alice, 10), copy = Unsigned(Shared, "a", Alice, 10);
         Assert.Equal(RecordVerdict.Same, Judge(copy, signed));
@@ -41,14 +41,14 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void An_owned_key_takes_its_owners_signature_alone()
+    public void Owned_key_accepts_only_its_owners_signature()
     {
         Assert.Equal(RecordVerdict.Accept, Judge(Signed(Alices, "a", Alice, 10), held: null));
         // From JavaScript, or with its signature lost.
         Assert.Equal(RecordVerdict.NotOwner, Judge(Unsigned(Alices, "a", Alice, 10), held: null));
         Assert.Equal(RecordVerdict.NotOwner, Judge(Signed(Alices, "a", Bob, 10), held: null));
         Assert.Equal(RecordVerdict.NotOwner, Judge(Signed(Alices, "a", Bob, 10, signer: Bob), Signed(Alices, "a", Alice, 5)));
-        // Alice under an id that was given to her: her key counts, not the id.
+        // Alice with an explicitly set id: her key counts, not the id.
         Assert.Equal(RecordVerdict.Accept, Judge(Signed(Alices, "a", Bob, 10, signer: Alice), held: null));
     }
 
@@ -59,12 +59,12 @@ public class RecordRulesTests
         Assert.Equal(RecordVerdict.Frozen, Judge(Signed(Law, "b", Alice, 11), law));
         Assert.Equal(RecordVerdict.Accept, Judge(Signed(Law, "a", Alice, 11, created: 10), law));
         Assert.Equal(RecordVerdict.Older, Judge(law, Signed(Law, "a", Alice, 11, created: 10)));
-        Assert.Equal(RecordVerdict.Accept, Judge(law, Signed(Law, "b", Alice, 11)));      // the first one comes late and is the first all the same
+        Assert.Equal(RecordVerdict.Accept, Judge(law, Signed(Law, "b", Alice, 11)));      // the earlier write wins even if it arrives later
         Assert.Equal(RecordVerdict.Frozen, Judge(Signed(Law, "b", Alice, 50, created: 11), law));
     }
 
     [Fact]
-    public void A_deletion_refuses_what_is_older_and_of_a_frozen_key_everything()
+    public void Tombstone_rejects_older_records_and_all_records_of_a_frozen_key()
     {
         ProvenRecord gone = new(DhtRecord.Tombstone(Shared, Bob, Ms(10)), RecordProof.Unsigned);
         Assert.Equal(RecordVerdict.Accept, Judge(gone, Unsigned(Shared, "a", Alice, 9)));
@@ -85,7 +85,7 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void What_is_forged_foreign_too_large_far_ahead_or_over_is_refused_whatever_is_held()
+    public void Forged_foreign_oversized_future_and_expired_records_are_always_rejected()
     {
         foreach (ProvenRecord? held in (ProvenRecord?[])[null, Unsigned(Shared, "x", Alice, 0)])
         {
@@ -102,7 +102,7 @@ public class RecordRulesTests
     }
 
     [Fact]
-    public void Where_a_record_is_over_there_is_nothing()
+    public void Expired_record_is_treated_as_absent()
     {
         ProvenRecord old = Unsigned(Shared, "a", Bob, -10, lifetime: 10_000);
         Assert.Equal(RecordVerdict.Accept, Judge(Unsigned(Shared, "b", Alice, -20), old));

@@ -10,7 +10,7 @@ public class ReplicationTests
     private readonly Replication _replication = new(replicas: 3, Believed);
 
     [Fact]
-    public void Whoever_is_responsible_and_silent_is_told_until_it_says_that_it_holds_the_record()
+    public void Replica_is_offered_the_record_until_it_acknowledges()
     {
         Holders holders = Around(out RecordVersion record, members: 6, place: 0);
         ImmutableArray<PeerId> owners = holders.Responsible(record.Position, 3, record.Publisher);
@@ -23,7 +23,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void A_record_that_is_no_longer_ours_goes_only_when_all_three_owners_hold_it()
+    public void Record_is_dropped_locally_only_when_all_three_replicas_hold_it()
     {
         Holders holders = Around(out RecordVersion record, members: 6, place: 5);
         ImmutableArray<PeerId> owners = holders.Responsible(record.Position, 3, record.Publisher);
@@ -38,7 +38,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void The_publisher_keeps_its_copy_and_counts_as_no_owner()
+    public void Publisher_keeps_its_copy_and_does_not_count_as_a_replica()
     {
         Holders holders = Around(out RecordVersion record, members: 6, place: 0);
         RecordVersion ours = record with { Publisher = holders.Self };
@@ -51,7 +51,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Another_version_begins_with_nobody_and_an_old_word_is_not_believed_for_ever()
+    public void Acknowledgements_reset_with_a_new_version_and_expire()
     {
         Holders holders = Around(out RecordVersion record, members: 4, place: 0);
         foreach (PeerId owner in holders.Others)
@@ -63,7 +63,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Who_begins_anew_or_comes_back_is_told_again()
+    public void Restarted_or_returning_member_is_offered_the_record_again()
     {
         Holders holders = Around(out RecordVersion record, members: 4, place: 0);
         PeerId[] others = [.. holders.Others];
@@ -80,7 +80,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Responsible_are_the_nearest_by_XOR_in_order() => ForSeeds(100, seed =>
+    public void Replicas_are_the_nearest_members_in_XOR_order() => ForSeeds(100, seed =>
     {
         Random random = new SeededRandom((ulong)(uint)seed);
         PeerId[] peers = [.. Enumerable.Range(1, random.Next(1, 60)).Select(_ => Peer(random.Next())).Distinct()];
@@ -96,7 +96,7 @@ public class ReplicationTests
 
     private ReplicationPlan Plan(RecordVersion record, Holders holders) => _replication.Plan([record], holders, Start);
 
-    // We stand at a given place among the members, counted from the key.
+    // The local peer has the given rank by distance from the key.
     private static Holders Around(out RecordVersion record, int members, int place)
     {
         RingPosition key = RingPosition.OfKey("team:a");

@@ -5,7 +5,7 @@ public sealed class RequestWindowTests
     private readonly RequestWindow _window = new(256, TimeSpan.FromSeconds(1));
 
     [Fact]
-    public void The_window_grows_by_one_with_each_answer_until_something_was_late_and_then_by_one_a_round()
+    public void Window_grows_by_one_per_answer_until_a_timeout_and_then_by_one_per_round()
     {
         Answer(36);
         Assert.Equal(100, _window.Size);
@@ -18,7 +18,7 @@ public sealed class RequestWindowTests
     }
 
     [Fact]
-    public void Answers_that_are_late_together_halve_the_window_once_and_never_below_the_least()
+    public void Simultaneous_timeouts_halve_the_window_once_and_not_below_the_minimum()
     {
         _window.Late(Given.Start);
         _window.Late(Given.At(0.9));
@@ -30,7 +30,7 @@ public sealed class RequestWindowTests
     }
 
     [Fact]
-    public void The_window_never_exceeds_the_most()
+    public void Window_never_exceeds_the_maximum()
     {
         Answer(1000);
 

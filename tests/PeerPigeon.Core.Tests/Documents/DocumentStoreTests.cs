@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests.Documents;
 
-/// <summary>Members that have seen the same entries have the same documents, and find out what they do not have in common.</summary>
+/// <summary>Document stores converge on the same entries, and their hash trees reveal differences.</summary>
 public sealed class DocumentStoreTests
 {
     private static readonly NetworkName Team = NetworkName.Parse("team");
@@ -13,7 +13,7 @@ public sealed class DocumentStoreTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void The_same_entries_in_any_order_are_the_same_documents(int seed)
+    public void Stores_converge_on_the_same_entries_in_any_order(int seed)
     {
         var random = new Random(seed);
         ProvenEntry[] entries = [.. Enumerable.Range(0, 2000).Select(_ => Any(random))];
@@ -27,7 +27,7 @@ public sealed class DocumentStoreTests
     }
 
     [Fact]
-    public void Only_the_branch_and_the_leaf_of_what_differs_have_other_hashes()
+    public void Only_the_branch_and_leaf_of_a_differing_entry_have_different_hashes()
     {
         ProvenEntry[] entries = [.. Enumerable.Range(0, 500).Select(i => Entry($"k{i}", 1))];
         DocumentStore all = Filled(entries), most = Filled(entries[..^1]);
@@ -44,7 +44,7 @@ public sealed class DocumentStoreTests
     }
 
     [Fact]
-    public void A_deletion_wins_over_every_write_of_its_life_and_a_new_life_over_the_deletion()
+    public void Deletion_wins_within_its_generation_and_loses_to_a_new_generation()
     {
         DocumentStore store = Filled([Entry("a", 5)]);
 
@@ -55,7 +55,7 @@ public sealed class DocumentStoreTests
     }
 
     [Fact]
-    public void A_full_store_refuses_what_is_new_and_takes_what_is_there()
+    public void Full_store_rejects_new_entries_and_accepts_updates()
     {
         var store = new DocumentStore(new(Team), new(MaxRecords: 2));
         Assert.All(["a", "b"], name => Assert.Equal(RecordVerdict.Accept, store.Put(Entry(name, 1), Now)));
@@ -72,7 +72,7 @@ public sealed class DocumentStoreTests
     }
 
     [Fact]
-    public void Who_may_write_is_judged_wherever_an_entry_comes_from()
+    public void Write_permission_is_checked_for_every_entry()
     {
         DocumentStore store = Filled([]);
         DhtKey owned = DhtKey.Owned(Team, Writers[0], "a");

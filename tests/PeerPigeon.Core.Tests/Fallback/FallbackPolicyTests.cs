@@ -23,7 +23,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void The_active_network_flips_at_the_first_link_there() => Assert.Equal(
+    public void Active_network_switches_at_the_first_global_link() => Assert.Equal(
         ["EnterGlobal", "ActivateGlobal"], new FallbackStory().Wait(1).Then(Alone).Wait(11).Then(Global).Names);
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void Somebody_who_comes_home_before_the_flip_calls_the_fall_off()
+    public void Home_peer_arriving_before_the_switch_cancels_the_fallback()
     {
         FallbackStory story = new FallbackStory().Wait(1).Then(Alone).Wait(11).Then(Alone with { HomePeers = 1, ReturnPeers = 1 });
 
@@ -49,7 +49,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void Home_counts_again_for_the_whole_dwell_before_the_peer_goes_back()
+    public void Return_requires_enough_home_peers_for_the_whole_dwell_time()
     {
         FallbackStory story = new FallbackStory().Wait(1).Then(Alone).Wait(11).Then(Global).Wait(60).Then(Company).Wait(4.9);
         Assert.Equal(FallbackPhase.Returning, story.State.Phase);
@@ -62,7 +62,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void Who_looked_in_only_briefly_brings_nobody_back()
+    public void Brief_visit_does_not_trigger_return_from_fallback()
     {
         FallbackStory story = new FallbackStory().Wait(1).Then(Alone).Wait(11).Then(Global).Wait(60).Then(Company).Wait(4).Then(Global).Wait(100);
 
@@ -71,7 +71,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void A_home_that_empties_on_the_way_there_sends_the_peer_back_to_global()
+    public void Peer_goes_back_to_global_when_home_empties_during_the_return()
     {
         FallbackStory story = new FallbackStory().Wait(1).Then(Alone).Wait(11).Then(Global).Wait(60).Then(Company).Wait(6).Then(Global);
 
@@ -81,7 +81,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void Unknown_is_not_empty_and_its_time_does_not_count()
+    public void Unknown_home_is_not_treated_as_empty_and_pauses_the_delay()
     {
         FallbackStory story = new FallbackStory().Wait(1).Then(Alone).Wait(5).Then(Alone with { IsKnown = false }).Wait(3600);
         Assert.Equal(FallbackPhase.Thin, story.State.Phase);
@@ -94,7 +94,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void A_peer_at_home_that_loses_sight_of_it_stays() =>
+    public void Peer_stays_at_home_when_home_becomes_unknown() =>
         Assert.Equal(FallbackPhase.Home, new FallbackStory().Wait(1).Then(Alone with { IsKnown = false }).Wait(3600).State.Phase);
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class FallbackPolicyTests
     }
 
     [Fact]
-    public void A_window_without_departures_forgets_one()
+    public void Departure_count_decays_by_one_per_flap_window()
     {
         FallbackStory story = new FallbackStory().Wait(1).Then(Alone).Wait(11).Then(Global).Wait(1).Then(Company).Wait(6).Then(Company with
         {
@@ -163,7 +163,7 @@ public sealed class FallbackPolicyTests
 
     [Theory]
     [InlineData(0.0, 8.0), InlineData(0.999999, 12.0)]
-    public void Chance_moves_the_delay_by_a_fifth_at_most(double draw, double seconds)
+    public void Jitter_changes_the_delay_by_at_most_a_fifth(double draw, double seconds)
     {
         FallbackStory story = new FallbackStory(random: new Fixed(draw)).Wait(1).Then(Alone).Wait(1);
 
@@ -176,7 +176,7 @@ public sealed class FallbackPolicyTests
     [InlineData(1, 1, 10, 300, 305, "flap-window")]
     [InlineData(1, 1, 10, 300, 0, null)]
     [InlineData(1, 2, 10, 300, 900, null)]
-    public void Settings_that_contradict_each_other_are_named(int threshold, int back, int delay, int most, int window, string? named)
+    public void Conflicting_settings_are_reported(int threshold, int back, int delay, int most, int window, string? named)
     {
         var rules = new FallbackRules
         {

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Core.Tests.Fallback;
 
-/// <summary>What the law promises for any input whatever; a thousand stories per seed.</summary>
+/// <summary>Invariants of the fallback policy for any input, checked with a thousand random scenarios per seed.</summary>
 public sealed class FallbackProperties
 {
     private const int Steps = 400;
@@ -37,7 +37,7 @@ public sealed class FallbackProperties
     }
 
     [Theory, MemberData(nameof(Seeds))]
-    public void No_input_makes_phases_chase_each_other(ulong seed)
+    public void No_input_causes_rapid_phase_oscillation(ulong seed)
     {
         var random = new SeededRandom(seed);
         var story = new FallbackStory(new()
@@ -55,12 +55,12 @@ public sealed class FallbackProperties
             changes++;
         }
 
-        // 20 s of news every millisecond: each stay is at least 250 ms, and a fall may be called off on top.
+        // 20 s of input every millisecond: each phase lasts at least 250 ms, and a fallback may also be cancelled.
         Assert.InRange(changes, 1, 2 * 20 * 4);
     }
 
     [Theory, MemberData(nameof(Seeds))]
-    public void In_the_end_every_peer_is_where_the_rules_of_fallback_want_it(ulong seed)
+    public void Every_peer_eventually_reaches_the_expected_network(ulong seed)
     {
         var random = new SeededRandom(seed);
         var story = new FallbackStory(random: random.Fork());
@@ -75,7 +75,7 @@ public sealed class FallbackProperties
     }
 
     [Theory, MemberData(nameof(Seeds))]
-    public void Until_the_deadline_only_news_changes_anything_and_at_it_the_state_moves_on(ulong seed)
+    public void State_changes_without_input_only_at_the_deadline(ulong seed)
     {
         var random = new SeededRandom(seed);
         FallbackState state = FallbackState.Start(FallbackStory.Start);
@@ -106,7 +106,7 @@ public sealed class FallbackProperties
         }
     }
 
-    // Without the clocks, which run on with every look.
+    // Ignores the timers, which advance with every evaluation.
     private static FallbackState LookedAtAsOf(FallbackState earlier, FallbackState later) => later with { At = earlier.At, Waited = earlier.Waited };
 
     private static void Check(FallbackStory story, FallbackState was, int before, ref bool isInGlobal, ref int departures)

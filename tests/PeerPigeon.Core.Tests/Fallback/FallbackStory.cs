@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Core.Tests.Fallback;
 
-/// <summary>One peer's decisions over time, with what it was told to do. Time moves in steps, as the supervisor's timer would.</summary>
+/// <summary>Runs one peer's fallback policy over time and records its effects. Time advances in steps, like the supervisor's timer.</summary>
 internal sealed class FallbackStory(FallbackRules? rules = null, Random? random = null)
 {
     public static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -23,7 +23,7 @@ internal sealed class FallbackStory(FallbackRules? rules = null, Random? random 
 
     public IReadOnlyList<string> Names => [.. Effects.Select(entry => entry.Effect.GetType().Name)];
 
-    /// <summary>Nobody of home is there.</summary>
+    /// <summary>A home network with no other peers.</summary>
     public static FallbackHealth Alone { get; } = new(IsKnown: true, 0, 0, MayFallBack: true, HasHomeLink: false, HasGlobalLink: false);
 
     public FallbackStory Then(FallbackHealth health)

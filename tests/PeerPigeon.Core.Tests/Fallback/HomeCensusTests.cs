@@ -52,7 +52,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Who_is_present_counts_and_who_leaves_does_not()
+    public void Present_peers_are_counted_and_departed_peers_are_not()
     {
         Join();
         _census.Seen(B, _now);
@@ -79,7 +79,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Who_is_present_and_cannot_be_linked_is_unreachable_after_the_reach_timeout_for_as_long_as_the_peer_is_there()
+    public void Unlinked_peer_is_unreachable_after_the_reach_timeout_while_the_local_peer_is_home()
     {
         Join();
         _census.Seen(B, _now);
@@ -96,7 +96,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void From_afar_who_was_unreachable_is_given_another_chance_later_and_later()
+    public void Unreachable_peer_counts_again_with_backoff_while_the_local_peer_is_away()
     {
         Join(counts: true);
         _census.Counted(new(2, 0) { Ids = [Self, B] }, _now);
@@ -118,7 +118,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Who_was_unreachable_and_comes_anew_counts_again()
+    public void Unreachable_peer_counts_again_when_it_rejoins()
     {
         Join();
         _census.Seen(B, _now);
@@ -150,7 +150,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Nobody_becomes_unreachable_while_the_peer_is_away()
+    public void No_peer_becomes_unreachable_while_the_local_peer_is_away()
     {
         Join(counts: true);
         _census.Moved(inHome: false, _now);
@@ -164,7 +164,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Peers_of_home_that_are_away_count_for_the_return_alone()
+    public void Peers_in_fallback_count_only_for_the_return()
     {
         Join(counts: true);
         _census.Counted(new(0, 2) { AwayIds = [Self, B] }, _now);
@@ -186,7 +186,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_complete_list_says_who_left()
+    public void Peer_missing_from_a_complete_id_list_has_left()
     {
         Join(counts: true);
         _census.Counted(new(3, 0) { Ids = [Self, B, C] }, _now);
@@ -198,7 +198,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_restarted_hub_that_knows_nobody_is_not_believed_until_it_is_warm()
+    public void Empty_home_after_a_hub_restart_is_unknown_until_the_warmup_ends()
     {
         Join(counts: true);
         _census.Counted(new(2, 0) { Ids = [Self, B] }, _now);
@@ -216,7 +216,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void One_peer_seen_again_makes_a_restarted_hub_believed()
+    public void Seeing_one_peer_ends_the_warmup_after_a_hub_restart()
     {
         Join();
         _census.Seen(B, _now);
@@ -230,7 +230,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_hub_that_falls_again_while_warming_up_is_still_not_believed()
+    public void Home_stays_unknown_when_the_hub_fails_again_during_warmup()
     {
         Join();
         _census.Seen(B, _now);
@@ -244,7 +244,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_home_that_was_empty_before_the_break_is_believed_at_once()
+    public void Home_that_was_empty_before_the_disconnect_needs_no_warmup()
     {
         Join();
         _census.SignalingLost(_now);
@@ -254,7 +254,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void While_unknown_open_links_are_what_is_certain()
+    public void Only_open_links_are_counted_while_home_is_unknown()
     {
         Join();
         _census.Linked(B, _now);
@@ -265,7 +265,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void A_sighting_counts_for_the_return_for_a_minute_and_at_home_until_it_should_have_been_linked()
+    public void Sighting_counts_for_the_return_for_a_minute_and_at_home_until_the_reach_timeout()
     {
         Join();
         _census.Moved(inHome: false, _now);
@@ -319,7 +319,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Where_no_hub_counts_nothing_of_home_is_known_from_afar()
+    public void Home_peers_are_not_counted_during_fallback_when_the_hub_sends_no_counts()
     {
         Join();
         _census.Seen(B, _now);
@@ -330,7 +330,7 @@ public sealed class HomeCensusTests
     }
 
     [Theory, MemberData(nameof(FallbackProperties.Seeds), MemberType = typeof(FallbackProperties))]
-    public void Until_the_next_change_only_news_changes_the_numbers(ulong seed)
+    public void Counts_do_not_change_without_input_before_the_next_change_time(ulong seed)
     {
         var random = new SeededRandom(seed);
         for (var i = 0; i < 300; i++)
@@ -355,7 +355,7 @@ public sealed class HomeCensusTests
     }
 
     [Fact]
-    public void Too_many_ids_are_not_remembered_and_counted_as_such()
+    public void Ids_beyond_the_limit_are_counted_as_overflows()
     {
         Join();
         for (var i = 0; i < HomeCensus.MostTracked + 10; i++)

@@ -5,7 +5,7 @@ public sealed class BeaconBranchesTests
     private readonly BeaconBranches _branches = new();
 
     [Fact]
-    public void A_link_that_brings_the_beacon_again_is_no_branch_and_the_next_beacon_tells_anew()
+    public void Link_with_a_duplicate_beacon_is_redundant_until_the_next_beacon()
     {
         _branches.Begin(Given.Frame(1), Given.At(0));
         _branches.CameAgain(Given.Frame(1), 2);

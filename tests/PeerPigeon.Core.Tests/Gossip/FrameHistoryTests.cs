@@ -16,7 +16,7 @@ public sealed class FrameHistoryTests
     }
 
     [Fact]
-    public void Bytes_are_bounded_too_and_what_is_larger_than_all_of_them_is_not_kept()
+    public void Bytes_are_bounded_and_a_frame_above_the_limit_is_not_kept()
     {
         Keep(1, at: 1, bytes: 60);
         Keep(2, at: 2, bytes: 60);
@@ -27,7 +27,7 @@ public sealed class FrameHistoryTests
     }
 
     [Fact]
-    public void What_is_too_old_goes_and_is_no_loss()
+    public void Expired_frames_are_removed_and_not_counted_as_evicted()
     {
         Keep(1, at: 0);
         Keep(2, at: 30);
@@ -38,7 +38,7 @@ public sealed class FrameHistoryTests
     }
 
     [Fact]
-    public void A_slot_that_another_link_takes_knows_nothing()
+    public void Reused_link_slot_has_no_state()
     {
         Keep(1, at: 0);
         KeptFrame kept = _history.Find(Given.Frame(1))!;

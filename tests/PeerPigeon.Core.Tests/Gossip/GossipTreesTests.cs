@@ -21,7 +21,7 @@ public sealed class GossipTreesTests
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void From_the_first_message_on_everybody_is_reached()
+    public void Every_member_is_reached_from_the_first_message()
     {
         for (ulong seed = 0; seed < 20; seed++)
         {
@@ -35,10 +35,10 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void An_origin_of_which_nothing_is_known_is_flooded() => Assert.True(_trees.LazyFor(Origin).IsEmpty);
+    public void Unknown_origin_is_flooded() => Assert.True(_trees.LazyFor(Origin).IsEmpty);
 
     [Fact]
-    public void Who_asks_for_ids_gets_ids_until_it_asks_for_full_frames()
+    public void Pruned_link_gets_ids_until_it_is_grafted()
     {
         _trees.Prune(Origin, 3);
         Assert.True(_trees.LazyFor(Origin).Contains(3));
@@ -48,7 +48,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void A_link_that_opens_gets_ids_of_announcements_until_it_asks_for_more()
+    public void New_link_gets_ids_of_announcements_until_it_is_grafted()
     {
         LinkSet first = default(LinkSet).With(1).With(2), later = first.With(3);
         Assert.True(_trees.LazyForAnnouncement(Origin, first, redundant: default).IsEmpty);
@@ -70,7 +70,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void A_way_that_mended_the_tree_stays_when_others_bring_what_was_asked_of_them_before()
+    public void Link_that_repaired_the_tree_stays_when_earlier_requests_are_answered()
     {
         _trees.Came(Origin, 1, pulled: true);
         _trees.Came(Origin, 2, pulled: true);
@@ -80,7 +80,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void Of_two_ways_of_the_same_length_the_first_stays_and_later_too()
+    public void First_of_two_equal_paths_is_kept()
     {
         _trees.Came(Origin, 1, pulled: false);
         Assert.Equal(new TreeMove(Prune: 2, LinkSet.None), _trees.CameAgain(Origin, via: 1, viaHops: 3, slot: 2, hops: 3));
@@ -91,7 +91,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void The_shorter_way_stays_and_is_grafted_if_it_was_pruned_before()
+    public void Shorter_path_is_kept_and_grafted_if_it_was_pruned()
     {
         _trees.Came(Origin, 1, pulled: false);
         _trees.CameAgain(Origin, via: 1, viaHops: 3, slot: 2, hops: 4);
@@ -100,7 +100,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void A_neighbour_nearer_to_the_origin_takes_the_place_of_the_way_so_far()
+    public void Neighbour_nearer_to_the_origin_replaces_the_parent()
     {
         _trees.Came(Origin, 1, pulled: false);
 
@@ -109,14 +109,14 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void Beside_a_neighbour_that_only_floods_one_way_of_ours_stays()
+    public void One_native_path_is_kept_beside_a_flood_only_neighbour()
     {
         Assert.Equal(TreeMove.Nothing, _trees.CameAgain(Origin, LinkSet.None, viaHops: 1, slot: 1, hops: 3));
         Assert.Equal(new TreeMove(Prune: 2, LinkSet.None), _trees.CameAgain(Origin, LinkSet.None, viaHops: 1, slot: 2, hops: 2));
     }
 
     [Fact]
-    public void A_slot_that_another_link_takes_begins_anew()
+    public void Reused_link_slot_has_no_state()
     {
         _trees.Prune(Origin, 3);
 
@@ -126,7 +126,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void The_table_is_bounded_and_forgets_those_heard_longest_ago()
+    public void Table_is_bounded_and_evicts_the_least_recently_seen_origins()
     {
         for (var origin = 1; origin <= 100; origin++)
         {
@@ -142,7 +142,7 @@ public sealed class GossipTreesTests
     }
 
     [Fact]
-    public void Origins_that_a_neighbour_invents_push_out_nobody()
+    public void Fake_origins_from_a_neighbour_evict_no_trees()
     {
         _trees.Came(Origin, 1, pulled: false);
         _trees.Prune(Origin, 3);

@@ -8,7 +8,7 @@ public sealed class LearnedRoutesTests
     private static readonly PeerId Origin = Given.Peer(1), Seven = Given.Peer(7), Eight = Given.Peer(8), Nine = Given.Peer(9), Ten = Given.Peer(10);
 
     [Fact]
-    public void The_way_back_is_the_neighbour_that_brought_the_last_frame_and_then_those_that_brought_it_too()
+    public void Route_prefers_the_neighbour_that_delivered_the_last_frame_first()
     {
         LearnedRoutes routes = New();
         Hint(routes, 1, Seven);
@@ -21,7 +21,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void What_took_a_detour_teaches_only_where_nothing_is_believed()
+    public void Detoured_frame_adds_a_hint_only_when_there_is_no_valid_one()
     {
         LearnedRoutes routes = New();
 
@@ -33,7 +33,7 @@ public sealed class LearnedRoutesTests
     [Theory]
     [InlineData(10, true)]
     [InlineData(10.001, false)]
-    public void A_hint_is_believed_for_its_age(double at, bool believed)
+    public void Hint_expires_after_its_lifetime(double at, bool believed)
     {
         LearnedRoutes routes = New();
         Hint(routes, 1, Seven);
@@ -44,7 +44,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void A_verified_route_goes_before_every_hint_for_its_own_age()
+    public void Verified_route_precedes_hints_until_it_expires()
     {
         LearnedRoutes routes = New();
         Verify(routes, Seven, 1, 1);
@@ -72,7 +72,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void The_same_announcement_from_other_neighbours_is_remembered_for_three_of_them_in_their_order()
+    public void Up_to_three_neighbours_of_one_announcement_are_kept_in_order()
     {
         LearnedRoutes routes = New();
         Verify(routes, Nine, 1, 1);
@@ -99,7 +99,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void A_way_that_was_confirmed_is_the_preferred_one()
+    public void Confirmed_route_is_preferred()
     {
         LearnedRoutes routes = New();
         Verify(routes, Seven, 1, 1);
@@ -117,7 +117,7 @@ public sealed class LearnedRoutesTests
     [InlineData(3, 1, true)]
     [InlineData(4, 1, false)]
     [InlineData(4, 11, true)]
-    public void A_detour_displaces_a_shorter_way_only_when_that_is_old(int links, double at, bool wins)
+    public void Detour_replaces_a_shorter_route_only_when_that_route_is_old(int links, double at, bool wins)
     {
         LearnedRoutes routes = New();
         routes.Confirm(Origin, Seven, Frame("found"), signedAt: 100, Given.Start, links: 3);
@@ -127,7 +127,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void A_signed_broadcast_shows_the_way_anew_to_who_is_proven_and_to_nobody_else()
+    public void Signed_broadcast_renews_the_route_only_for_a_verified_origin()
     {
         LearnedRoutes routes = New();
         Assert.False(routes.Renew(Origin, Seven, Frame("stranger"), signedAt: 1, Given.Start, links: 2));
@@ -144,7 +144,7 @@ public sealed class LearnedRoutesTests
     [Theory]
     [InlineData(5, true)]
     [InlineData(12, false)]
-    public void Who_brings_broadcasts_does_not_take_the_place_of_one_that_was_just_proved(double at, bool stays)
+    public void Broadcast_does_not_replace_a_recently_confirmed_next_hop(double at, bool stays)
     {
         LearnedRoutes routes = New();
         Verify(routes, Seven, 1, 1);
@@ -156,7 +156,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void An_announcement_that_has_shown_its_way_already_changes_nothing_when_it_is_believed()
+    public void Verifying_an_announcement_keeps_the_route_already_learned_from_it()
     {
         LearnedRoutes routes = New();
         Verify(routes, Seven, 1, 1);
@@ -169,7 +169,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void A_neighbour_that_had_no_way_on_is_asked_last_for_the_same_peer()
+    public void Neighbour_without_a_route_is_tried_last_for_that_destination()
     {
         LearnedRoutes routes = New();
         Hint(routes, 1, Seven);
@@ -184,7 +184,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void Alternatives_go_by_distance_behind_the_one_that_was_first_and_none_leads_through_us()
+    public void Alternatives_are_ordered_by_distance_and_exclude_paths_through_the_local_peer()
     {
         LearnedRoutes routes = New();
         routes.Learn(Origin, Frame("chat"), Seven, Given.Start, claimsKey: true, links: 4);
@@ -196,7 +196,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void A_flood_of_hints_displaces_hints_and_nothing_that_is_verified()
+    public void Flood_of_hints_does_not_evict_verified_routes()
     {
         LearnedRoutes routes = New(capacity: 2);
         Verify(routes, Seven, 1, 1);
@@ -210,7 +210,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void Nothing_leads_through_a_neighbour_that_is_gone_and_who_is_proven_stays_so()
+    public void Departed_neighbour_is_removed_from_routes_and_origins_stay_verified()
     {
         LearnedRoutes routes = New();
         Hint(routes, 1, Seven);
@@ -225,7 +225,7 @@ public sealed class LearnedRoutesTests
     }
 
     [Fact]
-    public void Hints_agree_with_a_list_that_is_searched() => Given.ForSeeds(200, seed =>
+    public void Hints_match_a_reference_model() => Given.ForSeeds(200, seed =>
     {
         const int capacity = 5;
         var random = new SeededRandom((ulong)seed);

@@ -17,7 +17,7 @@ public sealed class MissingFramesTests
     }
 
     [Fact]
-    public void One_neighbour_after_another_is_asked_until_the_frame_is_given_up_and_the_last_one_blamed()
+    public void Neighbours_are_asked_in_turn_until_the_frame_is_abandoned_and_the_last_is_reported()
     {
         Hear(1, slot: 7, at: 0);
         Hear(1, slot: 2, at: 0.1);
@@ -31,7 +31,7 @@ public sealed class MissingFramesTests
     }
 
     [Fact]
-    public void What_is_old_news_is_asked_for_without_mending_the_tree()
+    public void Old_frame_is_requested_without_a_graft()
     {
         _missing.Heard(Given.Frame(1), 0, hops: null, Given.At(-60), Rules.GraftAfter, Given.Start);
         Hear(2, slot: 0, at: 0);
@@ -41,7 +41,7 @@ public sealed class MissingFramesTests
     }
 
     [Fact]
-    public void Whoever_names_it_is_remembered_and_the_nearest_to_its_origin()
+    public void Announcing_neighbours_and_the_one_nearest_to_the_origin_are_recorded()
     {
         Hear(1, slot: 3, at: 0, hops: 4);
         Hear(1, slot: 5, at: 0, hops: 2);
@@ -54,7 +54,7 @@ public sealed class MissingFramesTests
     }
 
     [Fact]
-    public void What_only_a_lost_link_had_is_given_up()
+    public void Frame_announced_only_by_a_closed_link_is_abandoned()
     {
         Hear(1, slot: 3, at: 0);
         Hear(2, slot: 3, at: 0);

@@ -5,7 +5,7 @@ public sealed class OutboxTests
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public void What_waits_longest_goes_first()
+    public void Oldest_item_is_taken_first()
     {
         var outbox = new Outbox<string>(3, Age);
         Assert.True(outbox.TryAdd("one", Given.Start));
@@ -34,7 +34,7 @@ public sealed class OutboxTests
     [InlineData(59.999, 0)]
     [InlineData(60, 1)]
     [InlineData(61, 2)]
-    public void What_waited_for_the_whole_age_expires(double at, int expired)
+    public void Item_expires_after_the_maximum_age(double at, int expired)
     {
         var outbox = new Outbox<int>(5, Age);
         outbox.TryAdd(1, Given.Start);
@@ -48,7 +48,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void What_waited_elsewhere_before_waits_no_longer_and_keeps_its_place()
+    public void Item_from_another_outbox_keeps_its_expiry_time_and_order()
     {
         var before = new Outbox<int>(5, Age);
         before.TryAdd(1, Given.Start);

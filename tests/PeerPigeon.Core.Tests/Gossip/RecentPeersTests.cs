@@ -17,7 +17,7 @@ public sealed class RecentPeersTests
     }
 
     [Fact]
-    public void Who_is_added_again_is_remembered_anew()
+    public void Adding_a_peer_again_renews_it()
     {
         _peers.Add(Given.Peer(1), Given.Start);
         _peers.Add(Given.Peer(1), Given.At(12));
@@ -35,7 +35,7 @@ public sealed class RecentPeersTests
     }
 
     [Fact]
-    public void Who_is_taken_out_is_forgotten()
+    public void Removed_peer_is_forgotten()
     {
         _peers.Add(Given.Peer(1), Given.Start);
         _peers.Remove(Given.Peer(1));

@@ -50,7 +50,7 @@ public sealed class SeenFramesTests
     }
 
     [Fact]
-    public void Whatever_comes_it_holds_at_most_two_generations_and_forgets_nothing_early_without_counting() => Given.ForSeeds(200, seed =>
+    public void At_most_two_generations_are_held_and_early_evictions_are_counted() => Given.ForSeeds(200, seed =>
     {
         const int capacity = 8;
         var random = new SeededRandom((ulong)seed);
@@ -72,7 +72,7 @@ public sealed class SeenFramesTests
     });
 
     [Fact]
-    public void What_an_origin_said_before_its_ids_were_forgotten_counts_as_taken()
+    public void Frames_older_than_an_origins_evicted_ids_count_as_seen()
     {
         var seen = new SeenFrames(100, Window, Given.Start, origins: 10);
         seen.Add(Given.Frame(1), Given.Start);
@@ -88,7 +88,7 @@ public sealed class SeenFramesTests
     }
 
     [Fact]
-    public void Whatever_comes_nothing_that_was_marked_is_neither_seen_nor_forgotten() => Given.ForSeeds(200, seed =>
+    public void Marked_frame_is_always_either_seen_or_reported_as_forgotten() => Given.ForSeeds(200, seed =>
     {
         var random = new SeededRandom((ulong)seed);
         var seen = new SeenFrames(8, Window, Given.Start, origins: 10);

@@ -9,7 +9,7 @@ public sealed class TransitsTests
     private readonly Transits _transits = new(2, 10_000, hopTimeout: TimeSpan.FromSeconds(1), hold: TimeSpan.FromSeconds(5));
 
     [Fact]
-    public void A_frame_takes_one_way_after_the_other_and_is_given_up_after_the_last()
+    public void Frame_tries_each_next_hop_and_is_abandoned_after_the_last()
     {
         Transit transit = Begin("one");
 
@@ -30,7 +30,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void A_neighbour_that_took_a_frame_may_still_find_that_no_way_leads_on()
+    public void Neighbour_can_report_no_route_after_acknowledging()
     {
         Transit transit = Begin("one");
         _transits.Next(transit, Given.Start);
@@ -41,7 +41,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void A_frame_that_was_taken_is_forgotten_after_a_while()
+    public void Acknowledged_frame_is_removed_after_the_hold_time()
     {
         Transit transit = Begin("one");
         _transits.Next(transit, Given.Start);
@@ -52,7 +52,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void A_neighbour_that_says_nothing_is_given_the_frame_once_more_before_the_next_one_gets_it()
+    public void Frame_is_retransmitted_once_before_the_next_hop_is_tried()
     {
         Transit transit = Begin("one");
         _transits.Next(transit, Given.Start);
@@ -63,7 +63,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void Neighbours_that_take_their_time_are_given_more_of_it()
+    public void Timeout_grows_with_acknowledgement_latency()
     {
         var transits = new Transits(100, 1_000_000, hopTimeout: TimeSpan.FromSeconds(0.5), hold: TimeSpan.FromSeconds(5));
         for (var i = 0; i < 50; i++)
@@ -78,7 +78,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void Many_frames_that_are_late_at_once_double_the_patience_up_to_half_of_what_a_frame_is_held()
+    public void Many_simultaneous_timeouts_double_the_timeout_up_to_half_the_hold_time()
     {
         var transits = new Transits(100, 1_000_000, hopTimeout: TimeSpan.FromSeconds(0.5), hold: TimeSpan.FromSeconds(5));
         for (var i = 0; i < 10; i++)
@@ -93,7 +93,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void What_a_lost_neighbour_had_not_taken_goes_another_way()
+    public void Unacknowledged_frames_of_a_lost_neighbour_are_rerouted()
     {
         Transit open = Begin("one"), taken = Begin("two");
         _transits.Next(open, Given.Start);
@@ -104,7 +104,7 @@ public sealed class TransitsTests
     }
 
     [Fact]
-    public void Who_brought_a_frame_is_known_while_it_is_on_its_way()
+    public void Previous_hop_is_known_while_the_frame_is_pending()
     {
         Transit transit = Begin("one");
 

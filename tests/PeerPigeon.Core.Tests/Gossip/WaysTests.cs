@@ -11,10 +11,10 @@ public sealed class WaysTests
         .. new[] { Far, Farther, From, Near }.Select(peer => new WayNeighbour(peer, IsOurs: true)), new(Tab, IsOurs: false)];
 
     [Fact]
-    public void The_addressee_itself_is_the_only_way() => Assert.Equal([Target], On([Far], [.. Neighbours, new(Target, IsOurs: true)]));
+    public void Addressee_is_the_only_next_hop_when_it_is_a_neighbour() => Assert.Equal([Target], On([Far], [.. Neighbours, new(Target, IsOurs: true)]));
 
     [Fact]
-    public void An_addressee_is_the_same_however_it_is_spelled()
+    public void Addressee_is_matched_ignoring_case()
     {
         PeerId lower = Peer("ab"), upper = PeerId.Parse(lower.ToString().ToUpperInvariant());
 
@@ -22,7 +22,7 @@ public sealed class WaysTests
     }
 
     [Fact]
-    public void What_was_learned_goes_first_and_then_the_nearest_native_neighbours_alone() =>
+    public void Learned_routes_come_before_the_nearest_native_neighbour() =>
         Assert.Equal([Far, Farther, Near], On([Far, Farther], Neighbours));
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class WaysTests
         Assert.Equal([Tab], On([], [.. Neighbours.Where(neighbour => neighbour.Peer == From || neighbour.Peer == Tab)]));
 
     [Fact]
-    public void A_neighbour_that_tells_nothing_is_the_last_of_the_learned_ways_and_to_a_native_peer_the_last_of_all()
+    public void Legacy_neighbour_is_last_among_learned_routes_and_last_overall_for_a_native_addressee()
     {
         Assert.Equal([Far, Tab, Near], On([Tab, Far], Neighbours));
         Assert.Equal([Far, Near, Tab], On([Tab, Far], Neighbours, isOurs: true));
@@ -38,18 +38,18 @@ public sealed class WaysTests
     }
 
     [Fact]
-    public void Neither_whoever_brought_the_frame_nor_anybody_on_its_path_gets_it() =>
+    public void Previous_hop_and_peers_on_the_path_are_excluded() =>
         Assert.Equal([Farther], On([From, Near], Neighbours, [Near, Peer("99")]));
 
     [Fact]
-    public void Where_nobody_is_left_there_is_no_way() => Assert.Empty(On([From], [new(From, IsOurs: true)]));
+    public void There_is_no_next_hop_when_all_neighbours_are_excluded() => Assert.Empty(On([From], [new(From, IsOurs: true)]));
 
     [Fact]
     public void A_frame_of_our_own_tries_every_link_native_ones_first() =>
         Assert.Equal([Far, Near, Farther, From, Tab], Out([Far], Neighbours));
 
     [Fact]
-    public void Each_retry_begins_with_the_next_link_and_goes_round()
+    public void Each_retry_starts_with_the_next_link_and_wraps_around()
     {
         PeerId[] all = Out([], Neighbours);
 
@@ -62,7 +62,7 @@ public sealed class WaysTests
     }
 
     [Fact]
-    public void A_legacy_addressee_gets_its_frame_from_us_alone() =>
+    public void Legacy_addressee_gets_its_frame_only_directly() =>
         Assert.Equal([Target], Out([Far], [.. Neighbours, new(Target, IsOurs: false)], way: 3));
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class WaysTests
         ImmutableArray<PeerId> path = [from];
         while (at != target)
         {
-            // What was learned is as wrong as can be.
+            // The learned routes are as wrong as possible.
             ImmutableArray<PeerId> learned = [.. links[at].Where(_ => random.Next(2) == 0)];
             ImmutableArray<PeerId> ways = Ways.On(
                 target, learned, isOurs: false, [.. links[at].Order().Select(peer => new WayNeighbour(peer, IsOurs: true))], path, from);

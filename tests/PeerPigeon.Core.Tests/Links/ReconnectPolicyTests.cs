@@ -10,7 +10,7 @@ public sealed class ReconnectPolicyTests
     [InlineData(4, 8)]
     [InlineData(5, 15)]
     [InlineData(1_000_000, 15)]
-    public void A_pause_is_drawn_from_the_whole_of_its_bound(int failures, double bound)
+    public void Delay_is_drawn_from_the_whole_range_up_to_its_bound(int failures, double bound)
     {
         var random = new SeededRandom(1);
         double[] pauses = [.. Enumerable.Range(0, 400).Select(_ => Policy.Pause(failures, random).TotalSeconds)];
@@ -24,7 +24,7 @@ public sealed class ReconnectPolicyTests
     [InlineData(3, 16)]
     [InlineData(5, 60)]
     [InlineData(1_000_000, 60)]
-    public void Whoever_shares_an_id_always_waits_for_half_of_a_bound_that_grows_further(int times, double bound)
+    public void Id_conflict_delay_is_at_least_half_of_a_higher_bound(int times, double bound)
     {
         var random = new SeededRandom(1);
         double[] pauses = [.. Enumerable.Range(0, 400).Select(_ => Policy.PauseForRival(times, random).TotalSeconds)];

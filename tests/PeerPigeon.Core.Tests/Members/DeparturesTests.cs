@@ -5,7 +5,7 @@ namespace PeerPigeon.Core.Tests;
 public sealed class DeparturesTests
 {
     [Fact]
-    public void Whoever_went_twice_is_remembered_for_as_long_as_everybody_else()
+    public void Member_that_departed_twice_is_remembered_as_long_as_others()
     {
         var departures = new Departures(capacity: 3);
         RingPosition[] positions = [.. Enumerable.Range(1, 5).Select(i => RingPosition.OfPeer(Peer(i)))];

@@ -21,7 +21,7 @@ public sealed class EstimateTests
     [InlineData(100)]
     [InlineData(1000)]
     [InlineData(5000)]
-    public void In_a_crowd_the_estimates_lie_around_the_truth(int size)
+    public void Estimates_in_a_large_network_are_near_the_true_size(int size)
     {
         double[] ratios =
         [
@@ -57,7 +57,7 @@ public sealed class EstimateTests
     [InlineData(10, 60)]
     [InlineData(60, 60)]
     [InlineData(1000, 1000)]
-    public void The_more_members_the_seldomer_one_speaks_and_the_longer_its_word_holds(int members, double seconds)
+    public void Announcement_interval_and_lease_grow_with_the_network_size(int members, double seconds)
     {
         var rules = new MemberRules();
         var plan = new AnnouncePlan(rules, new SeededRandom(1));
@@ -73,7 +73,7 @@ public sealed class EstimateTests
     }
 
     [Fact]
-    public void A_refutation_is_said_at_once_but_not_more_often_than_the_pause()
+    public void Refutation_is_immediate_but_rate_limited()
     {
         AnnouncePlan plan = Speaking();
         Assert.True(plan.Refute(isOld: false, Given.At(20)));
@@ -87,7 +87,7 @@ public sealed class EstimateTests
     }
 
     [Fact]
-    public void Strangers_hurry_a_member_once_in_half_a_pause()
+    public void Unknown_members_trigger_an_early_announcement_once_per_half_interval()
     {
         AnnouncePlan plan = Speaking();
         plan.Announce(10, Given.At(60));
@@ -101,7 +101,7 @@ public sealed class EstimateTests
     }
 
     [Fact]
-    public void A_few_strangers_in_a_crowd_say_nothing()
+    public void Few_unknown_members_in_a_large_network_trigger_no_announcement()
     {
         AnnouncePlan plan = Speaking();
         plan.Announce(1000, Given.At(60));
@@ -115,7 +115,7 @@ public sealed class EstimateTests
     }
 
     [Fact]
-    public void Who_was_heard_within_a_lease_is_no_stranger()
+    public void Member_seen_within_a_lease_is_not_new()
     {
         var heard = new HeardMembers(100, Given.At(0));
         RingPosition one = RingPosition.OfPeer(Given.Peer(1));

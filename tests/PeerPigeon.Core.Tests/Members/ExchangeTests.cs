@@ -8,7 +8,7 @@ public sealed class ExchangeTests
     private readonly MemberBench _bench = new();
 
     [Fact]
-    public void A_newcomer_is_handed_everybody_while_few_are_here()
+    public void Newcomer_receives_all_members_of_a_small_network()
     {
         for (var peer = 1; peer <= 40; peer++)
             _bench.Alive(peer);
@@ -20,7 +20,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Who_knows_as_much_is_handed_nothing()
+    public void Up_to_date_neighbour_receives_nothing()
     {
         for (var peer = 1; peer <= 40; peer++)
             _bench.Alive(peer);
@@ -29,7 +29,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Who_knows_an_older_word_is_handed_the_newer_one()
+    public void Neighbour_with_an_older_announcement_receives_the_newer_one()
     {
         _bench.Alive(1, sequence: 5);
         _bench.Alive(2, sequence: 5);
@@ -41,7 +41,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void A_neighbour_that_forgot_its_former_run_is_handed_its_own_word()
+    public void Restarted_neighbour_receives_its_own_earlier_announcement()
     {
         _bench.Alive(99, incarnation: 7000);
 
@@ -50,7 +50,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Suspects_and_members_without_proof_are_not_handed_on()
+    public void Suspected_and_unverified_members_are_not_sent()
     {
         _bench.Alive(1);
         _bench.Alive(2, isProven: false);
@@ -60,7 +60,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void Who_knows_a_crowd_is_handed_its_own_vicinity_alone()
+    public void Neighbour_with_a_full_view_receives_only_members_near_it()
     {
         PeerId newcomer = Given.Peer(5000);
         for (var peer = 1; peer <= 1000; peer++)
@@ -83,7 +83,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void No_more_is_handed_on_at_once_than_the_bound()
+    public void Exchange_is_limited_in_size()
     {
         var bench = new MemberBench(new() { HandedOn = 10 });
         for (var peer = 1; peer <= 40; peer++)
@@ -93,7 +93,7 @@ public sealed class ExchangeTests
     }
 
     [Fact]
-    public void The_last_who_went_are_told()
+    public void Recently_departed_members_are_reported()
     {
         _bench.Alive(1, sequence: 3);
         _bench.View.Gone(Given.Peer(1), new(1000, 4), isProven: true);

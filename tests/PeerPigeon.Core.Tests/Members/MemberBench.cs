@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
-/// <summary>One view, and the words of others for it.</summary>
+/// <summary>A membership view, with helpers that create other members' announcements.</summary>
 internal sealed class MemberBench
 {
     public static readonly TimeSpan Lease = TimeSpan.FromMinutes(4);
@@ -37,7 +37,7 @@ internal sealed class MemberBench
 
     public MemberFact Fact(int peer) => View.Members().Single(member => member.Id == Given.Peer(peer));
 
-    /// <summary>Lets every alarm ring up to a time.</summary>
+    /// <summary>Processes all expiries up to the given time.</summary>
     public void Run(double until, int factor = 1)
     {
         while (View.NextEnd(factor) is { } next && next <= Given.At(until))

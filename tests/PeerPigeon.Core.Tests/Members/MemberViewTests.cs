@@ -7,7 +7,7 @@ public sealed class MemberViewTests
     private readonly MemberBench _bench = new();
 
     [Fact]
-    public void Only_a_newer_word_counts()
+    public void Only_a_newer_announcement_is_applied()
     {
         Assert.Equal(MemberVerdict.Joined, _bench.Alive(1, incarnation: 5, sequence: 3));
 
@@ -19,7 +19,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void Nobody_is_a_member_of_its_own_view()
+    public void View_does_not_contain_the_local_peer()
     {
         Assert.Equal(MemberVerdict.Older, _bench.Alive(0));
         Assert.Empty(_bench.Ids);
@@ -27,7 +27,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void Who_left_comes_back_with_a_newer_word_alone()
+    public void Departed_member_returns_only_with_a_newer_announcement()
     {
         _bench.Alive(1, incarnation: 5, sequence: 3);
 
@@ -39,7 +39,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void A_goodbye_heard_before_the_greeting_counts_all_the_same()
+    public void Leave_notice_applies_even_if_it_arrives_before_the_announcement()
     {
         _bench.View.Gone(Given.Peer(1), new(5, 4), isProven: true);
 
@@ -47,7 +47,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void A_goodbye_of_an_earlier_run_does_not_count()
+    public void Leave_notice_of_an_earlier_incarnation_is_ignored()
     {
         _bench.Alive(1, incarnation: 6);
 
@@ -56,7 +56,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void Without_proof_nobody_takes_the_place_of_a_proven_member_or_makes_it_go()
+    public void Unverified_notice_neither_replaces_nor_removes_a_verified_member()
     {
         _bench.Alive(1, incarnation: 5);
 
@@ -66,7 +66,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void A_proof_takes_the_place_of_who_has_none()
+    public void Verified_member_replaces_an_unverified_one()
     {
         _bench.Alive(1, incarnation: 9, isProven: false);
         Assert.False(_bench.Fact(1).IsProven);
@@ -76,7 +76,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void Members_without_proof_take_no_room_from_others()
+    public void Unverified_members_do_not_evict_others()
     {
         for (var peer = 1; peer <= 500; peer++)
             _bench.Alive(peer, isProven: false);
@@ -87,7 +87,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void A_crowd_leaves_the_nearest_on_each_side_a_sample_and_the_neighbours()
+    public void Full_view_keeps_the_nearest_members_a_sample_and_the_neighbours()
     {
         MemberRules rules = _bench.Rules;
         PeerId neighbour = Given.Peer(777);
@@ -104,7 +104,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void A_neighbour_that_is_none_any_more_has_to_make_room_like_anybody()
+    public void Former_neighbour_can_be_evicted()
     {
         var crowded = new MemberBench(new() { Ring = 2, Sample = 0 });
         for (var peer = 1; peer <= 50; peer++)
@@ -120,7 +120,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void How_often_somebody_announces_itself_does_not_change_its_lot()
+    public void Frequent_announcements_do_not_change_the_sampling_rank()
     {
         var often = new MemberBench(seed: 9);
         var once = new MemberBench(seed: 9);
@@ -150,7 +150,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void The_version_grows_with_what_is_told_alone()
+    public void Version_increases_only_when_the_member_list_changes()
     {
         _bench.Alive(1, sequence: 1);
         long before = _bench.View.Version;
@@ -168,7 +168,7 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void Whatever_is_announced_the_view_is_bounded_and_holds_the_nearest() => Given.ForSeeds(40, seed =>
+    public void View_stays_bounded_and_keeps_the_nearest_for_any_announcements() => Given.ForSeeds(40, seed =>
     {
         var random = new SeededRandom((ulong)seed);
         var bench = new MemberBench(new() { Ring = 3, Sample = 5, Unproven = 4, Departed = 10 }, seed: (ulong)seed);
@@ -194,7 +194,7 @@ public sealed class MemberViewTests
             Assert.True(bench.View.Count <= 3 + 3 + 5 + 4);
         }
 
-        // Whoever lives says so again, and so the nearest are known whatever happened before.
+        // Live members announce again, so the nearest are known whatever happened before.
         foreach (int peer in alive)
             bench.Alive(peer, sequence: 1000);
         RingPosition self = RingPosition.OfPeer(bench.Self);

@@ -13,7 +13,7 @@ public sealed class SuspicionTests
     [InlineData(2, 17.5)]
     [InlineData(4, 5)]
     [InlineData(9, 5)]
-    public void The_more_suspect_a_member_the_sooner_it_is_gone(int suspecters, double seconds)
+    public void Suspicion_timeout_shrinks_with_more_suspecters(int suspecters, double seconds)
     {
         for (var by = 1; by <= suspecters; by++)
             _bench.Suspect(1, by: 100 + by, at: 0, sequence: 3);
@@ -36,7 +36,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Who_trusts_itself_less_waits_longer()
+    public void Worse_local_health_lengthens_the_suspicion_timeout()
     {
         _bench.Suspect(1, by: 2, sequence: 3);
 
@@ -47,7 +47,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void A_newer_word_refutes_and_older_suspicions_mean_nothing_then()
+    public void Newer_announcement_refutes_a_suspicion_and_older_suspicions_are_ignored()
     {
         _bench.Suspect(1, by: 2, sequence: 3);
 
@@ -60,7 +60,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void A_suspicion_about_a_word_that_was_missed_counts_and_the_next_word_refutes_it()
+    public void Suspicion_about_a_missed_announcement_counts_until_the_next_announcement()
     {
         Assert.Equal(SuspicionVerdict.Noted, _bench.Suspect(1, by: 2, incarnation: 999_999, sequence: 99));
 
@@ -69,7 +69,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void A_neighbour_is_not_gone_while_its_link_stands()
+    public void Neighbour_is_not_removed_while_its_link_is_open()
     {
         _bench.View.Linked(Given.Peer(1));
 
@@ -83,14 +83,14 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Nobody_suspects_whom_it_does_not_know()
+    public void Unknown_member_is_not_suspected()
     {
         Assert.Equal(SuspicionVerdict.Unknown, _bench.Suspect(7, by: 2));
         Assert.Null(_bench.View.Doubt(Given.Peer(7)));
     }
 
     [Fact]
-    public void A_lease_that_ends_makes_a_suspect_and_then_nobody()
+    public void Expired_lease_leads_to_suspicion_and_then_removal()
     {
         double lease = MemberBench.Lease.TotalSeconds;
 
@@ -104,7 +104,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void Who_is_suspected_by_enough_is_not_told_of_again()
+    public void Member_with_enough_suspecters_is_not_reported_again()
     {
         Assert.Equal(new MemberNotice.Suspect(Given.Peer(1), 1000, 3), _bench.View.Doubt(Given.Peer(1)));
 
@@ -114,7 +114,7 @@ public sealed class SuspicionTests
     }
 
     [Fact]
-    public void A_neighbour_that_knows_no_more_of_a_member_than_was_known_when_it_went_is_contradicted_once_a_minute()
+    public void Departed_member_listed_by_a_neighbour_is_suspected_once_a_minute()
     {
         _bench.View.Gone(Given.Peer(1), new(1000, 4), isProven: true);
         KnownMember old = new(Given.Peer(1), 1000, 3), newer = new(Given.Peer(1), 1001, 1);

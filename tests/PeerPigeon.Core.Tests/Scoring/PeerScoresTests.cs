@@ -5,7 +5,7 @@ public sealed class PeerScoresTests
     private static readonly ScoringRules Rules = new();
 
     [Fact]
-    public void Points_fade_to_a_half_in_their_half_life()
+    public void Score_halves_in_one_half_life()
     {
         PeerScores scores = new(Rules);
         scores.Charge(Given.Peer(1), Misbehaviour.WrongNetwork, isOurs: true, times: 4, Given.At(0));
@@ -16,7 +16,7 @@ public sealed class PeerScoresTests
     }
 
     [Fact]
-    public void Gossip_is_refused_before_the_link_is_and_taken_again_when_points_have_faded()
+    public void Peer_is_graylisted_before_it_is_banned_and_recovers_as_its_score_decays()
     {
         PeerScores scores = new(Rules);
 
@@ -26,7 +26,7 @@ public sealed class PeerScoresTests
     }
 
     [Fact]
-    public void Each_refusal_lasts_twice_as_long_as_the_one_before()
+    public void Ban_duration_doubles_each_time()
     {
         PeerScores scores = new(Rules);
         Refuse(0);
@@ -43,7 +43,7 @@ public sealed class PeerScoresTests
     }
 
     [Fact]
-    public void Good_deeds_cannot_be_saved_up_to_pay_for_an_attack()
+    public void Credit_is_capped_and_cannot_offset_an_attack()
     {
         PeerScores scores = new(Rules);
         for (var i = 0; i < 1000; i++)
@@ -54,7 +54,7 @@ public sealed class PeerScoresTests
     }
 
     [Fact]
-    public void Whatever_happens_points_stay_within_their_bounds_and_few_are_remembered() => Given.ForSeeds(200, seed =>
+    public void Scores_and_table_size_stay_bounded_under_random_events() => Given.ForSeeds(200, seed =>
     {
         var random = new SeededRandom((ulong)seed);
         ScoringRules rules = Rules with { Remembered = 8 };
@@ -73,9 +73,9 @@ public sealed class PeerScoresTests
         }
     });
 
-    // It relays what others forged, promises nothing, and its application now and then says something that is no frame.
+    // A legacy peer forwards forged frames, advertises nothing, and its application sometimes sends data that is not a frame.
     [Fact]
-    public void Nothing_that_1_1_3_does_in_good_faith_costs_it_its_link() => Given.ForSeeds(200, seed =>
+    public void Normal_legacy_behaviour_never_closes_the_link() => Given.ForSeeds(200, seed =>
     {
         var random = new SeededRandom((ulong)seed);
         PeerScores scores = new(Rules);

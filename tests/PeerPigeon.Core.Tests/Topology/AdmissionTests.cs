@@ -51,7 +51,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_legacy_peer_is_in_need_always() =>
+    public void Legacy_peer_can_always_use_the_reserve() =>
         Assert.IsType<TopologyEffect.Accept>(
             Topology.Offered(Full(), Given.Peer(9), isOurs: false, LinkNeed.None, null, Given.Rules, Given.Start).Effects[0]);
 
@@ -74,7 +74,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_full_peer_with_native_neighbours_alone_knocks_at_the_nearest_legacy_peer()
+    public void Full_peer_with_only_native_neighbours_offers_to_the_nearest_legacy_peer()
     {
         TopologyRules rules = Given.Rules with { OffersToJavaScript = true };
         TopologyState state = Full();
@@ -93,7 +93,7 @@ public sealed class AdmissionTests
     [InlineData(60, true)]       // farther from 34 than 50 is
     [InlineData(33, true)]       // nearer, but a smaller id cannot push its way in
     [InlineData(35, false)]
-    public void Who_has_a_legacy_neighbour_knocks_at_another_such_peer_unless_a_native_one_is_nearer(int other, bool knocks)
+    public void Peer_with_a_legacy_neighbour_offers_to_another_unless_a_native_peer_is_nearer(int other, bool knocks)
     {
         TopologyRules rules = Given.Rules with { OffersToJavaScript = true, MingleChance = 1 };
         TopologyState state = Full().Knowing(other);
@@ -107,7 +107,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_linked_peer_that_offers_again_has_lost_its_end_and_is_let_in()
+    public void New_offer_from_a_linked_peer_is_accepted()
     {
         TopologyState state = Full();
 
@@ -138,12 +138,12 @@ public sealed class AdmissionTests
         var effects = Offer(state, 51).Effects;
 
         Assert.Equal(new TopologyEffect.Accept(Given.Peer(51)), effects[0]);
-        // Link 1 is farther, but it is the oldest, and so stands in for the random one that chance has not chosen.
+        // Link 1 is farther, but it is the oldest, so it counts as the random link.
         Assert.Equal(new TopologyEffect.Close(Given.Peer(2), LinkReasons.Evicted, Notify: true), effects[1]);
     }
 
     [Fact]
-    public void A_farther_peer_takes_nobodys_place()
+    public void Farther_peer_causes_no_eviction()
     {
         TopologyState state = Redundant(Full(), Given.Peer(1), Given.Peer(2));
 
@@ -151,7 +151,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void A_link_that_may_be_the_only_way_is_never_evicted()
+    public void Non_redundant_link_is_never_evicted()
     {
         Assert.IsType<TopologyEffect.Refuse>(Offer(Full(), 51).Effects[0]);
     }
@@ -166,7 +166,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void Whatever_happens_links_and_handshakes_stay_within_the_reserve_and_known_peers_within_their_bound() => Given.ForSeeds(150, seed =>
+    public void Links_handshakes_and_known_peers_stay_bounded_under_random_events() => Given.ForSeeds(150, seed =>
     {
         var random = new SeededRandom((ulong)seed);
         TopologyRules rules = Given.Rules with

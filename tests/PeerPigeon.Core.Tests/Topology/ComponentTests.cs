@@ -7,7 +7,7 @@ public sealed class ComponentTests
     private static readonly TopologyState Pair = TopologyState.Start(Given.Peer(50), Given.Start).Linked(40).Linked(41);
 
     [Fact]
-    public void Whoever_hears_a_smaller_id_stops_leading()
+    public void Peer_stops_leading_on_a_beacon_from_a_smaller_id()
     {
         TopologyState state = Heard(Pair, leader: 10);
 
@@ -31,7 +31,7 @@ public sealed class ComponentTests
             Topology.Decide(Heard(Pair, leader: 10), Given.Rules, new SeededRandom(1), Given.At(at)).Next.Component.Leader);
 
     [Fact]
-    public void Small_ids_speak_first_after_a_leader_is_gone()
+    public void Smaller_ids_send_beacons_first_after_the_leader_is_gone()
     {
         PeerId small = PeerId.Parse("00" + new string('5', 38)), great = PeerId.Parse("ff" + new string('5', 38));
 
@@ -72,7 +72,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void Beacons_of_its_own_do_not_put_a_leaders_search_off()
+    public void Own_beacons_do_not_postpone_the_leaders_probe()
     {
         TopologyState state = Pair.Linked(42).Knowing(60);
         foreach (double at in (double[])[2, 6])
@@ -82,7 +82,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void Probes_that_find_the_own_component_become_rare_and_a_link_that_comes_or_goes_makes_them_frequent_again()
+    public void Probes_back_off_in_the_own_component_and_reset_when_a_link_opens_or_closes()
     {
         TopologyState state = Pair;
         var pauses = new List<TimeSpan>();
@@ -99,7 +99,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void Somebody_is_asked_for_its_component_by_whoever_leads_or_not_while_there_is_room()
+    public void Any_peer_can_probe_for_another_component_while_it_has_room()
     {
         TopologyState state = Heard(Pair.Knowing(60), leader: 10);
 
@@ -111,7 +111,7 @@ public sealed class ComponentTests
     }
 
     [Fact]
-    public void A_leader_without_room_for_somebody_lets_another_lead_until_it_has_found_which_link_it_can_do_without()
+    public void Full_leader_yields_until_it_finds_a_redundant_link()
     {
         TopologyState full = Pair.Linked(42).Linked(43).Linked(44).Knowing(60);
         (TopologyState state, var effects) = Topology.Merge(full, Given.Peer(60), Given.Rules, Given.Start);

@@ -8,7 +8,7 @@ namespace PeerPigeon.Core.Tests;
 /// </summary>
 internal sealed class FloodedNetwork
 {
-    // Every link is one too many, so that all that are redundant go.
+    // Every link is over the limit, so all redundant ones are closed.
     private static readonly TopologyRules NoLinks = Given.Rules with
     {
         MaxPeers = 0, ReserveLinks = 0, AutoDiscovery = false, ShedAfter = TimeSpan.Zero

@@ -3,7 +3,7 @@ namespace PeerPigeon.Core.Tests;
 public sealed class LeaderWatchTests
 {
     [Fact]
-    public void Beacons_of_a_greater_id_end_where_a_smaller_one_was_heard()
+    public void Beacon_of_a_greater_id_is_dropped_after_a_smaller_one()
     {
         var watch = new LeaderWatch(TimeSpan.FromSeconds(10));
 
@@ -15,7 +15,7 @@ public sealed class LeaderWatchTests
     }
 
     [Fact]
-    public void A_silent_leader_stands_in_nobodys_way()
+    public void Expired_leader_does_not_block_other_beacons()
     {
         var watch = new LeaderWatch(TimeSpan.FromSeconds(10));
         watch.Heard(Given.Peer(5), Given.Start);

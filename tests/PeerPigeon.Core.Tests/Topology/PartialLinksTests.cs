@@ -2,13 +2,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
-/// <summary>Native neighbours that pass on neither who is here nor what goes to one member alone.</summary>
+/// <summary>Links to partial neighbours: native peers that forward neither membership nor routed frames.</summary>
 public sealed class PartialLinksTests
 {
     private static readonly TopologyState Nobody = TopologyState.Start(Given.Peer(50), Given.Start);
 
     [Fact]
-    public void Full_of_partial_links_a_mesh_seeks_two_whole_ones_and_says_that_it_needs_them()
+    public void Mesh_with_only_partial_links_seeks_two_full_neighbours_and_signals_need()
     {
         TopologyState state = Nobody.Knowing(10).Knowing(11).Knowing(12).Knowing(13);
         state = Partial(state, 1, 2, 3);
@@ -20,7 +20,7 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void A_mesh_full_of_partial_links_asks_nobody_who_says_to_be_partial()
+    public void Mesh_with_only_partial_links_does_not_offer_to_partial_peers()
     {
         TopologyState state = Topology.Discovered(Partial(Nobody, 1, 2, 3), Given.Peer(10), PeerTraits.Ours with
         {
@@ -32,7 +32,7 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void A_mesh_with_a_partial_link_and_two_to_peers_of_1_1_3_still_seeks_a_whole_one()
+    public void Mesh_with_a_partial_link_and_two_legacy_links_seeks_a_full_neighbour()
     {
         TopologyState state = Partial(Nobody, 1).Knowing(10);
         state = Topology.Opened(Topology.Opened(state, Given.Peer(2), Given.Start), Given.Peer(3), Given.Start);
@@ -41,7 +41,7 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void A_mesh_full_of_links_to_peers_of_1_1_3_seeks_native_ones_if_it_knows_of_any()
+    public void Mesh_with_only_legacy_links_seeks_known_native_peers()
     {
         TopologyState state = Nobody;
         for (var legacy = 1; legacy <= 3; legacy++)
@@ -55,7 +55,7 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void Where_all_are_partial_a_free_place_is_theirs()
+    public void Free_slot_goes_to_a_partial_peer_when_all_peers_are_partial()
     {
         TopologyState state = Topology.Discovered(Partial(Nobody, 1, 2), Given.Peer(10), PeerTraits.Ours with
         {
@@ -66,7 +66,7 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void Who_said_on_a_link_to_be_partial_is_known_for_it_afterwards()
+    public void Partial_flag_is_remembered_after_the_link_closes()
     {
         TopologyState state = Topology.Lost(Partial(Nobody, 1, 2, 3, 4), Given.Peer(4), onPurpose: false, Given.Rules, Given.Start);
 
@@ -76,10 +76,10 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void With_two_whole_links_a_full_mesh_seeks_nobody() => Assert.Empty(Offers(Partial(Nobody.Linked(1).Linked(2).Knowing(10), 3)));
+    public void Mesh_at_its_limit_with_two_full_neighbours_seeks_no_more() => Assert.Empty(Offers(Partial(Nobody.Linked(1).Linked(2).Knowing(10), 3)));
 
     [Fact]
-    public void Of_too_many_links_a_partial_one_goes_however_few_it_says_to_have()
+    public void Partial_link_is_shed_first_whatever_its_link_count()
     {
         TopologyState state = Partial(Nobody.Linked(1, remoteLinks: 5).Linked(2, remoteLinks: 5).Linked(3, remoteLinks: 5), 4);
 
@@ -87,7 +87,7 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void The_last_two_whole_links_stay_beside_partial_ones()
+    public void Last_two_full_neighbours_are_kept_beside_partial_ones()
     {
         TopologyState state = Partial(Nobody.Linked(1, remoteLinks: 5).Linked(2, remoteLinks: 5), 3, 4);
 

@@ -9,7 +9,7 @@ public sealed class RelayDefenceTests
     private static readonly TopologyRules Rules = new() { MinPeers = 2, MaxPeers = 3, BarrenFrames = 8 };
 
     [Fact]
-    public void A_link_that_brings_nothing_while_others_do_gives_way_to_a_newcomer_in_need()
+    public void Idle_link_is_closed_for_a_newcomer_in_need()
     {
         TopologyState state = Crowded();
         state = Bear(state, 20, 1, 2, 3, 4);
@@ -25,7 +25,7 @@ public sealed class RelayDefenceTests
     }
 
     [Fact]
-    public void Links_that_bear_give_way_to_nobody_who_has_yet_to_show_what_it_brings()
+    public void Forwarding_link_is_not_closed_for_an_unproven_peer()
     {
         TopologyState state = Bear(Crowded(), 20, 1, 2, 3, 4, 5);
 
@@ -33,7 +33,7 @@ public sealed class RelayDefenceTests
     }
 
     [Fact]
-    public void What_a_neighbour_says_itself_is_not_held_against_it()
+    public void Own_frames_of_a_neighbour_do_not_count_as_missed()
     {
         TopologyState state = Nobody.Linked(1).Linked(2);
         state = Topology.HeardYield(state, passed: 100, [], ImmutableSortedDictionary<PeerId, int>.Empty.Add(Given.Peer(1), 100), Given.At(20));
@@ -42,7 +42,7 @@ public sealed class RelayDefenceTests
     }
 
     [Fact]
-    public void Whoever_hears_nothing_tries_somebody_else_and_gives_up_the_longest_silent_link_for_it()
+    public void Peer_without_traffic_replaces_its_longest_silent_link()
     {
         TopologyState state = Crowded().Knowing(9, 20).Knowing(10, 20);
         var random = new SeededRandom(1);
@@ -59,7 +59,7 @@ public sealed class RelayDefenceTests
     }
 
     [Fact]
-    public void Of_peers_of_whom_nobody_spoke_one_is_let_in_and_no_more()
+    public void Only_one_unsolicited_peer_is_accepted()
     {
         TopologyState state = Bear(Nobody.Linked(1), 1, 1);
         var (one, effects) = Offer(state, 7, LinkNeed.Links, 1);
@@ -70,7 +70,7 @@ public sealed class RelayDefenceTests
     }
 
     [Fact]
-    public void A_stranger_is_let_in_by_whoever_has_no_link_at_all() =>
+    public void Peer_without_links_accepts_an_unsolicited_offer() =>
         Assert.IsType<TopologyEffect.Accept>(Offer(Nobody, 7, LinkNeed.None, 1).Effects[0]);
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class SeekingTests
     [Theory]
     [InlineData(1.999, false)]
     [InlineData(2, true)]
-    public void The_smaller_id_offers_to_a_native_peer_once_its_patience_ends(double at, bool offers) =>
+    public void Smaller_id_offers_to_a_native_peer_after_the_offer_delay(double at, bool offers) =>
         Assert.Equal(offers, Offers(Nobody.Knowing(60), at).Contains(Given.Peer(60)));
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void Nobody_offers_to_a_peer_without_a_kind_of_link_in_common()
+    public void Peer_without_a_common_transport_gets_no_offer()
     {
         TopologyState state = Topology.Discovered(Nobody, Given.Peer(40), new(IsOurs: true, CanLink: false), Given.Rules, Given.Start);
 
@@ -51,7 +51,7 @@ public sealed class SeekingTests
     [InlineData(5, 4)]
     [InlineData(10, 7)]
     [InlineData(50, 35)]
-    public void A_mesh_seeks_all_links_of_a_small_allowance_and_seven_tenths_of_a_larger_one(int maxPeers, int target)
+    public void Link_target_is_all_of_a_small_limit_and_seven_tenths_of_a_larger_one(int maxPeers, int target)
     {
         TopologyState state = Enumerable.Range(0, 49).Aggregate(Nobody, (next, peer) => next.Knowing(peer));
 
@@ -62,7 +62,7 @@ public sealed class SeekingTests
 
     [Theory]
     [InlineData(2, 0), InlineData(1, 1)]
-    public void After_a_full_peer_refused_a_peer_with_links_enough_asks_the_next_one_later(int links, int offers)
+    public void Peer_with_enough_links_delays_the_next_offer_after_a_full_peer_refused(int links, int offers)
     {
         TopologyState state = Enumerable.Range(0, 20).Aggregate(Nobody, (next, peer) => next.Knowing(peer));
         for (var i = 0; i < links; i++)
@@ -75,7 +75,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void Who_has_no_link_left_asks_those_again_who_let_go_of_it_on_purpose()
+    public void Peer_without_links_retries_peers_that_closed_their_link_on_purpose()
     {
         PeerId lost = Given.Peer(1), other = Given.Peer(2);
         TopologyState state = Topology.Opened(Topology.Opened(Nobody.Knowing(1).Knowing(2), lost, Given.Start), other, Given.Start);
@@ -109,7 +109,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void A_peer_with_fewer_than_two_links_says_so()
+    public void Offer_signals_need_with_fewer_than_two_links()
     {
         TopologyState alone = Nobody.Knowing(40), helped = Nobody.Linked(1).Linked(2).Knowing(40);
 
@@ -138,7 +138,7 @@ public sealed class SeekingTests
     [Theory]
     [InlineData(true, 30)]
     [InlineData(false, 1)]
-    public void A_peer_that_let_go_of_us_is_left_alone_longer_than_one_that_was_lost(bool onPurpose, double pause)
+    public void Retry_delay_is_longer_after_a_deliberate_close_than_after_a_lost_link(bool onPurpose, double pause)
     {
         TopologyState state = Topology.Lost(Nobody.Linked(40), Given.Peer(40), onPurpose, Given.Rules, Given.Start);
 
@@ -146,7 +146,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void A_peer_that_the_hub_saw_leave_is_offered_to_when_it_is_back_and_not_in_vain_before()
+    public void Peer_that_left_the_hub_gets_an_offer_only_after_it_returns()
     {
         PeerId gone = Given.Peer(40);
         TopologyState state = Topology.Lost(Topology.Vanished(Nobody.Linked(40).Linked(41), gone), gone, onPurpose: false, Given.Rules, Given.At(2));
@@ -157,7 +157,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void An_offer_to_who_has_left_is_in_vain_when_the_peer_comes_back()
+    public void Offer_to_an_absent_peer_is_reported_as_undeliverable()
     {
         PeerId gone = Given.Peer(40);
         TopologyState state = Topology.Decide(Nobody.Knowing(40), Given.Rules, new SeededRandom(1), Given.Start).Next;
@@ -199,11 +199,11 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void A_handover_by_a_stranger_counts_for_nothing() =>
+    public void Handover_from_a_non_neighbour_is_ignored() =>
         Assert.Same(Nobody, Topology.HandedOver(Nobody, Given.Peer(1), [Given.Peer(40)], Given.Rules, Given.Start));
 
     [Fact]
-    public void A_peer_that_is_known_already_pushes_nobody_out()
+    public void Rediscovered_peer_evicts_no_other_peer()
     {
         TopologyRules rules = Given.Rules with { KnownPeers = 3 };
         TopologyState state = Nobody.Knowing(1).Knowing(2, at: 1).Knowing(3, at: 2);
@@ -214,7 +214,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void Of_too_many_peers_the_one_heard_of_longest_ago_without_a_link_is_forgotten()
+    public void Least_recently_seen_unlinked_peer_is_evicted_from_a_full_table()
     {
         TopologyRules rules = Given.Rules with { KnownPeers = 3 };
         TopologyState state = Nobody.Linked(1).Knowing(2, at: 1).Knowing(3, at: 2);
@@ -225,7 +225,7 @@ public sealed class SeekingTests
     }
 
     [Fact]
-    public void A_goodbye_ends_link_handshake_and_memory()
+    public void Goodbye_removes_the_link_the_handshake_and_the_known_peer()
     {
         var linked = Topology.LeftNetwork(Nobody.Linked(40), Given.Peer(40));
         var offered = Topology.LeftNetwork(Topology.Decide(Nobody.Knowing(40), Given.Rules, new SeededRandom(1), Given.Start).Next, Given.Peer(40));

@@ -31,7 +31,7 @@ public sealed class SheddingTests
         Assert.Equal([Given.Peer(2)], Closed(Redundant(Crowded, 2, 3, 4), at: 0, then: 1));
 
     [Fact]
-    public void A_beacon_that_is_too_old_proves_nothing()
+    public void Old_beacon_does_not_make_a_link_redundant()
     {
         TopologyState state = Redundant(Crowded, 2);
 
@@ -49,7 +49,7 @@ public sealed class SheddingTests
     }
 
     [Fact]
-    public void The_edge_is_split_in_favour_of_the_neediest_neighbour()
+    public void Shed_link_is_handed_over_to_the_neighbour_with_the_fewest_links()
     {
         TopologyState state = Redundant(Topology.HeardLinks(Crowded, Given.Peer(4), 1), 2);
         state = Topology.Decide(state, Given.Rules, new SeededRandom(1), Given.Start).Next;
@@ -64,7 +64,7 @@ public sealed class SheddingTests
     }
 
     [Fact]
-    public void Closing_whatever_links_peers_hold_for_redundant_keeps_their_network_in_one_piece() => Given.ForSeeds(150, seed =>
+    public void Closing_all_redundant_links_keeps_the_network_connected() => Given.ForSeeds(150, seed =>
     {
         var network = new FloodedNetwork(new SeededRandom((ulong)seed));
         for (var i = 0; i < 300; i++)

@@ -8,7 +8,7 @@ public sealed class TopologyDeadlineTests
     private static readonly TimeSpan NextMoment = TimeSpan.FromTicks(1);
 
     [Fact]
-    public void Until_the_deadline_only_news_changes_anything_and_at_it_the_state_moves_on()
+    public void State_changes_without_input_only_at_the_deadline()
     {
         var waits = 0;
         Given.ForSeeds(200, seed =>
@@ -38,7 +38,7 @@ public sealed class TopologyDeadlineTests
     }
 
     [Fact]
-    public void Whoever_leads_waits_for_the_next_beacon_and_who_lacks_links_does_not_wait()
+    public void Leader_waits_for_the_next_beacon_unless_it_needs_links()
     {
         TopologyState leader = Nobody.Linked(60).Linked(61).Linked(62);
         Assert.Equal(leader.Component.BeaconDue(Given.Rules), Topology.NextDeadline(leader, Given.Rules, Given.Start));
@@ -48,7 +48,7 @@ public sealed class TopologyDeadlineTests
         Assert.Equal(DateTimeOffset.MinValue, Topology.CalmUntil(Nobody.Linked(60), Given.Rules, Given.Start));
     }
 
-    // Whoever has links enough is in no hurry to use a place that is free, and does so at the deadline.
+    // A peer with enough links fills a free slot only at the deadline.
     private static bool MayOfferForOneMore(TopologyState state, ImmutableArray<TopologyEffect> effects) =>
         Seeking.HasEnough(state, Given.Rules) && Seeking.IsLacking(state, Given.Rules)
         && effects.Length > 0 && effects.All(effect => effect is TopologyEffect.Offer { Need: LinkNeed.None });

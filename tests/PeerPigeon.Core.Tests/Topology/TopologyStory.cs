@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
-/// <summary>One peer to which anything may happen, in any order that its network actor could see.</summary>
+/// <summary>Applies random events to one peer's topology state, in any order that its network actor could see.</summary>
 internal sealed class TopologyStory(TopologyRules rules, SeededRandom random)
 {
     private DateTimeOffset _now = Given.Start;

@@ -13,7 +13,7 @@ public class DhtKeyTests
     [InlineData("@" + Golden.A + ":doc", null, false)]
     [InlineData("@" + Golden.A + "/doc", Golden.A, false)]
     [InlineData("!" + Golden.A + "/a/b", Golden.A, true)]
-    public void The_name_alone_says_who_may_write(string name, string? owner, bool frozen)
+    public void Key_name_determines_write_access(string name, string? owner, bool frozen)
     {
         Assert.True(DhtKey.TryParse($"work:{name}", out DhtKey? key, out _));
 
@@ -28,8 +28,8 @@ public class DhtKeyTests
     [InlineData("work:a\nb")]
     [InlineData("work:a\u0085b")]
     [InlineData("work:@" + Golden.A + "/")]
-    [InlineData("work:@A1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1/doc")]      // would look owned and be nobody's
-    public void What_is_no_key_is_refused(string stored)
+    [InlineData("work:@A1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1/doc")]      // would look owned but match no owner
+    public void Invalid_key_is_rejected(string stored)
     {
         Assert.False(DhtKey.TryParse(stored, out _, out string? error));
         Assert.NotEmpty(error);
@@ -37,10 +37,10 @@ public class DhtKeyTests
 
     // Not in the table: a test's arguments cannot hold half of a pair.
     [Fact]
-    public void Half_of_a_surrogate_pair_is_no_key() => Assert.False(DhtKey.TryParse("work:\ud800", out _, out _));
+    public void Key_with_a_lone_surrogate_is_rejected() => Assert.False(DhtKey.TryParse("work:\ud800", out _, out _));
 
     [Fact]
-    public void A_key_is_as_long_as_its_bound_and_no_longer()
+    public void Key_length_is_limited()
     {
         Assert.True(DhtKey.TryName(Work, new string('k', DhtKey.MaxNameLength), out _, out _));
         Assert.False(DhtKey.TryName(Work, new string('k', DhtKey.MaxNameLength + 1), out _, out string? error));
@@ -60,6 +60,6 @@ public class DhtKeyTests
     }
 
     [Fact]
-    public void Nobody_asks_for_a_plain_key_and_gets_an_owned_one() =>
+    public void Plain_key_with_an_owner_prefix_is_rejected() =>
         Assert.Throws<ArgumentException>(() => DhtKey.Plain(Work, $"@{Golden.A}/doc"));
 }

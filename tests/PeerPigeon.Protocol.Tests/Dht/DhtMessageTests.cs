@@ -20,7 +20,7 @@ public class DhtMessageTests
     }
 
     [Fact]
-    public void A_message_has_the_members_that_a_legacy_peer_reads()
+    public void Message_has_the_fields_that_a_legacy_peer_reads()
     {
         DhtRecord record = DhtRecord.Create(DhtKey.Plain(NetworkName.Global, "mykey"), Golden.Json("""{"v":1}"""), Golden.PeerA, 1795346092639);
         Assert.Equal(
@@ -50,7 +50,7 @@ public class DhtMessageTests
     }
 
     [Fact]
-    public void A_kind_that_we_do_not_know_is_no_fault() => Assert.Null(Read("""{"type":"dht","messageType":"dht_ping","data":1}"""));
+    public void Unknown_kind_is_not_an_error() => Assert.Null(Read("""{"type":"dht","messageType":"dht_ping","data":1}"""));
 
     [Theory]
     [InlineData("""{"type":"dht","data":{}}""")]

@@ -23,7 +23,7 @@ public class DhtRecordRenewingTests
         Assert.Equal((false, Now), (Doc.IsRenewal, Doc.Written));
     }
 
-    // 0.1.0 reads these members, keeps them and signs them; it lets a created time pass on frozen keys alone.
+    // 0.1.0 reads, keeps and signs these fields; it accepts a created time only on frozen keys.
     [Fact]
     public void A_renewal_has_the_bytes_that_other_builds_accept()
     {
@@ -36,7 +36,7 @@ public class DhtRecordRenewingTests
     }
 
     [Fact]
-    public void A_deletion_can_be_renewed_and_stays_one()
+    public void Renewed_tombstone_stays_a_tombstone()
     {
         DhtRecord gone = DhtRecord.Tombstone(Doc.Key, Golden.PeerB, Now).Renew(Now + Hour);
 
@@ -59,11 +59,11 @@ public class DhtRecordRenewingTests
     [InlineData((1L << 52) - 2, (1L << 52) - 1)]
     [InlineData((1L << 52) - 1, 1)]
     [InlineData((1L << 53) - 1, 1)]
-    public void Versions_are_counted_on_from_where_they_are_and_never_into_what_marks_a_renewal(long version, long next) =>
+    public void Next_version_increments_and_never_reaches_the_renewal_range(long version, long next) =>
         Assert.Equal(next, DhtRecord.Create(Doc.Key, Doc.Value, Doc.Publisher, Now, version).NextVersion);
 
     [Fact]
-    public void A_write_that_an_older_build_counts_on_from_a_renewal_is_a_write()
+    public void Renewal_version_incremented_by_an_older_build_counts_as_a_write()
     {
         DhtRecord write = DhtRecord.Create(Doc.Key, Doc.Value, Golden.PeerB, Now + (2 * Hour), Doc.Renew(Now + Hour).Version + 1);
 
@@ -71,7 +71,7 @@ public class DhtRecordRenewingTests
     }
 
     [Fact]
-    public void A_renewal_of_what_is_yet_to_come_is_none()
+    public void Write_time_after_the_timestamp_is_not_a_renewal()
     {
         long version = Doc.Renew(Now + Hour).Version;
         DhtRecord early = DhtRecord.Create(Doc.Key, Doc.Value, Doc.Publisher, Now - 1, version);
@@ -81,7 +81,7 @@ public class DhtRecordRenewingTests
     }
 
     [Fact]
-    public void A_write_is_of_its_own_time_even_where_its_timestamp_has_to_follow_a_renewal_from_a_clock_ahead()
+    public void Write_keeps_its_own_time_after_a_renewal_from_a_fast_clock()
     {
         const long ahead = Now + Hour;
         DhtRecord renewal = Doc.Renew(ahead);
@@ -92,7 +92,7 @@ public class DhtRecordRenewingTests
     }
 
     [Fact]
-    public void A_write_by_a_clock_behind_is_later_than_what_it_follows() =>
+    public void Write_from_a_slow_clock_is_later_than_the_record_it_replaces() =>
         Assert.Equal([(Now + 1, Now + 1), (Now + 1, Now + Hour + 1)], Times(Write(Doc, Now - 50), Write(Doc.Renew(Now + Hour), Now - 50)));
 
     private static DhtRecord Write(DhtRecord seen, long now)

@@ -46,7 +46,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void What_is_signed_outlives_another_spelling_of_the_record()
+    public void Signed_bytes_survive_reserialisation()
     {
         DhtRecord record = Samples().First();
         DhtRecord other = Read($$"""
@@ -57,7 +57,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void No_two_different_records_share_what_is_signed()
+    public void Different_records_have_different_signed_bytes()
     {
         RawJson value = Golden.Json("1");
         DhtRecord[] records =
@@ -82,7 +82,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void A_record_of_a_legacy_peer_gets_what_it_does_not_say()
+    public void Legacy_record_gets_defaults_for_missing_fields()
     {
         DhtRecord record = Read(
             $$"""{"key":"work:doc","value":{"v":1},"networkName":"work","timestamp":{{Now}},"publisher":"{{Golden.A}}","space":"quick"}""");
@@ -91,7 +91,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void A_deletion_survives_a_legacy_replica_which_knows_fewer_members()
+    public void Tombstone_survives_a_legacy_replica_that_drops_unknown_fields()
     {
         DhtRecord tombstone = DhtRecord.Tombstone(Doc, Golden.PeerA, Now).With(new FrameSignature("a2V5", "c2ln"));
         RawJson sent = tombstone.Encode();
@@ -144,7 +144,7 @@ public class DhtRecordTests
     }
 
     [Fact]
-    public void A_value_is_as_deep_as_the_frames_around_it_allow()
+    public void Value_depth_is_limited_to_fit_the_enclosing_frames()
     {
         Assert.Equal(RejectReason.TooDeep, Deep(29));
         Assert.Equal(RejectReason.None, Deep(28));

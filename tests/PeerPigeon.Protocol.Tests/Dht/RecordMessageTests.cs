@@ -3,7 +3,7 @@ namespace PeerPigeon.Protocol.Tests;
 public sealed class RecordMessageTests
 {
     [Fact]
-    public void A_batch_keeps_each_message_as_it_stands_alone()
+    public void Batch_keeps_each_message_unchanged()
     {
         RecordMessage[] messages = [new RecordMessage.Find(7, "team:a"), new RecordMessage.Watch(8, "team:b", 60_000)];
 
@@ -43,7 +43,7 @@ public sealed class RecordMessageTests
     [InlineData("""{"kind":"batch","request":0,"messages":{}}""")]
     [InlineData("""{"kind":"busy","request":7,"after":-1}""")]
     [InlineData("""{"kind":"busy","request":7,"after":"soon"}""")]
-    public void A_malformed_member_is_refused_with_a_reason(string content)
+    public void Malformed_field_is_rejected_with_a_reason(string content)
     {
         Assert.True(RawJson.TryParse(System.Text.Encoding.UTF8.GetBytes(content), ProtocolLimits.Default, out RawJson json, out _));
 

@@ -2,7 +2,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Protocol.Tests.Docs;
 
-/// <summary>Reads a message with the codec that a peer or hub reads it with, and writes anew what that understood.</summary>
+/// <summary>Decodes a message with the production codec, and encodes the result again.</summary>
 internal static class ExampleReader
 {
     /// <summary>A signalling message, a frame of a link, or the content of a frame about records.</summary>
@@ -45,7 +45,7 @@ internal static class ExampleReader
         Subtypes.Dht => RecordExamples.Understand(frame.Content),
         Subtypes.Ack when RouteNotice.TryRead(frame.Content, out RouteNotice? notice) => notice.Encode(),
         Subtypes.Member when MemberNotice.TryRead(frame.Content, out MemberNotice? notice, out _) && notice is not null => notice.ToJson(),
-        // The router looks for this one member.
+        // The router reads only this field.
         Subtypes.Search when frame.Content.TryGetMember("peer", out RawJson peer) && peer.TryGetString(out string? id) =>
             Golden.Json($$"""{"peer":"{{PeerId.Parse(id)}}"}"""),
         _ => throw new FormatException($"no reader takes this content of {frame.Subtype}"),

@@ -4,7 +4,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Protocol.Tests.Docs;
 
-/// <summary>Whoever writes another implementation copies the examples of docs/protocol.md, so each must be what the codecs read.</summary>
+/// <summary>Checks the examples of docs/protocol.md against the codecs, because other implementations copy them.</summary>
 public sealed class ProtocolPageTests
 {
     // Its reader is in PeerPigeon.Transport, and so is its test.
@@ -17,7 +17,7 @@ public sealed class ProtocolPageTests
         [.. ProtocolPage.Examples.Where(example => JObject.Parse(example.Json).ContainsKey("sig")).Select(example => example.Heading)];
 
     [Theory, MemberData(nameof(Headings))]
-    public void An_example_has_exactly_the_members_that_its_reader_understands(string heading)
+    public void Example_has_exactly_the_fields_that_its_reader_understands(string heading)
     {
         string json = ProtocolPage.Under(heading), fault = "";
         JObject? understood = null;
@@ -37,7 +37,7 @@ public sealed class ProtocolPageTests
     }
 
     [Theory, MemberData(nameof(SignedFrames))]
-    public void The_signature_of_an_example_holds(string heading)
+    public void Example_signature_is_valid(string heading)
     {
         (FrameSignature signature, byte[] covered) = Signed(heading);
 
@@ -70,6 +70,6 @@ public sealed class ProtocolPageTests
     [InlineData("""{"type":"pigeon","kind":"ping","nonce":7,"more":1}""")]
     [InlineData("""{"type":"announce","data":{"peerId":"a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1","more":1}}""")]
     [InlineData("""{"kind":"batch","request":0,"messages":[{"kind":"busy","request":7,"after":250,"more":1}]}""")]
-    public void A_member_that_no_reader_knows_is_noticed(string json) =>
+    public void Unknown_field_in_an_example_is_detected(string json) =>
         Assert.False(JToken.DeepEquals(JObject.Parse(json), ExampleReader.Understand(json)));
 }

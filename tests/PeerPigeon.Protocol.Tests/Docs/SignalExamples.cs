@@ -1,6 +1,6 @@
 namespace PeerPigeon.Protocol.Tests.Docs;
 
-/// <summary>Messages to and from a hub. Members that are only kept to be relayed are left out: no reader knows them.</summary>
+/// <summary>Messages to and from a hub. Unknown fields, which are only kept for relaying, are left out.</summary>
 internal static class SignalExamples
 {
     private delegate bool Reader<T>(RawJson data, out T? read, out Rejection rejection) where T : SignalData;

@@ -29,7 +29,7 @@ public sealed class MemberNoticeTests
     };
 
     [Fact]
-    public void What_is_written_is_read_again()
+    public void Notice_round_trips()
     {
         foreach (MemberNotice notice in Notices)
         {
@@ -39,7 +39,7 @@ public sealed class MemberNoticeTests
     }
 
     [Fact]
-    public void Notices_stand_on_the_wire_as_documented()
+    public void Notices_have_the_documented_wire_format()
     {
         Assert.Equal(
             """{"kind":"alive","incarnation":1795302081000,"sequence":7,"lease":246000,"capabilities":["members/1","dht/1"],"agent":"peerpigeon-actors/1.0.0"}""",
@@ -49,7 +49,7 @@ public sealed class MemberNoticeTests
     }
 
     [Fact]
-    public void A_kind_of_a_later_version_is_no_fault()
+    public void Unknown_kind_is_not_an_error()
     {
         Assert.True(MemberNotice.TryRead(Json("""{"kind":"moved","to":"elsewhere"}"""), out MemberNotice? notice, out _));
         Assert.Null(notice);
@@ -57,7 +57,7 @@ public sealed class MemberNoticeTests
 
     [Theory]
     [MemberData(nameof(Malformed))]
-    public void What_is_malformed_is_refused_by_name(string json, string member)
+    public void Malformed_notice_is_rejected_with_the_field_name(string json, string member)
     {
         Assert.False(MemberNotice.TryRead(Json(json), out MemberNotice? notice, out Rejection rejection));
         Assert.Null(notice);
@@ -65,7 +65,7 @@ public sealed class MemberNoticeTests
     }
 
     [Fact]
-    public void What_neighbours_tell_each_other_of_members_is_read_again()
+    public void Member_exchange_frames_round_trip()
     {
         LinkControl[] told =
         [
@@ -92,7 +92,7 @@ public sealed class MemberNoticeTests
     [InlineData("""{"type":"pigeon","kind":"announcements","announcements":[{"left":-1,"frame":{}}]}""")]
     [InlineData("""{"type":"pigeon","kind":"announcements","announcements":[{"left":1,"frame":"text"}]}""")]
     [InlineData("""{"type":"pigeon","kind":"announcements","announcements":{}}""")]
-    public void What_no_native_neighbour_would_say_is_refused(string json) =>
+    public void Malformed_member_exchange_frame_is_rejected(string json) =>
         Assert.False(DataFrameCodec.TryDecode(Golden.Utf8(json), ProtocolLimits.Default, out _, out _));
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class MemberNoticeTests
     [Trait("Category", Fuzz.Category)]
     [Theory]
     [InlineData(1)]
-    public void Nothing_throws_whatever_is_said_of_members(int seed)
+    public void Decoding_arbitrary_member_notices_never_throws(int seed)
     {
         var random = new Random(seed);
         byte[][] seeds =
