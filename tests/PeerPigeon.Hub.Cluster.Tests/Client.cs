@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>A client of a hub, without a network between.</summary>
+/// <summary>An in-process hub client without a real socket.</summary>
 public sealed class Client : IHubSocket
 {
     private readonly ConcurrentQueue<JObject> _frames = [];
@@ -31,7 +31,7 @@ public sealed class Client : IHubSocket
 
     public IEnumerable<JObject> Of(string type) => _frames.Where(frame => (string?)frame["type"] == type);
 
-    /// <summary>Waits until something holds that a frame, or the end of the connection, may bring about.</summary>
+    /// <summary>Waits for a condition, checking it after each frame and after the close.</summary>
     public async Task<T> HearAsync<T>(Func<Client, T?> find)
     {
         using CancellationTokenSource patience = new(TimeSpan.FromSeconds(60));

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Whatever clients do and processes lose: when things have calmed down, all processes tell the same, and it is true.</summary>
+/// <summary>After any client actions and process failures, all processes converge on the same, correct state.</summary>
 public sealed class ClusterProperties
 {
     private const int Processes = 3, Ids = 8, Steps = 60;

@@ -9,7 +9,7 @@ namespace PeerPigeon.Hub.Cluster.Tests;
 public sealed class HubClusterServerTests
 {
     [Fact]
-    public async Task Processes_with_certificates_of_one_authority_are_one_hub_and_nobody_else_gets_in()
+    public async Task Only_processes_with_certificates_of_the_same_authority_form_a_hub()
     {
         using TestAuthority authority = new(), foreign = new();
         int[] ports = FreePorts(4);
@@ -45,14 +45,14 @@ public sealed class HubClusterServerTests
     [InlineData("0.0.0.0:4053", "certificate")]
     [InlineData("nowhere", "HOST:PORT")]
     [InlineData("127.0.0.1:x", "HOST:PORT")]
-    public void An_address_that_others_reach_needs_a_certificate_and_one_that_is_none_is_named(string address, string told)
+    public void Non_loopback_address_needs_a_certificate_and_a_malformed_one_is_reported(string address, string told)
     {
         var refused = Assert.Throws<ConfigurationException>(() => new HubServerOptions().WithCluster(new() { Address = address }));
         Assert.Contains(address, refused.Message, StringComparison.Ordinal);
         Assert.Contains(told, refused.Message, StringComparison.Ordinal);
     }
 
-    // The stranger runs until the expected reason is logged: on a busy machine its first handshake may fail for another one.
+    // The untrusted process runs until the expected reason is logged: on a busy machine its first handshake may fail for another one.
     private static async Task RefusesAsync(HubServer member, HubClusterOptions cluster, string reason)
     {
         Task refused = NextLogAsync(member.System, reason);

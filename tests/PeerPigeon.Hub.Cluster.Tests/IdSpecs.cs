@@ -4,13 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>An id is one session's in the whole cluster.</summary>
+/// <summary>A peer id belongs to one session in the whole cluster.</summary>
 public sealed class IdSpecs
 {
     private static readonly TimeSpan TakeOver = TimeSpan.FromSeconds(4);
 
     [Fact]
-    public void A_living_session_keeps_its_id_when_another_comes_to_another_process()
+    public void Responsive_session_keeps_its_id_against_a_claim_at_another_process()
     {
         using VirtualCluster hub = new();
         VirtualClient first = hub.Join(0, 1, "gaming");
@@ -22,7 +22,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void A_session_that_gives_no_sign_of_life_is_replaced_by_one_at_another_process()
+    public void Unresponsive_session_is_replaced_by_one_at_another_process()
     {
         using VirtualCluster hub = new();
         VirtualClient dead = hub.Join(0, 1, "gaming");
@@ -36,7 +36,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void Who_shows_the_key_behind_the_id_gets_it_from_a_living_session_at_another_process()
+    public void Key_proof_takes_the_id_from_a_responsive_session_at_another_process()
     {
         using VirtualCluster hub = new();
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -86,7 +86,7 @@ public sealed class IdSpecs
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void An_id_is_free_at_once_when_its_process_has_not_answered_for_so_long_as_a_session_may_take(int processes)
+    public void Id_is_granted_at_once_when_its_process_has_been_silent_for_the_take_over_wait(int processes)
     {
         using VirtualCluster hub = new(processes);
         hub.Connect(0, 1);
@@ -115,7 +115,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void While_the_books_cannot_be_reached_clients_are_let_in_but_not_with_an_id_that_is_in_use()
+    public void Unreachable_registries_admit_new_ids_but_not_ids_in_use()
     {
         using VirtualCluster hub = new(processes: 3);
         VirtualClient present = hub.Connect(0, 1);
@@ -129,7 +129,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void What_was_claimed_while_the_books_could_not_be_reached_takes_no_id_from_whoever_came_later()
+    public void Delayed_claim_does_not_take_the_id_from_a_later_session()
     {
         using VirtualCluster hub = new();
         hub.CutOffBooks();
@@ -148,7 +148,7 @@ public sealed class IdSpecs
     }
 
     [Fact]
-    public void Books_that_begin_anew_hear_whose_the_ids_are()
+    public void Restarted_registries_relearn_the_owners_of_ids()
     {
         using VirtualCluster hub = new();
         VirtualClient first = hub.Connect(0, 1);

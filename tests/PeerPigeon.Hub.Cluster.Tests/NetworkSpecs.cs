@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>A network is one, wherever its members are connected.</summary>
+/// <summary>A network spans all processes that its members are connected to.</summary>
 public sealed class NetworkSpecs
 {
     private const string Counts = ",\"capabilities\":[\"counts/1\"]";
@@ -27,7 +27,7 @@ public sealed class NetworkSpecs
     }
 
     [Fact]
-    public void Everybody_who_knows_a_member_hears_that_it_has_gone()
+    public void Contacts_are_notified_when_a_member_leaves()
     {
         using VirtualCluster hub = new();
         VirtualClient alice = hub.Join(0, 1, "gaming"), bob = hub.Join(1, 2, "gaming");
@@ -36,7 +36,7 @@ public sealed class NetworkSpecs
     }
 
     [Fact]
-    public void Everybody_who_knows_a_client_of_a_killed_process_hears_that_it_has_gone()
+    public void Contacts_are_notified_when_the_process_of_a_member_is_killed()
     {
         using VirtualCluster hub = new(processes: 3);
         VirtualClient alice = hub.Join(1, 1, "gaming", Counts), bob = hub.Join(2, 2, "gaming");
@@ -74,7 +74,7 @@ public sealed class NetworkSpecs
     }
 
     [Fact]
-    public void Counts_are_those_of_the_whole_cluster_and_tell_who_is_away()
+    public void Counts_cover_the_whole_cluster_and_include_away_members()
     {
         using VirtualCluster hub = new();
         VirtualClient alice = hub.Join(0, 1, "gaming", Counts);
@@ -88,7 +88,7 @@ public sealed class NetworkSpecs
     }
 
     [Fact]
-    public void A_network_that_begins_anew_tells_nobody_that_it_is_nearly_empty()
+    public void Restarted_network_entity_pushes_no_partial_counts()
     {
         using VirtualCluster hub = new(processes: 3);
         VirtualClient[] members = [.. Enumerable.Range(0, 6).Select(i => hub.Join(i % 3, i + 1, "gaming", Counts))];
@@ -102,7 +102,7 @@ public sealed class NetworkSpecs
     }
 
     [Fact]
-    public void A_process_whose_members_have_changed_tells_a_network_that_begins_anew_of_them_too()
+    public void Restarted_network_entity_learns_members_that_changed_at_a_process()
     {
         using VirtualCluster hub = new();
         VirtualClient alice = hub.Join(0, 1, "gaming", Counts);
@@ -115,7 +115,7 @@ public sealed class NetworkSpecs
     }
 
     [Fact]
-    public void Whoever_joins_while_a_network_moves_is_in_it_all_the_same()
+    public void Peer_that_joins_while_the_network_entity_moves_becomes_a_member()
     {
         using VirtualCluster hub = new();
         VirtualClient alice = hub.Join(0, 1, "gaming", Counts);

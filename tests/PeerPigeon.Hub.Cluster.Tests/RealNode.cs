@@ -52,7 +52,7 @@ public sealed class RealNode : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Asks the service's own sharded actors: who has this order says its number.</summary>
+    /// <summary>Asks the service's own sharded actors; the entity for this order replies with its number.</summary>
     public async Task<string> AskOrderAsync(int order) =>
         await _host.Services.GetRequiredService<IRequiredActor<Orders>>().ActorRef.Ask<string>($"{order}", TimeSpan.FromSeconds(30));
 

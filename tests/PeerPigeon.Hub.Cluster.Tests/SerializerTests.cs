@@ -14,7 +14,7 @@ public sealed class SerializerTests : IDisposable
     private static readonly Announcement Said = new(
         Gaming, Work, Unlisted: true, IsHub: false, IsNative: true, WantsCounts: true, new AnnounceData(A).ToJson());
 
-    // Each kind of message, and how it is written. What stands here is never changed: a later version adds fields at the end.
+    // Each message type and its wire bytes. Never change an entry: a later version appends fields.
     private static readonly (object Message, string Manifest, string Bytes)[] Known =
     [
         (new NetworkMessages.ToNetwork(Gaming, new NetworkMessages.Unseat(A)), "network", "0667616d696e6706756e736561742861616161616161616161616161616161616161616161616161616161616161616161616161616161"),
@@ -71,7 +71,7 @@ public sealed class SerializerTests : IDisposable
         Known.Select(known => known.Message.GetType().FullName).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
-    public void Messages_are_written_as_ever() => Assert.All(Known, known =>
+    public void Messages_keep_their_wire_format() => Assert.All(Known, known =>
     {
         Assert.Equal(known.Manifest, Serializer.Manifest(known.Message));
         Assert.Equal(known.Bytes, Convert.ToHexStringLower(Serializer.ToBinary(known.Message)));
@@ -87,7 +87,7 @@ public sealed class SerializerTests : IDisposable
     });
 
     [Fact]
-    public void A_message_that_is_cut_short_or_unknown_is_refused_with_words()
+    public void Truncated_or_unknown_message_is_refused_with_an_explanation()
     {
         Assert.Contains("are left", Refuse([1, 2], "moved").Message, StringComparison.Ordinal);
         Assert.Contains("'later'", Refuse([], "later").Message, StringComparison.Ordinal);

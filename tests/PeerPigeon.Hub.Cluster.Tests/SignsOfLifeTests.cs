@@ -10,7 +10,7 @@ public sealed class SignsOfLifeTests
     private readonly SignsOfLife _signs = new(TimeSpan.FromSeconds(3));
 
     [Fact]
-    public void Who_does_not_answer_is_silent_after_the_patience()
+    public void Process_without_replies_is_silent_after_the_timeout()
     {
         Ask(0, 1, 2, 3);
         Assert.False(IsSilent(3));
@@ -18,7 +18,7 @@ public sealed class SignsOfLifeTests
     }
 
     [Fact]
-    public void Who_is_new_has_the_whole_patience()
+    public void New_process_gets_the_full_timeout()
     {
         _signs.OnAsked([], Start);
         Ask(1, 2, 3, 4);
@@ -27,7 +27,7 @@ public sealed class SignsOfLifeTests
     }
 
     [Fact]
-    public void Who_stood_still_calls_nobody_silent_until_it_has_asked_again()
+    public void No_process_is_silent_after_a_local_pause_until_the_next_heartbeat()
     {
         Ask(0, 1);
         Assert.False(IsSilent(10));
@@ -37,7 +37,7 @@ public sealed class SignsOfLifeTests
     }
 
     [Fact]
-    public void Who_has_gone_is_missed_for_a_minute()
+    public void Lost_process_counts_as_missing_for_a_minute()
     {
         Ask(0, 1);
         Assert.False(_signs.IsOneMissing(Start.AddSeconds(2)));

@@ -34,10 +34,10 @@ public sealed class VirtualClient : IHubSocket
     /// <summary>Whether the hub has given it its id.</summary>
     public bool IsConnected => Of("connected").Any() && Closed is null;
 
-    /// <summary>The counts of its home that it was told, as "in it + away".</summary>
+    /// <summary>The home counts that it received, as active+away.</summary>
     public IEnumerable<string> Counts => Of("network-counts").Select(frame => $"{frame["data"]!["active"]}+{frame["data"]!["away"]}");
 
-    /// <summary>Whom it was told of, last first.</summary>
+    /// <summary>The peers that it was introduced to, latest first.</summary>
     public IEnumerable<string?> Discovered => Of("peer-discovered").Select(frame => (string?)frame["data"]!["peerId"]);
 
     public IEnumerable<string?> Offers => Of("offer").Select(frame => (string?)frame["data"]!["sdp"]);

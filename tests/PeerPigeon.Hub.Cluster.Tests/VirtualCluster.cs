@@ -63,7 +63,7 @@ internal sealed class VirtualCluster : IDisposable
     public void Federate(int process, ISignalingConnector connector) =>
         _system.ActorOf(ForeignHubActor.Props(new("ws://legacy.test"), this[process], connector, new Random(1)));
 
-    /// <summary>A process ends without a word. Its clients hear nothing either.</summary>
+    /// <summary>Crashes a process, without notifying its clients.</summary>
     public void Kill(int process)
     {
         _processes[process].IsThere = false;
@@ -71,7 +71,7 @@ internal sealed class VirtualCluster : IDisposable
         Time.RunUntilIdle();
     }
 
-    /// <summary>A process stands still, and the cluster has not called it unreachable yet.</summary>
+    /// <summary>Freezes a process before the cluster has marked it unreachable.</summary>
     public void Freeze(int process)
     {
         IActorRefProvider actors = ((ExtendedActorSystem)_system).Provider;
@@ -79,7 +79,7 @@ internal sealed class VirtualCluster : IDisposable
         Time.RunUntilIdle();
     }
 
-    /// <summary>The books and networks begin anew elsewhere, as when the process that had them ends.</summary>
+    /// <summary>Restarts the id registries and network entities, as when the process that hosts them ends.</summary>
     public void LoseEntities()
     {
         _books.Tell(Shards.Lose.Instance);
@@ -87,17 +87,17 @@ internal sealed class VirtualCluster : IDisposable
         Time.RunUntilIdle();
     }
 
-    /// <summary>Where the books are cannot be reached: what they are told waits.</summary>
+    /// <summary>Makes the id registries unreachable, so that messages to them are buffered.</summary>
     public void CutOffBooks() => _books.Tell(Shards.Wait.Instance);
 
-    /// <summary>The books hear what waited, the latest first: each process sends on its own.</summary>
+    /// <summary>Delivers the buffered messages to the registries, latest first, because each process sends independently.</summary>
     public void ReachBooks()
     {
         _books.Tell(Shards.GoOn.Instance);
         Time.RunUntilIdle();
     }
 
-    /// <summary>What networks are told is lost, or arrives again.</summary>
+    /// <summary>Starts or stops dropping messages to the network entities.</summary>
     public void DropNetworkMessages(bool isLost) => _networks.Tell(new Shards.Drop(isLost));
 
     /// <summary>All processes reach each other again.</summary>

@@ -1,7 +1,7 @@
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>
-/// Lets two threads do one thing each at the same moment, again and again, and looks at the outcome whenever both have done theirs.
+/// Repeatedly runs two actions at the same moment on two threads, and checks the outcome after each round.
 /// </summary>
 /// <remarks>The one begins a little before the other, and by how much changes from round to
 /// round, so that every order of their steps comes up.</remarks>

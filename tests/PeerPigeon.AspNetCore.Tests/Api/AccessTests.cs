@@ -8,13 +8,13 @@ public sealed class AccessTests
 {
     private const string Token = "a token that nobody guesses";
 
-    // Behind a proxy that says nothing of itself, everybody is on this machine.
+    // Behind a proxy that adds no headers, every caller looks local.
     [Theory]
     [InlineData("/api/status", null, 401)]
     [InlineData("/metrics", null, 401)]
     [InlineData("/api/status", Token, 200)]
     [InlineData("/health/live", null, 200)]
-    public async Task Where_there_is_a_token_this_machine_needs_it_too(string path, string? token, int status)
+    public async Task Local_caller_needs_the_token_when_one_is_set(string path, string? token, int status)
     {
         await using ApiFixture api = await ApiFixture.StartAsync(new() { Token = Token });
         using HttpRequestMessage request = new(HttpMethod.Get, path) { Headers = { Authorization = token is null ? null : new("Bearer", token) } };
@@ -35,7 +35,7 @@ public sealed class AccessTests
         Assert.Equal(200, (int)answer.StatusCode);
     }
 
-    // A caller behind a proxy of this machine comes from beyond it.
+    // A caller behind a local proxy counts as remote.
     [Theory]
     [InlineData(null, null, 403, MeshErrors.ForeignOrigin)]
     [InlineData(null, "Bearer " + Token, 403, MeshErrors.ForeignOrigin)]
@@ -43,7 +43,7 @@ public sealed class AccessTests
     [InlineData(Token, "Bearer wrong", 401, MeshErrors.Unauthorized)]
     [InlineData(Token, "Basic " + Token, 401, MeshErrors.Unauthorized)]
     [InlineData(Token, "Bearer " + Token, 200, null)]
-    public async Task From_beyond_this_machine_only_the_token_opens(string? token, string? authorization, int status, string? code)
+    public async Task Remote_caller_is_admitted_only_with_the_token(string? token, string? authorization, int status, string? code)
     {
         await using ApiFixture api = await ApiFixture.StartAsync(new() { Token = token });
         using HttpRequestMessage request = new(HttpMethod.Get, "/api/status");
@@ -92,7 +92,7 @@ public sealed class AccessTests
     [InlineData("same-origin", "cors", 200)]
     [InlineData("none", "navigate", 200)]
     [InlineData("cross-site", "navigate", 200)]
-    public async Task What_a_browser_says_of_the_asking_page_is_heeded(string site, string mode, int status)
+    public async Task Sec_Fetch_headers_decide_whether_a_request_is_cross_site(string site, string mode, int status)
     {
         await using ApiFixture api = await ApiFixture.StartAsync();
         using HttpRequestMessage request = new(HttpMethod.Get, "/api/status");
@@ -104,7 +104,7 @@ public sealed class AccessTests
         Assert.Equal(status, (int)answer.StatusCode);
     }
 
-    // In a frame of another site's page a browser says that it navigates, and shows nothing; each frame would take one of the places there are.
+    // A frame on another site's page reports a navigation but shows nothing, and each one would use up a stream slot.
     [Theory]
     [InlineData("/api/events", "cross-site", "navigate", "iframe", 403)]
     [InlineData("/api/events", "cross-site", "navigate", "document", 403)]
@@ -135,7 +135,7 @@ public sealed class AccessTests
     [InlineData("X-Real-IP", "192.0.2.1")]
     [InlineData("X-Forwarded-Server", "proxy")]
     [InlineData("CF-Connecting-IP", "192.0.2.1")]
-    public async Task What_any_proxy_adds_shows_that_the_caller_is_somebody_else(string header, string value)
+    public async Task Any_proxy_header_marks_the_caller_as_remote(string header, string value)
     {
         await using ApiFixture api = await ApiFixture.StartAsync();
         using HttpRequestMessage request = new(HttpMethod.Get, "/api/status");
@@ -147,12 +147,12 @@ public sealed class AccessTests
         Assert.Contains("token", (string?)JToken.Parse(await answer.Content.ReadAsStringAsync())["detail"], StringComparison.Ordinal);
     }
 
-    // Nobody can see such a proxy, as docs/operations.md says: the token is what keeps strangers out.
+    // Such a proxy cannot be detected (docs/operations.md), so only the token keeps remote callers out.
     [Theory]
     [InlineData(null, null, 200)]
     [InlineData(Token, null, 401)]
     [InlineData(Token, Token, 200)]
-    public async Task Behind_a_proxy_that_says_nothing_the_token_alone_tells_strangers_apart(string? wanted, string? given, int status)
+    public async Task Token_keeps_remote_callers_out_behind_a_proxy_that_adds_no_headers(string? wanted, string? given, int status)
     {
         await using ApiFixture api = await ApiFixture.StartAsync(new() { Token = wanted });
         await using SilentProxy proxy = new(api.Host.Url);

@@ -9,8 +9,8 @@ using PeerPigeon.Tests;
 namespace PeerPigeon.AspNetCore.Tests.Api;
 
 /// <summary>
-/// Whatever is asked of a peer, it answers: with 2xx, or with a 4xx that says what is wrong and what to do; and the next good request works.
-/// A real peer with a real neighbour, all of it on this test's own sockets.
+/// Every request gets a 2xx, or a 4xx that names the problem and a remedy, and the next valid request works. Uses a real peer with a real neighbour,
+/// on this test's own sockets.
 /// </summary>
 [Trait("Category", Fuzz.Category)]
 public sealed class BoundsTests : IAsyncLifetime
@@ -22,7 +22,7 @@ public sealed class BoundsTests : IAsyncLifetime
     // Characters of a request's first line that the web server takes, and a few less.
     private const int MaxTarget = 8000;
 
-    // How errors say what to do; where something is not there, or another's, there is nothing to be done.
+    // The words with which errors suggest a remedy. Errors for something missing, or owned by another peer, have none.
     private static readonly string[] Remedies = ["; ", " must be ", " needs "];
 
     private readonly List<string> _faults = [];
@@ -126,7 +126,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whatever_stands_behind_a_path_is_answered()
+    public async Task Any_path_suffix_is_answered()
     {
         foreach (string path in (string[])[
             "/api/status", "/api/peers", "/api/members", "/api/networks", "/health/live", "/health/ready", "/metrics", "/api/nothing"])
@@ -144,7 +144,7 @@ public sealed class BoundsTests : IAsyncLifetime
     private void AssertAnswered() => Assert.True(_faults.Count == 0, $"{_faults.Count} answers:\n{string.Join('\n', _faults.Take(MaxFaultsShown))}");
 
     [Fact]
-    public async Task What_has_to_be_encrypted_goes_to_one_peer_and_never_to_all()
+    public async Task Required_encryption_works_for_direct_messages_and_never_for_broadcasts()
     {
         Assert.Equal(409, await StatusAsync("POST", "/api/messages", """{"content":"secret","requireEncryption":true}"""u8.ToArray()));
         Assert.Equal(200, await StatusAsync(
@@ -152,7 +152,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Disconnected_it_answers_too_and_is_there_again_after_connect()
+    public async Task Api_answers_while_disconnected_and_works_again_after_connect()
     {
         foreach (byte[]? body in (byte[]?[])[null, .. Oddities.Broken(), "{\"x\":1}"u8.ToArray()])
             Assert.Equal(200, await StatusAsync("POST", "/api/disconnect", body));
@@ -172,7 +172,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Any_last_event_begins_a_stream()
+    public async Task Any_last_event_id_starts_a_stream()
     {
         foreach (string last in (string[])[
             "-", "a-b-c", "0-0", "-1", "99999999999999999999999-99999999999999999999999", "%ff", new string('9', 4000)])
@@ -197,7 +197,7 @@ public sealed class BoundsTests : IAsyncLifetime
         return (int)answer.StatusCode;
     }
 
-    // Asks, looks at the answer, and asks for something that has to work.
+    // Sends a request, checks the response, and then sends one that must succeed.
     private async Task AskAsync(string method, string path, byte[]? body)
     {
         string what = $"{method} {(path.Length < 120 ? path : path[..120] + "…")} {Shown(body)}";

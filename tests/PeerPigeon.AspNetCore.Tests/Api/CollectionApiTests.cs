@@ -53,7 +53,7 @@ public sealed class CollectionApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_whose_copies_are_not_confirmed_says_so_and_stays()
+    public async Task Write_with_unconfirmed_copies_reports_an_error_but_is_kept()
     {
         JToken problem = await SendAsync("PUT", "/api/storage/d?copies=1&timeout=1&ttl=3600", 504, "1");
 

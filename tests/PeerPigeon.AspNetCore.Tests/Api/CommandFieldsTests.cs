@@ -11,7 +11,7 @@ public sealed class CommandFieldsTests
     [InlineData("\"grüß 🕊\"", "grüß 🕊")]
     [InlineData("\"2026-01-02T03:04:05Z\"", "2026-01-02T03:04:05Z")]
     [InlineData("\"a\\\"b\\\\\\n\\u0041\"", "a\"b\\\nA")]
-    public void A_text_is_read_as_it_was_meant_with_and_without_escapes(string json, string expected)
+    public void String_is_parsed_correctly_with_and_without_escapes(string json, string expected)
     {
         CommandFields fields = CommandFields.Read(Encoding.UTF8.GetBytes($$"""{"value": {{json}} }"""), "line");
 

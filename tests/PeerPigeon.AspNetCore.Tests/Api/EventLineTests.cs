@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore.Tests;
 
-/// <summary>A line is what Json.NET would write, though plain values go past it.</summary>
+/// <summary>A line equals Json.NET's output, although simple values bypass Json.NET.</summary>
 public sealed class EventLineTests
 {
     private static readonly DateTimeOffset At = DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_123);
@@ -35,7 +35,7 @@ public sealed class EventLineTests
     }
 
     [Fact]
-    public void A_line_of_no_peer_names_none() =>
+    public void Line_without_a_peer_has_no_peer_field() =>
         Assert.Equal("""{"event":"ready","timestamp":1700000000123}""", EventLine.Of(At, "ready", peer: null));
 
     private static void AssertAsJsonNet(string name, JToken? value)

@@ -27,7 +27,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_comes_back_with_the_last_id_gets_what_it_missed_and_nothing_twice()
+    public async Task Client_resuming_with_the_last_id_gets_missed_events_exactly_once()
     {
         string last;
         using (Reader events = await ReadAsync())
@@ -61,7 +61,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_gap_that_is_too_old_is_said_with_how_much_is_lost()
+    public async Task Resuming_too_late_reports_a_gap_with_the_number_of_lost_events()
     {
         string last;
         using (Reader events = await ReadAsync())
@@ -96,7 +96,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_new_EventSource_names_the_last_id_in_its_address_and_a_later_one_in_the_header_wins()
+    public async Task Last_event_id_is_read_from_the_query_and_the_header_takes_precedence()
     {
         string last;
         using (Reader events = await ReadAsync())
@@ -115,7 +115,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_EventSource_for_which_there_is_no_room_is_told_to_come_back_and_others_get_503()
+    public async Task At_the_stream_limit_an_EventSource_is_told_to_retry_and_others_get_503()
     {
         List<Reader> open = [];
         for (var i = 0; i < ServerSentEvents.MaxStreams; i++)
@@ -138,7 +138,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Nothing_is_kept_for_a_page_that_stays_away()
+    public void History_is_discarded_when_no_client_returns()
     {
         FakeMesh mesh = new();
         using MeshEventLines events = new(mesh, _time);
@@ -154,7 +154,7 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Answers_to_commands_on_standard_input_are_not_told()
+    public void Replies_to_standard_input_commands_are_not_streamed()
     {
         FakeMesh mesh = new();
         using MeshEventLines events = new(mesh, _time);

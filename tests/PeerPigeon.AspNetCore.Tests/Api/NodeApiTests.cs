@@ -27,7 +27,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Members_are_told_with_how_many_there_are()
+    public async Task Members_are_listed_with_their_estimated_count()
     {
         _api.Mesh.Members = new(
             NetworkName.Global, [new(Other, NetworkName.Global, ["members/1"], "ours/1", IsSuspected: false, Verified: true)], Estimate: 2);
@@ -102,7 +102,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     [InlineData("GET", "/api/networks", null, 409, MeshErrors.NoSignalingUrl)]
     [InlineData("GET", "/api/dht/a%FFb", null, 400, MeshErrors.BadKey)]
     [InlineData("GET", "/api/dht/a%ED%A0%80b", null, 400, MeshErrors.BadKey)]
-    public async Task Requests_that_cannot_be_used_are_refused_by_name(string method, string path, string? body, int status, string code)
+    public async Task Invalid_requests_are_refused_with_a_specific_error(string method, string path, string? body, int status, string code)
     {
         Assert.Equal(code, (string?)(await _api.SendAsync(method, path, status, body)).Body["code"]);
     }
@@ -124,9 +124,9 @@ public sealed class NodeApiTests : IAsyncLifetime
         Assert.Empty(_api.Mesh.Calls);
     }
 
-    // A server that answers and hangs up while its client still writes is not heard: the client sees a broken connection.
+    // If a server responds and closes while the client is still writing, the client sees only a broken connection.
     [Fact]
-    public async Task Who_sends_far_too_much_hears_why()
+    public async Task Client_with_a_far_too_large_body_still_receives_the_error()
     {
         string body = new('x', 8 * NodeApiEndpoints.MaxBodyBytes);
         for (var i = 0; i < 10; i++)
@@ -155,7 +155,7 @@ public sealed class NodeApiTests : IAsyncLifetime
     [Theory]
     [InlineData("/api/status", 400)]
     [InlineData("/health/live", 200)]
-    public async Task A_Host_that_names_no_host_breaks_nothing(string path, int status)
+    public async Task Malformed_Host_header_breaks_nothing(string path, int status)
     {
         using HttpRequestMessage request = new(HttpMethod.Get, path);
         request.Headers.TryAddWithoutValidation("Host", "xn--a-");

@@ -78,9 +78,9 @@ public sealed class OpenApiTests : IAsyncLifetime
         Assert.All(((JObject)_document["paths"]!).Properties(), path => Assert.DoesNotContain("rest", path.Name, StringComparison.Ordinal));
     }
 
-    // What is described is what is written.
+    // The documented schemas match the actual responses.
     [Fact]
-    public void Shapes_have_the_members_that_are_written()
+    public void Schemas_have_the_same_fields_as_the_responses()
     {
         PeerId other = PeerId.Parse(new string('b', 40));
         NetworkName global = NetworkName.Global;

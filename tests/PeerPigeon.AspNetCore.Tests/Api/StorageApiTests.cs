@@ -67,7 +67,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_names_the_version_hears_whether_somebody_was_faster()
+    public async Task Conditional_write_reports_a_conflict_when_the_version_changed()
     {
         string first = await VersionAsync("PUT", "1", 200, ifNoneMatch: "*");
         await VersionAsync("PUT", "2", 412, ifNoneMatch: "*");
@@ -105,7 +105,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_list_comes_in_pages_and_a_parameter_without_a_value_says_nothing()
+    public async Task Listing_is_paged_and_ignores_empty_parameters()
     {
         foreach (string name in (string[])["item%2F3", "item%2F1", "other", "item%2F2"])
             await SendAsync("PUT", $"/api/storage/{name}?space={(name == "item%2F2" ? "public" : "shared")}", 200, "1");
@@ -137,7 +137,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     [InlineData("PUT", "/api/storage/doc?space=everybody", 400, MeshErrors.BadCommand)]
     [InlineData("PUT", "/api/storage/%40bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb%2Fdoc", 403, MeshErrors.NotOwner)]
     [InlineData("PUT", "/api/storage", 405, MeshErrors.NotFound)]
-    public async Task What_cannot_be_done_is_refused_by_name(string method, string path, int status, string code)
+    public async Task Invalid_operations_are_refused_with_a_specific_error(string method, string path, int status, string code)
     {
         JToken problem = (await SendAsync(method, path, status, method == "PUT" ? "1" : null)).Body;
 
@@ -155,7 +155,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Changes_are_told_as_they_happen()
+    public async Task Changes_are_streamed_as_they_happen()
     {
         await SendAsync("PUT", "/api/storage/list%2Fmilk?space=shared", 200, "1");
         using Changes changes = await WatchAsync("/api/storage?watch=true&prefix=list%2F");
@@ -173,7 +173,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_goes_leaves_its_place_to_another()
+    public async Task Disconnected_client_frees_its_stream_slot()
     {
         List<Changes> open = [];
         for (var i = 0; i < ServerSentEvents.MaxStreams; i++)
@@ -188,7 +188,7 @@ public sealed class StorageApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_private_document_is_read_by_whom_its_owner_grants_that()
+    public async Task Private_document_is_readable_by_granted_peers()
     {
         await _peers.LinkedAsync();
         string path = "/api/storage/diary", reader = $"{_peers.Second.PeerId}", name = (string)(await SendAsync("PUT", path, 200, "1")).Body["name"]!;
@@ -205,7 +205,7 @@ public sealed class StorageApiTests : IAsyncLifetime
         Assert.DoesNotContain(reader, (await SendAsync("POST", $"{path}?revoke={reader}", 200)).Body["readers"]!.Values<string>());
     }
 
-    // A frame on another site would take a place, and show nothing.
+    // A frame on another site would use up a stream slot and show nothing.
     [Theory]
     [InlineData("/api/storage?watch=true", 403)]
     [InlineData("/api/storage", 200)]

@@ -1,6 +1,6 @@
 namespace PeerPigeon.AspNetCore.Tests.Fakes;
 
-/// <summary>Tests beside which no other one of this project runs.</summary>
+/// <summary>The xUnit collection for tests that must not run in parallel with others of this project.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class Alone
 {

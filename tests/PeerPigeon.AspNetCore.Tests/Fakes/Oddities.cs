@@ -3,7 +3,7 @@ using System.Text;
 
 namespace PeerPigeon.AspNetCore.Tests.Fakes;
 
-/// <summary>JSON texts at the bounds and beyond them: what no test with well-meant values sends.</summary>
+/// <summary>JSON texts at and beyond the limits, which ordinary tests do not send.</summary>
 internal static class Oddities
 {
     /// <summary>Strings as JSON writes them, without their quotes: pieces of which longer ones are made.</summary>
@@ -44,7 +44,7 @@ internal static class Oddities
         [0xff], [0xc0, 0x80], [.. "\"\u00ed"u8[..1], 0xed, 0xa0, 0x80, (byte)'"'], [(byte)'"', 0xf0, 0x9f, (byte)'"'],
     ];
 
-    /// <summary>A value out of all of these, by chance.</summary>
+    /// <summary>A random value built from all of these.</summary>
     public static string Any(Random random, int levels = 4) => random.Next(levels > 0 ? 6 : 3) switch
     {
         0 => Numbers[random.Next(Numbers.Length)],

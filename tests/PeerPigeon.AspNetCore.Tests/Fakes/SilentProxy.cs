@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.AspNetCore.Tests.Fakes;
 
-/// <summary>A proxy on this machine that passes on every byte as it is, and says nothing of itself or of who called.</summary>
+/// <summary>A local TCP proxy that forwards bytes unchanged and adds no forwarding headers.</summary>
 internal sealed class SilentProxy : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

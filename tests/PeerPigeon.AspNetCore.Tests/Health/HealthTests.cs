@@ -29,7 +29,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task Who_never_reached_anybody_has_no_grace()
+    public async Task Peer_that_never_connected_gets_no_grace_period()
     {
         await using ApiFixture api = await ApiFixture.StartAsync(time: new ManualTime());
         api.Mesh.Change(MeshStatusChange.Connecting, "connecting", static status => status with { IsActive = true });
@@ -38,7 +38,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task Who_said_goodbye_is_not_ready_at_once()
+    public async Task Peer_is_unready_immediately_after_disconnect()
     {
         await using ApiFixture api = await ApiFixture.StartAsync(time: new ManualTime());
         await api.Mesh.ConnectAsync(new("ws://hub.test"));
@@ -48,7 +48,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task Strangers_are_told_one_word()
+    public async Task Unauthorized_callers_get_only_the_status()
     {
         await using ApiFixture api = await ApiFixture.StartAsync();
         using HttpRequestMessage request = new(HttpMethod.Get, "/health/ready") { Headers = { { "X-Forwarded-For", "192.0.2.1" } } };
@@ -59,7 +59,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public async Task A_peer_that_turns_is_live_and_one_whose_handler_never_returns_is_not()
+    public async Task Responsive_peer_is_live_and_one_with_a_blocked_handler_is_not()
     {
         await using TwoPeers peers = await TwoPeers.StartAsync(services: static services => services.AddHealthChecks().AddPeerPigeon("first"));
         await peers.LinkedAsync();
@@ -108,7 +108,7 @@ public sealed class HealthTests
             }
             catch (MeshException full) when (full.Code == MeshErrors.StoreFull)
             {
-                // What was to be brought about.
+                // The expected failure.
             }
         }
 

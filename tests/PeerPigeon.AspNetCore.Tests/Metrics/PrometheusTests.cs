@@ -4,7 +4,7 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 
 namespace PeerPigeon.AspNetCore.Tests.Metrics;
 
-// Metrics are the process's: a mesh of another test would be counted too.
+// Metrics are process-wide, so a mesh of another test would be counted too.
 [Collection(Alone.Name)]
 public sealed class PrometheusTests
 {

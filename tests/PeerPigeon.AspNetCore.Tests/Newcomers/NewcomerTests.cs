@@ -51,7 +51,7 @@ public sealed class NewcomerTests
     [InlineData(Token, false, "a-token-of-somebody-else", null, HttpStatusCode.Unauthorized)]
     [InlineData(null, true, null, "X-Forwarded-For", HttpStatusCode.SwitchingProtocols)]
     [InlineData(null, true, null, "Origin", HttpStatusCode.SwitchingProtocols)]
-    public async Task Only_those_come_whom_the_host_lets_in(string? token, bool everybody, string? given, string? header, HttpStatusCode expected)
+    public async Task Only_authorized_newcomers_are_admitted(string? token, bool everybody, string? given, string? header, HttpStatusCode expected)
     {
         await using ApiHost member = await MemberAsync(new() { Token = token, Everybody = everybody });
         await Mesh(member).ConnectAsync(new(member.Url));
@@ -61,7 +61,7 @@ public sealed class NewcomerTests
     }
 
     [Fact]
-    public async Task A_peer_of_another_network_hears_nothing_of_the_members_and_has_to_go()
+    public async Task Peer_of_another_network_learns_no_members_and_is_disconnected()
     {
         await using ApiHost member = await MemberAsync();
         await Mesh(member).ConnectAsync(new(member.Url));
@@ -79,7 +79,7 @@ public sealed class NewcomerTests
     }
 
     [Fact]
-    public async Task Nobody_comes_in_while_the_member_is_disconnected_and_whoever_is_there_has_to_go()
+    public async Task Disconnected_member_refuses_newcomers_and_closes_existing_sessions()
     {
         await using ApiHost member = await MemberAsync();
         using ClientWebSocket early = new(), socket = new(), late = new();

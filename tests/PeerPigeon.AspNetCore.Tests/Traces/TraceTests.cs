@@ -11,7 +11,7 @@ namespace PeerPigeon.AspNetCore.Tests.Traces;
 public sealed class TraceTests
 {
     [Fact]
-    public async Task Joining_saying_and_reading_are_spans_with_their_outcome()
+    public async Task Joining_sending_and_reading_are_spans_with_their_outcome()
     {
         using Spans spans = new();
         await using TwoPeers peers = await TwoPeers.StartAsync();
@@ -35,13 +35,13 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public async Task Falling_back_is_a_span_from_the_thin_home_to_the_flip()
+    public async Task Fallback_is_a_span_from_the_thin_home_to_the_switch()
     {
         using Spans spans = new();
         await using TwoPeers peers = await TwoPeers.StartAsync(hocon: "peerpigeon.fallback { delay = 500 ms, return-dwell = 500 ms }");
         string id = peers.First.PeerId.ToString();
         await peers.LinkedAsync();
-        // Spans hear of a change before the application does, so the last one has begun when the application is told that home is thin.
+        // Spans see a change before the application does, so the last one has started when the application learns that home is thin.
         var begun = 0;
         TaskCompletionSource<int> flipped = new(TaskCreationOptions.RunContinuationsAsynchronously);
         peers.First.StatusChanged += (_, change) =>
@@ -52,7 +52,7 @@ public sealed class TraceTests
                 flipped.TrySetResult(begun);
         };
 
-        // Whoever sits in global gives the flip its first link.
+        // A peer in global provides the first link, which triggers the switch.
         await peers.Second.DisconnectAsync();
         peers.Second.SetNetworkName("global");
         await peers.Second.ConnectAsync();

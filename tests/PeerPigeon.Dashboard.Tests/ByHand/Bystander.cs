@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Tests.ByHand;
 
-/// <summary>A peer in memory that is there to be drawn: it has an id, links and members, and does nothing.</summary>
+/// <summary>A passive in-memory peer for the ring diagram: it has an id, links and members, and does nothing.</summary>
 internal sealed class Bystander : IPeerPigeonMesh
 {
     private static readonly int[] Steps = [1, 7, 61];      // whom it is linked with, counted from itself
@@ -59,7 +59,7 @@ internal sealed class Bystander : IPeerPigeonMesh
 
     public IMeshDht Dht => throw Idle();
 
-    /// <summary>So many, each of which knows all others and is linked with three.</summary>
+    /// <summary>Creates peers that all know each other and have three links each.</summary>
     public static Dictionary<string, IPeerPigeonMesh> Crowd(int count)
     {
         Random random = new(7);

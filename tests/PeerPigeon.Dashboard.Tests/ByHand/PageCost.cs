@@ -14,10 +14,10 @@ internal sealed class PageCost(Chromium chromium, int rounds)
 {
     private const int Crowd = 198, Messages = 10_000, UnderWay = 64, PerSecond = 1_000;
 
-    // A page that has just opened costs more for a moment, and does not say when that is over.
+    // A newly opened page costs more for a moment, and gives no signal when that ends.
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(1);
 
-    // Between two clicks, as with somebody who reads.
+    // The pause between two clicks, as for a user who reads.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(150);
 
     public async Task MeasureAsync()

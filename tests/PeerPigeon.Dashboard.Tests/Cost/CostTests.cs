@@ -27,7 +27,7 @@ public sealed class CostTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task One_page_more_than_allowed_is_told_so()
+    public async Task Page_beyond_the_limit_shows_a_notice()
     {
         await using Stage stage = await Stage.StartAsync(options => options.MaxPages = 1);
         await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();

@@ -2,7 +2,7 @@ using PeerPigeon.Dashboard.Feed;
 
 namespace PeerPigeon.Dashboard.Tests.Cost;
 
-/// <summary>What every open page listens to, however many there are.</summary>
+/// <summary>The change notifier and ring buffers that all open pages share.</summary>
 public sealed class FeedTests
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class FeedTests
     }
 
     [Fact]
-    public void Lists_forget_the_oldest()
+    public void Ring_buffer_evicts_the_oldest_items()
     {
         Bounded<int> list = new(3);
         for (var i = 0; i < 10; i++)

@@ -31,10 +31,10 @@ internal sealed class ErrorPage : IAsyncDisposable
 
     public string Url => _proxy.Urls.First();
 
-    /// <summary>How often a page looked whether its peer is back.</summary>
+    /// <summary>How often a page probed whether its peer is back.</summary>
     public int Asked => Volatile.Read(ref _asked);
 
-    /// <summary>How often somebody wanted events.</summary>
+    /// <summary>The number of requests for the event stream.</summary>
     public int Events => Volatile.Read(ref _events);
 
     public static async Task<ErrorPage> StartAsync(int status)

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
 
-/// <summary>A service of somebody's own with a hub in it.</summary>
+/// <summary>A user's service that embeds a hub.</summary>
 internal sealed class HubHost : IAsyncDisposable
 {
     private readonly WebApplication _service;

@@ -3,10 +3,10 @@ using Microsoft.Playwright;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
 
-/// <summary>An open page, and what its console said.</summary>
+/// <summary>An open browser page and its console messages.</summary>
 internal sealed class Look : IAsyncDisposable
 {
-    /// <summary>What a page may take for anything but what its test measures.</summary>
+    /// <summary>The timeout for page operations that a test does not measure.</summary>
     public const float Patience = 30_000;
 
     private readonly IBrowserContext _context;
@@ -49,11 +49,11 @@ internal sealed class Look : IAsyncDisposable
         await Page.Keyboard.PressAsync(key);
     }
 
-    /// <summary>Waits until an element says this.</summary>
+    /// <summary>Waits until an element contains this text.</summary>
     public static Task SaysAsync(ILocator element, string text, float within = Patience) =>
         Assertions.Expect(element).ToContainTextAsync(text, new() { Timeout = within });
 
-    /// <summary>Waits until the page answers: its parts are alive, not only drawn.</summary>
+    /// <summary>Waits until the page is interactive, not only rendered.</summary>
     public async Task<Look> AliveAsync()
     {
         await Page.WaitForFunctionAsync("() => window.Blazor?._internal !== undefined && document.querySelector('main') !== null");

@@ -70,7 +70,7 @@ internal sealed class Stage : IAsyncDisposable
         return new(hub, service);
     }
 
-    /// <summary>Somebody joins.</summary>
+    /// <summary>Starts another peer and joins it to a network.</summary>
     public async Task<Friend> JoinAsync(string network, bool isUnlisted = false, string? key = null)
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(new());
@@ -87,7 +87,7 @@ internal sealed class Stage : IAsyncDisposable
         return friend;
     }
 
-    /// <summary>The hub dies, or comes back where it was.</summary>
+    /// <summary>Stops the hub, or restarts it at the same address.</summary>
     public async Task SetHubAsync(bool runs)
     {
         if (_hub is not null)
@@ -106,7 +106,7 @@ internal sealed class Stage : IAsyncDisposable
             await _hub.StopAsync();
     }
 
-    // Nobody waits ten seconds for a peer to find that it is alone.
+    // Shortens the ten seconds that a peer needs to find that it is alone.
     private static Config Settings(string links, string more = "") => HoconConfig.Parse(
         $"peerpigeon {{ links = [{links}], fallback {{ delay = 1 s, return-dwell = 500 ms }} }}\n{more}");
 

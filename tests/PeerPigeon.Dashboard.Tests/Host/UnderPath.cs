@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Dashboard.Tests.Host;
 
-/// <summary>What a host sees behind a reverse proxy that gives it below a path: the path is gone, and the browser still uses it.</summary>
+/// <summary>Simulates a reverse proxy that serves the host below a path prefix, which the browser uses and the host does not see.</summary>
 internal sealed record UnderPath(bool IsNamed)
 {
     /// <summary>The path that the proxy takes away.</summary>

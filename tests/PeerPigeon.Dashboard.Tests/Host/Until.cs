@@ -1,6 +1,6 @@
 namespace PeerPigeon.Dashboard.Tests.Host;
 
-/// <summary>Waits for what happens beside the page, and tells the test nothing.</summary>
+/// <summary>Polls for a condition outside the page that raises no event.</summary>
 internal static class Until
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace PeerPigeon.Dashboard.Tests.Host;
 
 /// <summary>
-/// A cable between the browser and the dashboard that can be cut, and mended with the same or another dashboard at its end. The address stays.
+/// A TCP proxy between the browser and the dashboard. It can be cut, and restored to the same or another dashboard at the same address.
 /// </summary>
 internal sealed class Wire : IAsyncDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class Wire : IAsyncDisposable
         return wire;
     }
 
-    /// <summary>Everything that goes over it ends at once, and nothing new is taken.</summary>
+    /// <summary>Closes all connections and accepts no new ones.</summary>
     public async Task CutAsync()
     {
         _listener?.Stop();

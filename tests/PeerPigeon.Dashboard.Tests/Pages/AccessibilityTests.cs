@@ -41,7 +41,7 @@ public sealed class AccessibilityTests(Chromium chromium)
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task Nothing_jumps_while_the_page_comes_alive_and_peers_come_and_go(int width)
+    public async Task Layout_does_not_shift_during_startup_or_when_peers_join_and_leave(int width)
     {
         await using Stage stage = await Stage.StartAsync();
         await stage.JoinAsync("gaming");
@@ -60,7 +60,7 @@ public sealed class AccessibilityTests(Chromium chromium)
         Assert.True(shift < 0.1, $"the layout shifted by {shift}");
     }
 
-    // Empty when there is none; else what, where and how to mend it.
+    // Empty if there are no violations; otherwise each violation, its location and its fix.
     internal static async Task<string> ViolationsAsync(IPage page)
     {
         string script = await File.ReadAllTextAsync(Path.Combine(NpmPackage.Folder, "node_modules", "axe-core", "axe.min.js"));

@@ -7,7 +7,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>Documents in the tab Data: two people change them, and nobody loses what he wrote.</summary>
+/// <summary>Documents in the Data tab: two users edit them, and neither loses any input.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class DocumentTests(Chromium chromium)
@@ -55,7 +55,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task What_somebody_types_stays_when_the_document_changes_and_both_values_are_shown()
+    public async Task Draft_is_kept_when_the_document_changes_and_both_values_are_shown()
     {
         await using Stage stage = await Stage.StartAsync();
         Friend friend = await stage.JoinAsync("gaming");
@@ -80,7 +80,7 @@ public sealed class DocumentTests(Chromium chromium)
         await Assertions.Expect(value).ToHaveValueAsync("\"mine\"");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
 
-        // Whoever presses Save all the same overwrites nothing.
+        // Pressing Save anyway overwrites nothing.
         await look.Button("Save").ClickAsync();
         await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert).First, "Nothing was saved");
         Assert.Equal("theirs", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
@@ -100,7 +100,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task Of_two_pages_that_save_at_once_one_is_told_that_it_was_slower()
+    public async Task One_of_two_pages_that_save_at_once_gets_a_conflict()
     {
         await using Stage stage = await Stage.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", 1, Shared);
@@ -119,7 +119,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task What_somebody_types_can_be_written_anew_after_the_document_was_deleted()
+    public async Task Draft_can_be_saved_after_the_document_was_deleted()
     {
         await using Stage stage = await Stage.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
@@ -134,7 +134,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task What_somebody_types_outlives_another_tab_and_a_page_that_is_loaded_anew()
+    public async Task Draft_survives_a_tab_switch_and_a_reload()
     {
         await using Stage stage = await Stage.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
@@ -185,7 +185,7 @@ public sealed class DocumentTests(Chromium chromium)
         await look.Button("Save").ClickAsync();
         await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "exceeds the 4194304 bytes");
 
-        // Saved as it stands there, a value is the same one.
+        // Saving the displayed text unchanged stores the same value.
         await ChooseAsync(look, "numbers");
         JToken before = (await stage.Mesh.Storage.GetAsync("numbers"))!.Value;
         await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "numbers");
@@ -239,7 +239,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task The_owner_of_a_private_document_says_who_else_reads_it()
+    public async Task Owner_of_a_private_document_can_change_its_readers()
     {
         await using Stage stage = await Stage.StartAsync();
         Friend friend = await stage.JoinAsync("gaming");
@@ -279,7 +279,7 @@ public sealed class DocumentTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task A_shared_document_behind_one_of_this_peers_own_is_not_taken_for_it()
+    public async Task Shared_document_is_not_confused_with_an_owned_one_of_the_same_name()
     {
         await using Stage stage = await Stage.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "of all", Shared);

@@ -7,7 +7,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>The scripts of docs/api.md in a browser: they hear every event once, whatever answers while the node is away.</summary>
+/// <summary>The scripts of docs/api.md in a browser: they receive every event once, whatever responds while the node is down.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class EventSourceTests(Chromium chromium)

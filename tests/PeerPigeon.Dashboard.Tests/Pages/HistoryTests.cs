@@ -4,7 +4,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>Who opens a page later finds what happened before.</summary>
+/// <summary>A page that is opened later shows earlier events.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class HistoryTests(Chromium chromium)
@@ -35,7 +35,7 @@ public sealed class HistoryTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task A_host_may_want_no_history()
+    public async Task History_can_be_turned_off()
     {
         await using Stage stage = await Stage.StartAsync(options => options.KeepsHistory = false);
         Friend friend = await stage.JoinAsync("gaming");
@@ -48,7 +48,7 @@ public sealed class HistoryTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task The_hubs_page_lists_who_is_connected_and_names_no_unlisted_network()
+    public async Task Hub_page_lists_connected_peers_and_no_unlisted_network()
     {
         await using Stage stage = await Stage.StartAsync(withHubPage: true);
         Friend friend = await stage.JoinAsync("work"), hidden = await stage.JoinAsync("hidden-one", isUnlisted: true);

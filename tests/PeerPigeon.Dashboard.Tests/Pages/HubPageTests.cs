@@ -5,13 +5,13 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>How a service of somebody's own comes to a page of its hub.</summary>
+/// <summary>How a user's service gets a dashboard page for its hub.</summary>
 public sealed class HubPageTests
 {
     private const string HubTab = "id=\"tab-hub\"";
 
     [Fact]
-    public async Task One_call_beside_those_of_the_hub_brings_its_page()
+    public async Task One_additional_call_adds_the_hub_page()
     {
         await using HubHost host = await HubHost.StartAsync(
             akka => akka.WithPeerPigeonHub(), services => services.AddPeerPigeonDashboard(), app => app.MapPeerPigeonHub());
@@ -22,7 +22,7 @@ public sealed class HubPageTests
     }
 
     [Fact]
-    public async Task A_hub_without_a_page_says_where_one_comes_from()
+    public async Task Hub_without_a_page_explains_how_to_add_one()
     {
         await using HubHost host = await HubHost.StartAsync(akka => akka.WithPeerPigeonHub(), _ => { }, app => app.MapPeerPigeonHub());
         (HttpStatusCode status, _, string text) = await host.GetAsync("/dashboard");
@@ -57,7 +57,7 @@ public sealed class HubPageTests
     }
 
     [Fact]
-    public async Task A_host_without_a_hub_gets_none_by_having_a_page()
+    public async Task Adding_the_dashboard_does_not_start_a_hub()
     {
         await using HubHost host = await HubHost.StartAsync(
             akka => akka.WithPeerPigeon(mesh => mesh.NetworkName = "gaming"), services => services.AddPeerPigeon().AddPeerPigeonDashboard(),

@@ -3,7 +3,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>The key Tab alone.</summary>
+/// <summary>Navigation with only the Tab key.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class KeyboardTests(Chromium chromium)

@@ -61,7 +61,7 @@ public sealed class LongNameTests(Chromium chromium)
         Assert.True(wide.Count == 0, string.Join('\n', wide));
     }
 
-    // What reaches beyond the window or out of its box; the row of tabs is there to be pushed.
+    // Elements that overflow the window or their box. The tab row is meant to scroll.
     private static Task<string[]> TooWideAsync(string where, IPage page) => page.EvaluateAsync<string[]>(
         """
         where => [...document.querySelectorAll('body *')]

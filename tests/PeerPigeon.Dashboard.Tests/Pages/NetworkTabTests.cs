@@ -100,7 +100,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     }
 
     [BrowserFact]
-    public async Task A_name_that_is_none_is_refused_with_the_reason()
+    public async Task Invalid_network_name_is_refused_with_the_reason()
     {
         await using Stage stage = await Stage.StartAsync();
         await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();

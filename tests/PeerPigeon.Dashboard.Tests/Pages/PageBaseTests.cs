@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>What a page takes for the beginning of its addresses, behind a reverse proxy and without one.</summary>
+/// <summary>The base URL of a page, with and without a reverse proxy.</summary>
 public sealed class PageBaseTests
 {
     [Theory]
@@ -13,7 +13,7 @@ public sealed class PageBaseTests
     [InlineData("/dashboard", "/", "./")]
     [InlineData("/a b/c:d", "", "./c:d/")]
     [InlineData("/dashboard", "/hub", "./")]
-    public void Addresses_begin_where_the_page_is(string pathBase, string path, string expected) =>
+    public void Base_is_relative_to_the_page(string pathBase, string path, string expected) =>
         Assert.Equal(expected, PageBase.Of(Request(pathBase, path)));
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class PageBaseTests
     }
 
     [Fact]
-    public void A_prefix_without_end_is_none()
+    public void Overlong_prefix_is_ignored()
     {
         HttpRequest request = Request("", "/hub");
         request.Headers[PageBase.Header] = "/" + new string('a', PageBase.MaxPrefix);

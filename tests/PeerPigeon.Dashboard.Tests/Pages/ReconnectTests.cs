@@ -36,7 +36,7 @@ public sealed class ReconnectTests(Chromium chromium)
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task The_heading_says_when_the_peer_is_gone_and_takes_it_back(int width)
+    public async Task Heading_shows_that_the_peer_is_gone_until_it_returns(int width)
     {
         await using Stage stage = await Stage.StartAsync();
         await using Wire wire = Wire.To(stage.Url);
@@ -55,7 +55,7 @@ public sealed class ReconnectTests(Chromium chromium)
     }
 
     [BrowserTheory, InlineData(502), InlineData(200)]
-    public async Task A_page_looks_again_after_the_error_page_of_a_proxy(int status)
+    public async Task Page_retries_after_the_error_page_of_a_proxy(int status)
     {
         await using Stage stage = await Stage.StartAsync();
         await using ErrorPage proxy = await ErrorPage.StartAsync(status);
@@ -65,7 +65,7 @@ public sealed class ReconnectTests(Chromium chromium)
         await wire.CutAsync();
         wire.Mend(proxy.Url);
 
-        // Blazor gives up after minutes; what it says then is said at once.
+        // Blazor gives up only after minutes, so trigger that state at once.
         await look.Page.EvaluateAsync(
             "() => document.getElementById('components-reconnect-modal').dispatchEvent(new CustomEvent('components-reconnect-state-changed', { detail: { state: 'failed' } }))");
         await Until.HoldsAsync(() => proxy.Asked >= 2, "second look");
@@ -94,7 +94,7 @@ public sealed class ReconnectTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task A_page_of_a_peer_that_was_restarted_loads_itself_anew()
+    public async Task Page_reloads_after_its_peer_restarts()
     {
         await using Stage stage = await Stage.StartAsync();
         await using Stage restarted = await Stage.StartAsync(network: "work");

@@ -59,7 +59,7 @@ public sealed class TabTests(Chromium chromium)
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
-    public async Task Messages_go_both_ways_and_tell_what_became_of_them(int width)
+    public async Task Messages_go_both_ways_and_show_their_delivery_state(int width)
     {
         await using Stage stage = await Stage.StartAsync();
         Friend friend = await stage.JoinAsync("gaming");
@@ -96,7 +96,7 @@ public sealed class TabTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task What_is_typed_for_one_peer_goes_to_nobody_else_when_that_one_leaves()
+    public async Task Direct_message_is_not_sent_to_others_when_its_recipient_leaves()
     {
         await using Stage stage = await Stage.StartAsync();
         Friend leaving = await stage.JoinAsync("gaming"), staying = await stage.JoinAsync("gaming");
@@ -122,7 +122,7 @@ public sealed class TabTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task Who_reads_further_up_stays_there_and_is_told_of_new_messages()
+    public async Task Scroll_position_is_kept_and_new_messages_are_indicated()
     {
         await using Stage stage = await Stage.StartAsync();
         Friend friend = await stage.JoinAsync("gaming");
@@ -209,7 +209,7 @@ public sealed class TabTests(Chromium chromium)
         await Assertions.Expect(look.Button("Resume")).ToBeVisibleAsync();
         await friend.Mesh.SendMessageAsync("while paused");
         await Until.HoldsAsync(() => stage.State.Mesh!.Chat.Added == 1, "message");
-        // The filter draws the list anew, and what came since is still not in it.
+        // The filter re-renders the list, which still leaves out later entries.
         await look.Page.GetByLabel("Filter").FillAsync("while paused");
         await Look.SaysAsync(log, "No event matches.");
         await look.Page.GetByLabel("Filter").FillAsync("");
@@ -236,7 +236,7 @@ public sealed class TabTests(Chromium chromium)
     }
 
     [BrowserFact]
-    public async Task The_log_says_how_many_events_went_by_while_it_stood_still()
+    public async Task Log_shows_how_many_events_arrived_while_paused()
     {
         await using Stage stage = await Stage.StartAsync();
         await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>What somebody types or pastes is taken whole, or refused with the reason; never cut, never guessed at.</summary>
+/// <summary>User input is accepted whole or refused with the reason. It is never truncated or reinterpreted.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class TypedTests(Chromium chromium)
@@ -30,7 +30,7 @@ public sealed class TypedTests(Chromium chromium)
         await Assertions.Expect(field).ToHaveValueAsync("");
         await Look.SaysAsync(look.Page.GetByRole(AriaRole.Log), "characters in all");
 
-        // More than a frame holds as it is; and more with what is written around it.
+        // One message is larger than a frame by itself, and the other only with its envelope.
         foreach ((int length, string said) in ((int, string)[])[
             (300_000, "300,000 bytes exceeds"), (ProtocolLimits.Default.MaxFrameBytes - 10, "envelope included, exceeds")])
         {

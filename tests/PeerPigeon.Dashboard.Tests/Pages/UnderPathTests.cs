@@ -4,7 +4,7 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Dashboard.Tests.Pages;
 
-/// <summary>The pages behind a reverse proxy that gives a host below a path, whether or not it says so.</summary>
+/// <summary>The pages behind a reverse proxy with a path prefix, with and without <c>X-Forwarded-Prefix</c>.</summary>
 [Collection(InBrowser.Name)]
 [Trait("Category", "Long")]
 public sealed class UnderPathTests(Chromium chromium)

@@ -5,7 +5,7 @@ using PeerPigeon.Dashboard.Tests.Host;
 
 namespace PeerPigeon.Dashboard.Tests.Security;
 
-/// <summary>Who gets in, and what browsers may do with what they are given.</summary>
+/// <summary>The dashboard's access checks and security headers.</summary>
 public sealed class GateTests : IAsyncLifetime
 {
     private const string Token = "0123456789abcdef0123";
@@ -49,7 +49,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_image_or_a_frame_on_a_page_of_another_site_makes_no_page_and_a_link_there_does()
+    public async Task Cross_site_images_and_frames_are_refused_and_links_are_allowed()
     {
         using HttpResponseMessage image = await SendAsync(
             HttpMethod.Get, "/network", Bearer, ("Sec-Fetch-Site", "cross-site"), ("Sec-Fetch-Mode", "no-cors"));
@@ -63,7 +63,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Theory, InlineData("multipart/form-data", "x"), InlineData("application/x-www-form-urlencoded", null)]
-    public async Task What_is_no_form_of_a_token_opens_nothing_and_breaks_nothing(string type, string? body)
+    public async Task Malformed_token_form_is_refused_without_an_error(string type, string? body)
     {
         using HttpRequestMessage ask = new(HttpMethod.Post, _stage.Url + "/token")
         {
@@ -116,7 +116,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Theory, InlineData("xn--a-"), InlineData("127.0.0.1:99999")]
-    public async Task A_Host_that_names_no_host_is_a_400(string host)
+    public async Task Malformed_Host_header_is_a_400(string host)
     {
         using HttpRequestMessage ask = new(HttpMethod.Get, _stage.Url);
         ask.Headers.TryAddWithoutValidation("Host", host);
@@ -126,7 +126,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_token_nobody_else_gets_in()
+    public async Task Remote_callers_are_refused_when_no_token_is_set()
     {
         await using Stage closed = await Stage.StartAsync();
         using HttpRequestMessage ask = new(HttpMethod.Get, closed.Url);
@@ -155,7 +155,7 @@ public sealed class GateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_address_with_a_password_is_refused_and_not_said_again()
+    public async Task Address_with_a_password_is_refused_and_not_echoed()
     {
         string hub = _stage.HubUrl["http://".Length..];
         foreach (string typed in (string[])[$"ws://me:hunter2@{hub}", $"me:hunter2@{hub}"])

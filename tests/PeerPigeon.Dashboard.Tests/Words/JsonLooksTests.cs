@@ -17,6 +17,6 @@ public sealed class JsonLooksTests
     [InlineData("\"a\": 1}", true)]
     [InlineData("a: 1}", true)]
     [InlineData("{\"a\": 1,}", true)]
-    public void What_was_meant_to_be_JSON_is_told_from_text(string typed, bool isBroken) =>
+    public void Malformed_JSON_is_distinguished_from_plain_text(string typed, bool isBroken) =>
         Assert.Equal(isBroken, JsonLooks.Fault(typed) is not null);
 }

@@ -10,7 +10,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Dashboard.Tests.Words;
 
-/// <summary>Which networks somebody is offered to switch to.</summary>
+/// <summary>The networks that the Network tab offers.</summary>
 public sealed class KnownNetworksTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Dashboard.Tests.Words;
 
-/// <summary>The state in words.</summary>
+/// <summary>The display text for a peer's status.</summary>
 public sealed class WordsTests
 {
     private static readonly DateTimeOffset Now = new(2026, 3, 1, 12, 3, 30, TimeSpan.Zero);

@@ -34,7 +34,7 @@ public sealed class DiscoveryTests
     [InlineData("127.0.0.1:4053", "hubs.example", 101, "say 1 to 100")]
     [InlineData("localhost:4053", "hubs.example", 2, "its IP address")]
     [InlineData("127.0.0.1:0", "hubs.example", 2, "its IP address and its port")]
-    public void What_cannot_be_looked_up_is_refused(string address, string service, int quorum, string told)
+    public void Invalid_discovery_options_are_refused(string address, string service, int quorum, string told)
     {
         HubClusterOptions cluster = new() { Address = address, Discovery = new DnsDiscovery(new FakeDns()), Service = service, Quorum = quorum };
         var refused = Assert.Throws<ConfigurationException>(() => new HubServerOptions().WithCluster(cluster));
@@ -79,7 +79,7 @@ public sealed class DiscoveryTests
 
     private static HubServerOptions Options(IPAddress address, int port, ServiceDiscovery discovery, string service)
     {
-        // Who is spoken to before it listens is not spoken to again for that long.
+        // After a failed connection attempt, Akka.Remote does not retry that address for this long.
         Config config = HoconConfig.Parse("akka { remote.retry-gate-closed-for = 200ms, loglevel = ERROR, stdout-loglevel = OFF }");
         HubClusterOptions cluster = new()
         {

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Knows one name.</summary>
+/// <summary>A DNS resolver that resolves one name.</summary>
 internal sealed class FakeDns(params IPAddress[] addresses) : IDnsResolver
 {
     public ConcurrentQueue<string> Asked { get; } = [];

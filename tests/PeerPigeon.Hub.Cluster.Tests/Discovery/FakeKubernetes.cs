@@ -26,7 +26,7 @@ internal sealed class FakeKubernetes : IAsyncDisposable
     /// <summary>The pods with the label <c>app=pigeon-hub</c>, as the API shows them.</summary>
     public ConcurrentBag<JObject> Pods { get; } = [];
 
-    /// <summary>What stands beside the pods.</summary>
+    /// <summary>The <c>metadata</c> of the pod list.</summary>
     public JObject Metadata { get; } = [];
 
     public bool AllowsLists { get; set; } = true;

@@ -5,7 +5,7 @@ using Akka.Discovery;
 
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>What a lookup makes of the answers of DNS and Kubernetes.</summary>
+/// <summary>How lookups interpret the responses of DNS and Kubernetes.</summary>
 public sealed class LookupTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -34,7 +34,7 @@ public sealed class LookupTests
     }
 
     [Fact]
-    public void The_token_goes_nowhere_in_the_clear()
+    public void Token_is_never_sent_unencrypted_to_another_machine()
     {
         var refused = Assert.Throws<ConfigurationException>(static () => new KubernetesDiscovery(new("http://192.0.2.1"), ""));
         Assert.Contains("use https", refused.Message, StringComparison.Ordinal);
@@ -42,7 +42,7 @@ public sealed class LookupTests
     }
 
     [Fact]
-    public void A_pod_is_told_where_the_API_is()
+    public void Api_address_is_read_from_the_pod_environment()
     {
         Dictionary<string, string> pod = new() { ["KUBERNETES_SERVICE_HOST"] = "192.0.2.1", ["KUBERNETES_SERVICE_PORT"] = "6443" };
         Assert.Equal(new Uri("https://192.0.2.1:6443"), KubernetesAccess.OfPod(pod.GetValueOrDefault).Server);

@@ -1,10 +1,10 @@
 namespace PeerPigeon.Hub.Cluster.Tests;
 
-/// <summary>Processes that look each other up have one hub together.</summary>
+/// <summary>Processes that discover each other form exactly one cluster.</summary>
 public sealed class SearchSpecs
 {
     [Fact]
-    public void Processes_that_start_at_the_same_moment_begin_one_hub()
+    public void Processes_that_start_together_form_one_cluster()
     {
         using SearchWorld world = new();
         world.Start(3);
@@ -16,7 +16,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void A_process_alone_begins_no_hub()
+    public void Single_process_below_the_quorum_forms_no_cluster()
     {
         using SearchWorld world = new();
         world.Start();
@@ -28,7 +28,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void A_process_alone_begins_a_hub_if_that_is_enough()
+    public void Single_process_forms_a_cluster_with_a_quorum_of_one()
     {
         using SearchWorld world = new(quorum: 1);
         world.Start();
@@ -37,7 +37,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void Who_comes_later_or_again_joins()
+    public void Late_or_restarted_process_joins_the_existing_cluster()
     {
         using SearchWorld world = new();
         world.Start(3);
@@ -50,7 +50,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void Who_is_looked_up_too_late_is_heard_all_the_same()
+    public void Process_missing_from_lookups_still_takes_part()
     {
         using SearchWorld world = new() { Finds = static who => who == 0 ? [0, 1, 2] : [1, 2] };
         world.Start(3);
@@ -60,7 +60,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void Two_that_do_not_hear_each_other_do_not_both_begin()
+    public void Two_processes_without_direct_contact_do_not_both_form_a_cluster()
     {
         using SearchWorld world = new(quorum: 3) { Reaches = static (a, b) => a + b != 1 };
         world.Start(4);
@@ -72,7 +72,7 @@ public sealed class SearchSpecs
     [Theory]
     [InlineData(0)]
     [InlineData(0.2)]
-    public void No_order_of_starts_no_lookup_with_gaps_and_no_broken_way_brings_about_two_hubs(double loss)
+    public void Start_order_incomplete_lookups_and_lost_messages_never_cause_two_clusters(double loss)
     {
         for (ulong seed = 1; seed <= 25; seed++)
         {
@@ -92,7 +92,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void Fewer_than_needed_begin_no_hub_while_they_are_cut_off()
+    public void Partition_below_the_quorum_forms_no_cluster()
     {
         using SearchWorld world = new() { Reaches = static (a, b) => a == 2 == (b == 2) };
         world.Start(3);
@@ -104,7 +104,7 @@ public sealed class SearchSpecs
     }
 
     [Fact]
-    public void Of_two_hubs_that_meet_the_smaller_one_ends()
+    public void Smaller_of_two_clusters_shuts_down_when_they_meet()
     {
         using SearchWorld world = new() { Reaches = static (a, b) => a < 2 == b < 2 };      // two are not more than half of five
         world.Start(5);

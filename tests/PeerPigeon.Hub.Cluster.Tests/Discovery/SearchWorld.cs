@@ -7,7 +7,7 @@ using PeerPigeon.Hocon;
 namespace PeerPigeon.Hub.Cluster.Tests;
 
 /// <summary>
-/// Processes that look for each other, in virtual time: the shipped actor, with a stand-in for Akka.Cluster and for whoever knows their addresses.
+/// Simulates cluster formation in virtual time: the real discovery actor, with fakes for Akka.Cluster and the lookup.
 /// </summary>
 internal sealed class SearchWorld : IDisposable
 {
@@ -25,16 +25,16 @@ internal sealed class SearchWorld : IDisposable
         (_quorum, _chance) = (quorum, new Random((int)seed));
     }
 
-    /// <summary>How often a process began a hub.</summary>
+    /// <summary>How often a process formed a cluster.</summary>
     public int Begun { get; private set; }
 
-    /// <summary>How often a process ended for another hub.</summary>
+    /// <summary>How often a process shut down in favour of another cluster.</summary>
     public int GaveWay { get; private set; }
 
     /// <summary>The length of the list of members; 0 if processes are looked up.</summary>
     public int Listed { get; init; }
 
-    /// <summary>How much of what processes say is lost.</summary>
+    /// <summary>The share of messages that are lost.</summary>
     public double Loss { get; set; }
 
     /// <summary>Which processes a lookup at one finds; all by default.</summary>
@@ -57,7 +57,7 @@ internal sealed class SearchWorld : IDisposable
         }
     }
 
-    /// <summary>A process ends without a word and is started again, at the same address.</summary>
+    /// <summary>Crashes a process and restarts it at the same address.</summary>
     public void Restart(int process)
     {
         _processes[process].Stop();

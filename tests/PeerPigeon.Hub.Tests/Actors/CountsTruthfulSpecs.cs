@@ -2,7 +2,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Whatever peers do, what the hub lists and what it told each of them agrees with a recount of who is where.</summary>
+/// <summary>After any peer actions, the hub's listings and pushed counts agree with a recount.</summary>
 public sealed class CountsTruthfulSpecs
 {
     private static readonly string[] Networks = ["global", "gaming", "work"];

@@ -1,12 +1,12 @@
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Many join one network, one each millisecond. Members hear of them in few writes, and in bounded time.</summary>
+/// <summary>Many peers join one network, one per millisecond. Introductions reach members in few writes and in bounded time.</summary>
 public sealed class CrowdSpecs
 {
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
 
     [Fact]
-    public void A_crowd_waits_while_more_come_but_not_beyond_the_longest_wait()
+    public void Large_batch_waits_while_peers_keep_joining_but_not_beyond_the_longest_wait()
     {
         using VirtualHub hub = new("introductions.top-up = 0");
         List<VirtualClient> members = Gather(hub);
@@ -26,7 +26,7 @@ public sealed class CrowdSpecs
     }
 
     [Fact]
-    public void A_crowd_hears_of_all_as_soon_as_nobody_comes()
+    public void Large_batch_is_sent_as_soon_as_joins_pause()
     {
         using VirtualHub hub = new("introductions.top-up = 0");
         List<VirtualClient> members = Gather(hub);
@@ -42,7 +42,7 @@ public sealed class CrowdSpecs
     }
 
     [Fact]
-    public void Few_members_are_no_crowd_however_often_each_has_waited()
+    public void Few_members_are_no_large_batch_however_often_each_was_queued()
     {
         using VirtualHub hub = new("introductions.top-up = 0");
         VirtualClient[] members = [.. Enumerable.Range(1, 20).Select(i => hub.Join(HubClient.Name(i), "gaming"))];

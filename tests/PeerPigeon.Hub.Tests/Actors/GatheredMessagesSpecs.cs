@@ -38,7 +38,7 @@ public sealed class GatheredMessagesSpecs
     }
 
     [Fact]
-    public void Each_counts_for_the_limit_of_its_session()
+    public void Each_message_of_a_batch_counts_against_the_rate_limit()
     {
         using VirtualHub hub = new("limits { messages-per-second = 1, message-burst = 20 }");
         VirtualClient client = hub.Connect(HubClient.Name(1));

@@ -2,14 +2,14 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>How many peers a network has, told by the hub to those whose home it is.</summary>
+/// <summary>The hub pushes a network's counts to the peers whose home it is.</summary>
 public sealed class HomeCountsSpecs
 {
     private const string Counts = ",\"capabilities\":[\"counts/1\"]";
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public void In_a_small_network_each_change_is_told_at_once_to_everybody_who_can_read_it()
+    public void Small_network_pushes_each_change_at_once_to_all_capable_peers()
     {
         using VirtualHub hub = new();
         VirtualClient first = hub.Join(HubClient.Name(1), "gaming", Counts);
@@ -42,7 +42,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void A_large_network_is_told_the_latest_value_every_five_seconds_and_the_last_change_is_not_dropped()
+    public void Large_network_gets_the_latest_counts_every_five_seconds_including_the_last_change()
     {
         using VirtualHub hub = new();
         VirtualClient listener = hub.Join(HubClient.Name(1), "gaming", Counts);
@@ -68,7 +68,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void A_newcomer_of_a_large_network_is_told_the_value_at_once_and_alone()
+    public void Only_the_newcomer_of_a_large_network_gets_the_counts_at_once()
     {
         using VirtualHub hub = new();
         VirtualClient listener = hub.Join(HubClient.Name(1), "gaming", Counts);
@@ -135,7 +135,7 @@ public sealed class HomeCountsSpecs
     }
 
     [Fact]
-    public void A_home_among_the_hubs_needs_the_proof_of_a_hub()
+    public void Hub_network_as_home_requires_a_hub_proof()
     {
         using VirtualHub hub = new();
         VirtualClient liar = hub.Join(HubClient.Name(1), "global", Home("pigeonhub-mesh") + Counts);

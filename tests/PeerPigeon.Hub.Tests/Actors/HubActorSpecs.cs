@@ -30,7 +30,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void In_a_rush_a_member_hears_of_newcomers_together_and_of_each_before_it_is_gone()
+    public void Join_burst_batches_introductions_and_sends_each_before_its_departure()
     {
         using VirtualHub hub = new();
         VirtualClient first = hub.Join(HubClient.Name(1), "gaming");
@@ -47,7 +47,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void Who_leaves_a_network_in_a_rush_hears_no_more_of_it()
+    public void Peer_that_leaves_during_a_join_burst_gets_no_more_introductions()
     {
         using VirtualHub hub = new();
         VirtualClient first = hub.Join(HubClient.Name(1), "gaming");
@@ -63,7 +63,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void Who_is_paused_for_long_is_not_dropped_for_the_pongs_that_nobody_reads()
+    public void Paused_session_is_not_dropped_for_unread_pongs()
     {
         using VirtualHub hub = new("limits { messages-per-second = 1, message-burst = 20 }");
         VirtualClient client = hub.Connect(HubClient.Name(1));
@@ -78,7 +78,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void Who_comes_again_before_the_hub_has_heard_of_its_closed_sockets_is_let_in()
+    public void Reconnecting_client_is_accepted_before_its_closed_sockets_are_reported()
     {
         using VirtualHub hub = new();
         hub.Connect(HubClient.Name(1)).Session.OnClosed(1000, "");
@@ -93,7 +93,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void A_home_that_finds_no_room_beside_the_network_in_use_is_not_counted()
+    public void Home_beyond_the_network_limit_is_not_counted()
     {
         using VirtualHub hub = new("limits.networks = 2");
         hub.Join(HubClient.Name(1), "a");
@@ -120,7 +120,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void Who_finds_no_partner_is_introduced_to_three_more_every_fifteen_seconds()
+    public void Peer_without_partners_gets_three_more_introductions_every_fifteen_seconds()
     {
         using VirtualHub hub = new();
         List<VirtualClient> clients = [.. Ids(200).Select(id => hub.Join(id, "gaming"))];
@@ -154,7 +154,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void A_departure_is_told_once_to_those_who_knew_the_peer_and_to_no_others()
+    public void Departure_is_sent_once_and_only_to_contacts()
     {
         using VirtualHub hub = new("introductions.top-up = 0");
         List<VirtualClient> clients = [.. Ids(200).Select(id => hub.Join(id, "gaming"))];
@@ -173,7 +173,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void A_name_stays_unlisted_for_a_day_after_the_last_asker_has_gone()
+    public void Name_stays_unlisted_for_a_day_after_the_last_requester_leaves()
     {
         using VirtualHub hub = new();
         VirtualClient asker = hub.Join(HubClient.Name(1), "hidden", ",\"unlisted\":true");
@@ -187,7 +187,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void A_client_that_takes_no_frames_is_dropped_and_its_acquaintances_are_told()
+    public void Slow_reader_is_dropped_and_its_contacts_are_notified()
     {
         using VirtualHub hub = new();
         VirtualClient slow = hub.Join(HubClient.Name(1), "gaming");
@@ -200,7 +200,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void Silence_is_pinged_after_thirty_seconds_and_ends_the_session_after_two_misses()
+    public void Silent_session_is_pinged_after_thirty_seconds_and_closed_after_two_misses()
     {
         using VirtualHub hub = new();
         VirtualClient alive = hub.Join(HubClient.Name(1), "gaming");
@@ -246,7 +246,7 @@ public sealed class HubActorSpecs
         Assert.Single(heir.Of("connected"));
         Assert.Equal((1008, "Replaced by a newer connection"), dead.Closed);
 
-        dead.Break();      // late, and nobody's business
+        dead.Break();      // late, and without effect
         other.Offer(heir, "gaming");
         Assert.Single(heir.Of("offer"));
         Assert.Equal(
@@ -270,7 +270,7 @@ public sealed class HubActorSpecs
     }
 
     [Fact]
-    public void Known_peers_beyond_the_bound_are_forgotten_on_both_sides()
+    public void Contacts_beyond_the_limit_are_evicted_on_both_sides()
     {
         using VirtualHub hub = new("introductions { sample = 5, contacts = 8, top-up = 0 }");
         List<VirtualClient> clients = [.. Ids(100).Select(id => hub.Join(id, "gaming"))];

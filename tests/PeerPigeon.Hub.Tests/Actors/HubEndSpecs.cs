@@ -3,13 +3,13 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Whoever comes to a hub that ends, or asks it something, gets an answer.</summary>
+/// <summary>Every connection and request to a stopping hub gets an answer.</summary>
 public sealed class HubEndSpecs
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void Who_comes_when_the_actor_system_has_gone_is_turned_away()
+    public void Client_is_refused_after_the_actor_system_terminated()
     {
         using VirtualHub hub = new();
         hub.Time.Terminate();
@@ -20,7 +20,7 @@ public sealed class HubEndSpecs
     }
 
     [Fact]
-    public async Task Who_comes_at_the_moment_when_an_empty_hub_stops_is_turned_away()
+    public async Task Client_is_refused_when_it_connects_while_an_empty_hub_stops()
     {
         using ActorSystem system = ActorSystem.Create("hubs", "akka.loglevel = WARNING");
         HubGate hub = HubGate.Start(system, HubSettings.Default, new Random(1), "first");
@@ -41,7 +41,7 @@ public sealed class HubEndSpecs
     }
 
     [Fact]
-    public async Task Whoever_stops_a_hub_that_stops_already_waits_for_the_end_too()
+    public async Task Second_stop_call_waits_for_the_hub_to_stop()
     {
         using VirtualHub hub = new();
         VirtualClient client = hub.Join(HubClient.Name(1), "gaming");
@@ -53,7 +53,7 @@ public sealed class HubEndSpecs
     }
 
     [Fact]
-    public async Task Who_asks_a_hub_whose_actor_system_ends_is_told_so()
+    public async Task Query_fails_when_the_actor_system_terminates()
     {
         using VirtualHub hub = new();
         Task<HubSnapshot> asked = hub.Gate.GetSnapshotAsync();
@@ -64,7 +64,7 @@ public sealed class HubEndSpecs
     }
 
     [Fact]
-    public void A_hub_that_fails_ends_its_sessions_and_takes_them_again()
+    public void Failed_hub_closes_its_sessions_and_accepts_new_ones()
     {
         using VirtualHub hub = new();
         VirtualClient first = hub.Join(HubClient.Name(1), "gaming");

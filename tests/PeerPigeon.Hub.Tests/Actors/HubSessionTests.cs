@@ -2,11 +2,11 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Where a socket's reader and the session's actor meet.</summary>
+/// <summary>The synchronization between a socket's reader and the session's actor.</summary>
 public sealed class HubSessionTests
 {
     [Fact]
-    public void A_reader_that_waits_is_woken_however_close_the_answer_comes()
+    public void Waiting_reader_is_woken_even_when_handling_races_with_the_wait()
     {
         Postbox actor = new();
         HubSession session = new(NoSocket.Instance, unhandledLimit: 1);

@@ -2,7 +2,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A client that takes everything and says nothing.</summary>
+/// <summary>A socket that accepts every frame and sends nothing.</summary>
 internal sealed class NoSocket : IHubSocket
 {
     public static readonly NoSocket Instance = new();

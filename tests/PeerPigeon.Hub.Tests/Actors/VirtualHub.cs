@@ -10,7 +10,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A hub in virtual time, on one thread: the shipped actors and sessions, with sockets that only remember.</summary>
+/// <summary>A hub in virtual time, on one thread: the real actors and sessions, with sockets that only record frames.</summary>
 public sealed class VirtualHub : IDisposable
 {
     private readonly ActorSystem _system;
@@ -31,7 +31,7 @@ public sealed class VirtualHub : IDisposable
 
     internal AdmissionDesk? Desk { get; }
 
-    /// <summary>When the tokens end with which clients connect from now on.</summary>
+    /// <summary>The token expiry for clients that connect from now on.</summary>
     public DateTimeOffset? AdmittedUntil { get; set; }
 
     public HubSnapshot Snapshot => Time.Run(Gate.GetSnapshotAsync, TimeSpan.FromSeconds(1));
@@ -50,10 +50,10 @@ public sealed class VirtualHub : IDisposable
         return client;
     }
 
-    /// <summary>The clients of another hub, to which a connector leads, are to be clients here.</summary>
+    /// <summary>Connects this hub to a legacy hub through a connector.</summary>
     public void Federate(Uri hub, ISignalingConnector connector) => _system.ActorOf(ForeignHubActor.Props(hub, Gate, connector, new Random(1)));
 
-    /// <summary>The hub's actor meets something that it cannot handle.</summary>
+    /// <summary>Makes the hub actor throw.</summary>
     public void Fail()
     {
         _system.ActorSelection("/user/hub").Tell(new HubProtocol.Ended(null!, "planted"), ActorRefs.NoSender);

@@ -10,7 +10,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A hub that leaves it to ASP.NET Core's handler for JWT bearer and its authorization policies.</summary>
+/// <summary>A hub that uses ASP.NET Core's JWT bearer handler and authorization policies.</summary>
 public sealed class JwtBearerTests
 {
     private static readonly SymmetricSecurityKey Key = new(Encoding.ASCII.GetBytes("a key that nobody but these tests has"));

@@ -4,11 +4,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Who may enter which network, in virtual time.</summary>
+/// <summary>Admission to networks, in virtual time.</summary>
 public sealed class NetworkAdmissionSpecs
 {
     [Fact]
-    public void What_a_session_says_while_it_waits_is_heard_afterwards_in_its_order()
+    public void Messages_sent_during_admission_are_handled_afterwards_in_order()
     {
         Answers answers = new();
         using VirtualHub hub = new(admission: answers);
@@ -26,7 +26,7 @@ public sealed class NetworkAdmissionSpecs
     }
 
     [Fact]
-    public void Whoever_is_refused_hears_no_counts_of_that_network_either()
+    public void Refused_client_gets_no_counts_of_that_network()
     {
         Answers answers = new();
         using VirtualHub hub = new(admission: answers);
@@ -41,7 +41,7 @@ public sealed class NetworkAdmissionSpecs
     }
 
     [Fact]
-    public void Who_is_in_a_network_is_not_asked_for_it_again()
+    public void Admission_is_not_checked_again_for_the_current_network()
     {
         Answers answers = new();
         using VirtualHub hub = new(admission: answers);
@@ -83,7 +83,7 @@ public sealed class NetworkAdmissionSpecs
         VirtualClient other = hub.Connect(HubClient.Name(2));
         hub.Time.Advance(TimeSpan.FromMinutes(10) - TimeSpan.FromTicks(1));
         Assert.Null(client.Closed);
-        hub.Time.Advance(TimeSpan.FromSeconds(62));      // a turn of two sessions comes within two intervals
+        hub.Time.Advance(TimeSpan.FromSeconds(62));      // both sessions get a keep-alive check within two intervals
         Assert.Equal((1008, "Token has ended"), client.Closed);
         Assert.Equal(1, hub.Gate.Counters.Of(Refusal.AdmissionEnded));
         Assert.Null(other.Closed);

@@ -10,7 +10,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A service with a hub, a page of its own, and its own idea of who may use the hub.</summary>
+/// <summary>A service with a hub, its own page and a custom admission check.</summary>
 public sealed class OwnAdmissionTests : IAsyncLifetime
 {
     private readonly LogLines _log = new();
@@ -34,7 +34,7 @@ public sealed class OwnAdmissionTests : IAsyncLifetime
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
     [Fact]
-    public async Task It_decides_by_what_it_knows_and_the_page_stays_open()
+    public async Task Custom_admission_decides_for_the_hub_and_leaves_the_page_open()
     {
         using HttpClient http = new();
         Assert.Equal("the page of this service", await http.GetStringAsync(Url));
@@ -53,7 +53,7 @@ public sealed class OwnAdmissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_that_fails_refuses_and_says_so_in_the_log()
+    public async Task Admission_that_throws_refuses_the_client_and_is_logged()
     {
         Refused refused = await Refused.AskAsync(Url, HubClient.Name(1), "fail");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not_admitted"), (refused.Status, refused.Code));

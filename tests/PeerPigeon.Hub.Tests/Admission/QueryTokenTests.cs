@@ -12,7 +12,7 @@ public sealed class QueryTokenTests
     private const string Token = "correct-horse-battery";
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task It_is_accepted_and_not_logged_on_every_route_of_the_hub(bool isClosed)
+    public async Task Query_token_is_accepted_and_not_logged_on_every_route_of_the_hub(bool isClosed)
     {
         LogLines log = new();
         await using WebApplication host = await StartAsync(log, isClosed);

@@ -4,7 +4,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>How a hub answers whom it does not let in.</summary>
+/// <summary>A hub's HTTP response to a refused client.</summary>
 public sealed record Refused(HttpStatusCode Status, string Code, string Reason, string Challenge, string RetryAfter)
 {
     public static Task<Refused> AskAsync(HubServer hub, string id, string? token = null, string query = "", string? forwardedFor = null) =>

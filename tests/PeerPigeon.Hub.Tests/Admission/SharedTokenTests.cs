@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A hub for whoever has its token.</summary>
+/// <summary>A hub that requires a shared token.</summary>
 public sealed class SharedTokenTests
 {
     private const string Token = "correct-horse-battery+staple/==";
@@ -23,7 +23,7 @@ public sealed class SharedTokenTests
     }
 
     [Fact]
-    public async Task With_it_a_peer_joins_by_header_and_a_browser_by_its_url()
+    public async Task Token_is_accepted_in_the_header_and_in_the_url()
     {
         await using HubServer hub = await StartAsync();
         await using HubClient peer = await HubClient.OpenAsync(hub, HubClient.Name(1), token: Token);
@@ -34,7 +34,7 @@ public sealed class SharedTokenTests
     }
 
     [Fact]
-    public async Task While_clients_change_the_token_the_old_and_the_new_one_hold()
+    public async Task Old_and_new_token_are_both_valid_during_rotation()
     {
         await using HubServer hub = await TestHub.StartAsync(services: services => services.AddPeerPigeonHubTokens(Token, "the-next-token-of-all"));
         await using HubClient old = await HubClient.OpenAsync(hub, HubClient.Name(1), token: Token);
@@ -60,7 +60,7 @@ public sealed class SharedTokenTests
     }
 
     [Fact]
-    public async Task Lists_of_networks_are_for_those_who_may_use_the_hub_and_its_health_is_for_all()
+    public async Task Network_lists_need_the_token_and_health_does_not()
     {
         await using HubServer hub = await StartAsync();
         using HttpClient http = new() { BaseAddress = new(hub.Urls[0]) };
@@ -75,7 +75,7 @@ public sealed class SharedTokenTests
     [Theory]
     [InlineData("short", "5 characters can be guessed; it must have 16 at least")]
     [InlineData("a token with blanks in it", "fits in no header")]
-    public void A_token_that_is_none_is_refused_when_the_host_is_built(string token, string told) => Assert.Contains(
+    public void Invalid_token_is_refused_when_the_host_is_built(string token, string told) => Assert.Contains(
         told,
         Assert.Throws<ArgumentException>(() => new ServiceCollection().AddPeerPigeonHubTokens(token)).Message,
         StringComparison.Ordinal);

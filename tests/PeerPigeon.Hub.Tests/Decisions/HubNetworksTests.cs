@@ -19,7 +19,7 @@ public sealed class HubNetworksTests
     }
 
     [Fact]
-    public void A_network_ends_after_the_farewell_of_its_last_member_and_begins_anew_with_the_next()
+    public void Network_actor_stops_after_the_last_leave_and_restarts_with_the_next_join()
     {
         Assert.True(Enter("den"));
         _networks.Leave(_session.Peer, goodbye: null, Now);
@@ -30,7 +30,7 @@ public sealed class HubNetworksTests
     }
 
     [Fact]
-    public void A_repeated_announce_is_told_and_moves_nobody()
+    public void Repeated_announce_is_forwarded_without_a_move()
     {
         Enter("den");
         Assert.False(Enter("den"));
@@ -39,7 +39,7 @@ public sealed class HubNetworksTests
     }
 
     [Fact]
-    public void A_session_that_finds_no_room_elsewhere_stays_where_it_is()
+    public void Session_stays_in_its_network_when_a_limit_refuses_the_move()
     {
         Enter("den");
         Assert.False(Enter("attic"));
@@ -52,7 +52,7 @@ public sealed class HubNetworksTests
         new Announcement(NetworkName.Parse(network), Home: null, Unlisted: false, IsHub: false, IsNative: true, WantsCounts: false, default),
         Now);
 
-    /// <summary>Writes down what it is told, in one list with others.</summary>
+    /// <summary>Records the messages that it receives, in a list shared with other recorders.</summary>
     private sealed class Recorder(string name, List<string> told) : MinimalActorRef
     {
         public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / name;

@@ -19,7 +19,7 @@ public sealed class IdContestsTests
     public IdContestsTests() => _contests = new IdContests(Settings, () => ++_number, (due, wait) => _timers.Add((due, wait)));
 
     [Fact]
-    public void A_session_that_shows_no_life_loses_its_id_to_the_first_that_waits()
+    public void Unresponsive_session_loses_its_id_to_the_first_waiting_one()
     {
         HoldBoth();
         Assert.Equal(Settings.TakeOverWait, Assert.Single(_timers).Wait);
@@ -27,7 +27,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void A_session_that_shows_life_keeps_its_id_when_nobody_proves_the_key()
+    public void Responsive_session_keeps_its_id_without_a_key_proof()
     {
         HoldBoth();
         _contests.OnShowedLife(_present);
@@ -36,7 +36,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void A_proof_wins_over_life_and_over_whoever_came_first()
+    public void Key_proof_wins_over_a_responsive_session_and_earlier_claims()
     {
         HoldBoth();
         _contests.OnShowedLife(_present);
@@ -53,7 +53,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void Who_has_hung_up_does_not_inherit_the_id_and_is_not_refused()
+    public void Closed_socket_neither_inherits_the_id_nor_is_refused()
     {
         HoldBoth();
         _first.OnHungUp();
@@ -62,7 +62,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void Who_has_hung_up_leaves_its_place_to_the_next()
+    public void Closed_socket_frees_its_waiting_slot()
     {
         HoldBoth();
         _first.OnHungUp();
@@ -74,7 +74,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void Nobody_gets_the_id_when_all_that_waited_have_hung_up()
+    public void No_session_gets_the_id_when_all_waiting_sockets_are_closed()
     {
         HoldBoth();
         _first.OnHungUp();
@@ -83,7 +83,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void A_session_whose_last_sign_of_life_was_its_close_loses_its_id()
+    public void Session_whose_last_activity_was_its_close_loses_its_id()
     {
         HoldBoth();
         _contests.OnShowedLife(_present);
@@ -92,7 +92,7 @@ public sealed class IdContestsTests
     }
 
     [Fact]
-    public void The_timer_of_an_earlier_contest_does_not_end_a_later_one()
+    public void Timer_of_an_earlier_conflict_does_not_end_a_later_one()
     {
         Assert.True(_contests.TryHold(_first, _present));
         AssertEnded(null, [], _contests.OnEnded(_first));
@@ -110,7 +110,7 @@ public sealed class IdContestsTests
         Assert.False(_contests.TryHold(Session(), _present));
     }
 
-    // However a contest ends, the places of those who waited are free again.
+    // However a conflict ends, its waiting slots are freed.
     private void AssertEnded(HubSession? heir, HubSession[] losers, IdContests.Result? result)
     {
         Assert.NotNull(result);

@@ -27,7 +27,7 @@ public sealed class IntroductionTests
     }
 
     [Fact]
-    public void Ids_come_and_go_in_order()
+    public void Ids_stay_sorted_when_added_and_removed()
     {
         Random random = new(2);
         SortedIds ids = new();

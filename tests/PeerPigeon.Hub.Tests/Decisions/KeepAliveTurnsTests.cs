@@ -3,7 +3,7 @@ namespace PeerPigeon.Hub.Tests;
 public sealed class KeepAliveTurnsTests
 {
     [Fact]
-    public void Turns_spread_over_the_interval_and_pass_by_who_has_gone()
+    public void Checks_are_spread_over_the_interval_and_skip_ended_sessions()
     {
         KeepAliveTurns turns = new();
         HubSession[] sessions = [.. Enumerable.Range(0, 105).Select(_ => new HubSession(NoSocket.Instance, unhandledLimit: 1))];

@@ -9,7 +9,7 @@ public sealed class UnlistedNamesTests
     private static readonly NetworkName Hidden = NetworkName.Parse("hidden");
 
     [Fact]
-    public void A_name_stays_unlisted_for_a_day_after_the_last_asker()
+    public void Name_stays_unlisted_for_a_day_after_the_last_requester()
     {
         UnlistedNames names = new(Day, 10);
         names.Ask(Hidden, Start);
@@ -26,7 +26,7 @@ public sealed class UnlistedNamesTests
     }
 
     [Fact]
-    public void Asking_again_stops_the_clock()
+    public void New_request_cancels_the_expiry()
     {
         UnlistedNames names = new(Day, 10);
         names.Ask(Hidden, Start);
@@ -45,7 +45,7 @@ public sealed class UnlistedNamesTests
     }
 
     [Fact]
-    public void A_full_memory_forgets_what_would_expire_first_but_nothing_that_is_asked_for()
+    public void Full_table_evicts_the_earliest_expiry_but_no_requested_name()
     {
         UnlistedNames names = new(Day, 2);
         names.Ask(NetworkName.Parse("one"), Start);

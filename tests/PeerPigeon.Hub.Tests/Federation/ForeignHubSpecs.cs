@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A hub of 1.1.3 whose clients are to meet those of ours, while it comes and goes.</summary>
+/// <summary>Federation with a legacy (1.1.3) hub that connects and disconnects.</summary>
 public sealed class ForeignHubSpecs : IDisposable
 {
     private static readonly Uri Address = new("ws://there.test:3000/?access_token=secret");
@@ -19,7 +19,7 @@ public sealed class ForeignHubSpecs : IDisposable
     public void Dispose() => _hub.Dispose();
 
     [Fact]
-    public void Its_clients_are_clients_here_until_it_goes_and_again_when_it_is_back()
+    public void Legacy_hub_clients_have_sessions_only_while_it_is_connected()
     {
         VirtualClient here = _hub.Join(HubClient.Name(1), "den");
         _hub.Federate(Address, _other);
@@ -41,7 +41,7 @@ public sealed class ForeignHubSpecs : IDisposable
     }
 
     [Fact]
-    public void What_a_client_here_says_to_one_there_goes_to_that_hub()
+    public void Signal_to_a_legacy_hub_client_is_sent_to_that_hub()
     {
         VirtualClient here = _hub.Join(HubClient.Name(1), "den");
         _other.IsThere = true;
@@ -59,7 +59,7 @@ public sealed class ForeignHubSpecs : IDisposable
     [Theory]
     [InlineData("there:3000")]
     [InlineData("ftp://there")]
-    public void An_address_that_is_none_is_named(string address)
+    public void Invalid_hub_url_is_reported(string address)
     {
         var error = Assert.Throws<ConfigurationException>(
             () => HubSettings.From(HoconConfig.Parse($"peerpigeon.hub.foreign-hubs = [\"{address}\"]")));

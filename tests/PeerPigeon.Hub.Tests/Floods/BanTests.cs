@@ -3,13 +3,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>What whoever runs a hub can do about somebody.</summary>
+/// <summary>Bans by a hub's operator.</summary>
 public sealed class BanTests
 {
     private const string Address = "192.0.2.1";
 
     [Fact]
-    public void A_banned_id_is_out_everywhere_until_its_ban_ends_or_is_ended()
+    public void Banned_id_is_refused_at_all_addresses_until_the_ban_expires_or_is_lifted()
     {
         using VirtualHub hub = new();
         VirtualClient client = hub.Join(HubClient.Name(0xAB), "den", address: Address), other = hub.Join(HubClient.Name(2), "den", address: Address);
@@ -19,7 +19,7 @@ public sealed class BanTests
         Assert.Null(other.Closed);
         Assert.Equal([ban], hub.Gate.Bans);
         Assert.NotNull(hub.Connect(client.Id, "192.0.2.2").Closed);
-        Assert.NotNull(hub.Connect(client.Id.ToUpperInvariant()).Closed);      // the same key has both
+        Assert.NotNull(hub.Connect(client.Id.ToUpperInvariant()).Closed);      // both spellings belong to the same key
 
         Assert.True(hub.Gate.Unban(PeerId.Parse(client.Id)));
         Assert.False(hub.Gate.Unban(PeerId.Parse(client.Id)));
@@ -32,7 +32,7 @@ public sealed class BanTests
     }
 
     [Fact]
-    public void A_banned_address_is_out_with_all_ids_and_with_its_whole_network_of_IPv6()
+    public void Address_ban_covers_all_ids_and_the_whole_IPv6_prefix()
     {
         using VirtualHub hub = new();
         VirtualClient[] there = [.. Enumerable.Range(1, 3).Select(i => hub.Join(HubClient.Name(i), "den", address: $"2001:db8::{i}"))];
@@ -47,7 +47,7 @@ public sealed class BanTests
     }
 
     [Fact]
-    public void Who_is_banned_while_it_waits_for_its_id_does_not_get_it()
+    public void Session_banned_while_waiting_does_not_get_its_id()
     {
         using VirtualHub hub = new();
         VirtualClient present = hub.Connect(HubClient.Name(1), Address);
@@ -77,7 +77,7 @@ public sealed class BanTests
     }
 
     [Fact]
-    public async Task Over_HTTP_whoever_is_banned_or_connects_too_often_hears_why_and_until_when()
+    public async Task Http_refusal_for_a_ban_or_connection_rate_has_a_reason_and_retry_time()
     {
         await using HubServer hub = await TestHub.StartAsync("limits { connections-per-address = 1, own-machine = on }");
         await using HubClient client = await HubClient.ConnectAsync(hub, HubClient.Name(1));
@@ -96,7 +96,7 @@ public sealed class BanTests
     }
 
     [Fact]
-    public async Task Who_comes_through_a_proxy_on_the_machine_of_the_hub_is_known_by_its_own_address()
+    public async Task Client_behind_a_local_proxy_is_identified_by_its_forwarded_address()
     {
         await using HubServer hub = await TestHub.StartAsync("limits { connections-per-address = 1, own-machine = on }");
         hub.Gate.Ban(IPAddress.Parse("198.51.100.7"));

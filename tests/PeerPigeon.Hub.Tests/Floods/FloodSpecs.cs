@@ -2,7 +2,7 @@ using System.Text;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Floods in virtual time. What others feel of one is counted in steps that the hub takes before it gets to them.</summary>
+/// <summary>Floods in virtual time. The effect on other clients is measured in the steps that the hub takes before it serves them.</summary>
 public sealed class FloodSpecs
 {
     private const int Sessions = 25, Allowed = 200, Read = 32;
@@ -28,12 +28,12 @@ public sealed class FloodSpecs
             hub.Time.Advance(Moment);
         }
 
-        // It got what one address may say, and what had been read of it already.
+        // It got the allowance of one address, plus the messages already read.
         Assert.InRange(flood.Sum(session => session.Sent), 1, (Allowed * (10 + (hub.Time.Now - start).TotalSeconds)) + (Sessions * Read));
         Assert.Equal(calm, steps.Order().ElementAt(steps.Count / 2));
         Assert.Contains(hub.Gate.Bans, ban => ban is { Address: Flooding, PeerId: null });
 
-        // And it goes on knocking, which costs the hub's actors nothing.
+        // It keeps trying to connect, which costs the hub's actors nothing.
         long before = hub.Time.Steps;
         VirtualClient[] again = [.. Enumerable.Range(500, 1_000).Select(i => hub.Connect(HubClient.Name(i), Flooding))];
         Assert.Equal(before, hub.Time.Steps);
@@ -46,7 +46,7 @@ public sealed class FloodSpecs
     }
 
     [Fact]
-    public void One_id_that_floods_is_banned_where_it_is_and_neither_its_neighbours_nor_its_namesake_are()
+    public void Flooding_id_is_banned_only_at_its_address_and_other_ids_there_are_not()
     {
         using VirtualHub hub = new(Limits);
         VirtualClient neighbour = hub.Join(HubClient.Name(2), "den", address: Flooding);
@@ -66,7 +66,7 @@ public sealed class FloodSpecs
     }
 
     [Fact]
-    public void A_rush_is_slowed_and_nothing_of_it_is_lost()
+    public void Burst_is_throttled_without_loss()
     {
         using VirtualHub hub = new(Limits);
         Flooder rush = new(hub.Connect(HubClient.Name(1), Flooding));
@@ -102,7 +102,7 @@ public sealed class FloodSpecs
     private static (VirtualClient One, VirtualClient Two) Others(VirtualHub hub) =>
         (hub.Join(HubClient.Name(1), "den", address: "192.0.2.1"), hub.Join(HubClient.Name(2), "den", address: "192.0.2.2"));
 
-    /// <summary>Steps of the hub from an offer to its arrival, while a flood has said whatever it may.</summary>
+    /// <summary>The hub's steps from an offer to its delivery, after a flood has sent all that it may.</summary>
     private static long StepsOfOffer(VirtualHub hub, VirtualClient from, VirtualClient to, params Flooder[] flood)
     {
         foreach (Flooder session in flood)

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>How many may connect, by address and id.</summary>
+/// <summary>Connection limits per address and id.</summary>
 public sealed class HubDoorTests
 {
     private const string Here = "192.0.2.1", There = "192.0.2.2";
@@ -12,7 +12,7 @@ public sealed class HubDoorTests
     private DateTimeOffset _now = Start;
 
     [Fact]
-    public void An_address_has_so_many_connections_and_another_has_its_own()
+    public void Open_connections_are_limited_per_address()
     {
         HubDoor door = Open("connections-per-address = 2");
         Visit first = door.Knock(Here, Id(1), _now).Visit!;
@@ -20,7 +20,7 @@ public sealed class HubDoorTests
         Assert.Equal(Refusal.ConnectionsPerAddress, door.Knock(Here, Id(3), _now).Reason);
         Assert.NotNull(door.Knock(There, Id(3), _now).Visit);
         first.End();
-        first.End();      // of a connection that ends twice one is over
+        first.End();      // releasing twice frees only one slot
         Assert.NotNull(door.Knock(Here, Id(3), _now).Visit);
         Assert.Null(door.Knock(Here, Id(4), _now).Visit);
     }
@@ -28,7 +28,7 @@ public sealed class HubDoorTests
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("::1")]
-    public void The_machine_of_the_hub_has_no_such_limits_unless_they_are_set(string own)
+    public void Loopback_has_no_address_limits_unless_enabled(string own)
     {
         const string Few = "connections-per-address = 1, connects-per-address = 1";
         HubDoor door = Open(Few);
@@ -39,7 +39,7 @@ public sealed class HubDoorTests
     }
 
     [Fact]
-    public void An_address_connects_so_often_and_is_told_of_once_a_minute()
+    public void Connection_rate_is_limited_per_address_and_reported_once_a_minute()
     {
         HubDoor door = Open("connects-per-address = 3");
         Assert.Equal(30, Enumerable.Range(0, 100).Count(i => door.Knock(Here, Id(i), _now).Visit is not null));
@@ -52,7 +52,7 @@ public sealed class HubDoorTests
     }
 
     [Fact]
-    public void Whoever_connects_too_fast_for_long_is_banned_for_a_while_and_a_rush_is_not()
+    public void Sustained_connection_flood_is_banned_and_a_burst_is_not()
     {
         HubDoor door = Open("connects-per-address = 3");
         HubBan? ban = null;
@@ -68,7 +68,7 @@ public sealed class HubDoorTests
         Assert.Equal(Refusal.Banned, door.Knock(Here, Id(1), ban.Until.AddTicks(-1)).Reason);
         Assert.NotNull(door.Knock(Here, Id(1), ban.Until).Visit);
 
-        for (var rush = 0; rush < 10; rush++)      // clients of a hub that began anew, which wait longer each time
+        for (var rush = 0; rush < 10; rush++)      // clients of a restarted hub, with growing back-off
         {
             Assert.Null(Enumerable.Range(0, 100).Select(i => door.Knock(There, Id(i), _now).Ban).FirstOrDefault(banned => banned is not null));
             _now += TimeSpan.FromSeconds(2);
@@ -78,7 +78,7 @@ public sealed class HubDoorTests
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("::1")]
-    public void Its_own_machine_is_not_banned_by_itself_for_a_proxy_may_be_there(string address)
+    public void Loopback_is_never_banned_automatically(string address)
     {
         HubDoor door = Open("connects-per-address = 1");
         for (var i = 0; i < 1_000; i++, _now += TimeSpan.FromMilliseconds(50))
@@ -87,7 +87,7 @@ public sealed class HubDoorTests
     }
 
     [Fact]
-    public void An_id_connects_so_often_and_nobody_else_can_use_that_up()
+    public void Connection_rate_of_an_id_is_limited_separately_at_each_address()
     {
         HubDoor door = Open("connects-per-id = 1");
         Assert.Equal(10, Enumerable.Range(0, 20).Count(_ => door.Knock(Here, Id(1), _now).Visit is not null));
@@ -97,7 +97,7 @@ public sealed class HubDoorTests
     }
 
     [Fact]
-    public void Addresses_that_come_no_more_are_forgotten_and_connected_ones_are_not()
+    public void Idle_addresses_are_removed_and_connected_ones_are_kept()
     {
         HubDoor door = Open("connections-per-address = 1");
         Assert.NotNull(door.Knock(Here, Id(1), _now).Visit);
@@ -114,7 +114,7 @@ public sealed class HubDoorTests
     [InlineData("::1", "::1")]
     [InlineData("memory:a", "memory:a")]
     [InlineData(null, null)]
-    public void All_addresses_of_one_customer_count_as_one(string? address, string? key) => Assert.Equal(key, AddressKey.Of(address));
+    public void Addresses_of_one_IPv6_prefix_count_as_one(string? address, string? key) => Assert.Equal(key, AddressKey.Of(address));
 
     private static HubDoor Open(string limits) => new(HubSettings.From(HoconConfig.Parse($"peerpigeon.hub.limits {{ {limits} }}")));
 

@@ -8,8 +8,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>
-/// One who lies, floods and breaks the rules, beside two pairs of peers in two networks that go on signalling all the time.
-/// Nothing of it reaches them, the hub lives, and every refusal is counted under its reason.
+/// A client that forges, floods and breaks the protocol, beside two pairs of peers in two networks that keep signaling. The pairs are unaffected, the
+/// hub keeps running, and every refusal is counted under its reason.
 /// </summary>
 public sealed class HostileClientTests : IAsyncLifetime
 {
@@ -173,7 +173,7 @@ public sealed class HostileClientTests : IAsyncLifetime
         Assert.Equal(before + 1, _hub.Gate.Counters.Of(reason));
     }
 
-    // A refusal that nobody is told of is counted on some actor's way; a ping per look gives it time to get there.
+    // A silent refusal is counted asynchronously. One ping per check gives the actors time to count it.
     private async Task Counted(Refusal reason, long least = 1)
     {
         for (var look = 0; look < 1_000 && _hub.Gate.Counters.Of(reason) < least; look++)

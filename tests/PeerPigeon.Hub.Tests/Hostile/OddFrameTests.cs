@@ -4,8 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub.Tests;
 
 /// <summary>
-/// Whatever a client says at the bounds of a hub: each frame has its outcome and adds to one counter, the session goes on, others in its network get
-/// only what they can read, and other networks notice nothing.
+/// For any frame near the hub's limits: it has a defined outcome and adds to one counter, the session continues, its network gets only frames that
+/// peers can read, and other networks get nothing.
 /// </summary>
 public sealed class OddFrameTests
 {
@@ -55,7 +55,7 @@ public sealed class OddFrameTests
     }
 
     [Fact]
-    public void Who_waits_for_an_id_in_use_and_proves_nothing_takes_it_from_nobody()
+    public void Invalid_key_proofs_never_take_over_an_id()
     {
         using VirtualHub hub = new();
         VirtualClient owner = hub.Join(HubClient.Name(1), "den");

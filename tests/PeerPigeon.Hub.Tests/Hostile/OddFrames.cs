@@ -7,9 +7,9 @@ namespace PeerPigeon.Hub.Tests;
 /// <summary>
 /// Frames of every type that a client may send, each with a few values below, at and above some bound. All follow from the random source.
 /// </summary>
-/// <param name="random">Decides.</param>
-/// <param name="self">Who sends.</param>
-/// <param name="other">Somebody in the sender's network.</param>
+/// <param name="random">The random source.</param>
+/// <param name="self">The sender's id.</param>
+/// <param name="other">The id of another peer in the sender's network.</param>
 /// <param name="limits">The bounds of the hub.</param>
 internal sealed class OddFrames(Random random, string self, string other, HubLimits limits)
 {

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Who begins something and does not end it, on a hub with little patience and with nobody else on it.</summary>
+/// <summary>Clients that leave a connection or a message unfinished, on an otherwise empty hub with short timeouts.</summary>
 public sealed class SlowClientTests
 {
     [Fact]

@@ -10,7 +10,7 @@ public sealed class BoundTests
     [Theory]
     [InlineData(0x81, "FF", 1007)]              // text that is not UTF-8
     [InlineData(0x81, "EDA080", 1007)]          // half a surrogate pair
-    [InlineData(0x83, "7B7D", 1002)]            // a type of frame that is none
+    [InlineData(0x83, "7B7D", 1002)]            // an unknown opcode
     [InlineData(0x80, "7B7D", 1002)]            // the rest of a message that never began
     [InlineData(0x09, "", 1002)]                // a ping in pieces
     [InlineData(0xC1, "7B7D", 1002)]            // compressed, which nobody agreed on
@@ -27,7 +27,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public async Task Who_says_goodbye_is_answered()
+    public async Task Close_frame_is_answered()
     {
         await using HubServer hub = await TestHub.StartAsync();
         for (var i = 0; i < 50; i++)
@@ -61,7 +61,7 @@ public sealed class BoundTests
     }
 
     [Fact]
-    public async Task Whoever_stops_a_server_that_stops_already_waits_for_the_end_too()
+    public async Task Second_stop_call_waits_for_the_server_to_stop()
     {
         HubServer hub = await TestHub.StartAsync();
         _ = hub.StopAsync();

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>Who is connected, for whoever runs the hub.</summary>
+/// <summary>The operator's list of connected peers.</summary>
 public sealed class ConnectedPeersTests
 {
     private static readonly string A = new('a', 40), B = new('b', 40), C = new('c', 40);

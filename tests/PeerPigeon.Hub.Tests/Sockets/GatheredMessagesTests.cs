@@ -12,7 +12,7 @@ public sealed class GatheredMessagesTests
     [InlineData(1)]
     [InlineData(32)]
     [InlineData(int.MaxValue)]
-    public Task More_than_the_hub_reads_ahead_arrive(int inboundMessages) => AllArriveAsync(1_000, [], $"inbound-messages = {inboundMessages}");
+    public Task Batch_larger_than_the_read_ahead_arrives_completely(int inboundMessages) => AllArriveAsync(1_000, [], $"inbound-messages = {inboundMessages}");
 
     [Theory]
     [InlineData("nothing")]
@@ -23,7 +23,7 @@ public sealed class GatheredMessagesTests
     [InlineData("a close")]
     [InlineData("a broken frame")]
     [InlineData("too long a message")]
-    public Task None_waits_for_what_follows(string following) => AllArriveAsync(
+    public Task Complete_messages_do_not_wait_for_later_input(string following) => AllArriveAsync(
         3,
         following switch
         {

@@ -73,7 +73,7 @@ public sealed class HttpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Hubs_tell_nobody_when_there_is_none()
+    public async Task Hub_list_is_empty_without_federated_hubs()
     {
         JObject hubs = JObject.Parse(await Http.GetStringAsync(At("/hubs")));
         Assert.Equal(0, (int)hubs["totalHubs"]!);
@@ -105,7 +105,7 @@ public sealed class HttpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_looks_for_a_page_that_is_not_there_is_told_how_to_get_one()
+    public async Task Missing_dashboard_response_explains_how_to_add_one()
     {
         using HttpResponseMessage answer = await Http.GetAsync(At("/dashboard"));
         Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
@@ -132,7 +132,7 @@ public sealed class HttpTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Health_tells_a_hub_that_is_stopping_and_one_whose_actor_does_not_answer()
+    public async Task Health_reports_a_stopping_hub_and_an_unresponsive_actor()
     {
         Assert.Equal("""{"status":"live"}""", await Http.GetStringAsync(At("/health/live")));
         Assert.Equal("""{"status":"ready"}""", await Http.GetStringAsync(At("/health/ready")));

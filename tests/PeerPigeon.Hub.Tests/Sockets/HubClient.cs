@@ -6,7 +6,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Hub.Tests;
 
-/// <summary>A client that says exactly what a test tells it, over a real WebSocket.</summary>
+/// <summary>A client that sends exactly what a test gives it, over a real WebSocket.</summary>
 public sealed class HubClient : IAsyncDisposable
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
@@ -131,7 +131,7 @@ public sealed class HubClient : IAsyncDisposable
     public Task CloseAsync(string reason = "Client disconnect") =>
         _web.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, reason, CancellationToken.None).WaitAsync(HangGuard);
 
-    /// <summary>The connection breaks without a word.</summary>
+    /// <summary>Aborts the connection without a close frame.</summary>
     public void Abort() => _web.Abort();
 
     public async ValueTask DisposeAsync()

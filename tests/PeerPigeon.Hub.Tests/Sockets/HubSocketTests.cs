@@ -11,7 +11,7 @@ public sealed class HubSocketTests
     private readonly Written _connection = new();
 
     [Fact]
-    public void A_ping_that_finds_much_waiting_takes_nothing_away()
+    public void Ping_on_a_full_queue_drops_nothing()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);
         Assert.Equal(SendOutcome.Sent, socket.TrySend(new byte[900]));
@@ -28,7 +28,7 @@ public sealed class HubSocketTests
     }
 
     [Fact]
-    public void Who_has_nothing_waiting_gets_a_frame_of_any_length_and_who_has_is_dropped()
+    public void Frame_of_any_length_is_accepted_only_on_an_empty_queue()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);
         socket.Ping();
@@ -43,7 +43,7 @@ public sealed class HubSocketTests
     }
 
     [Fact]
-    public void What_is_sent_while_a_connection_ends_does_not_count_as_waiting_for_ever()
+    public void Frames_sent_during_release_do_not_stay_counted_as_pending()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);
         Race.Run(
@@ -58,7 +58,7 @@ public sealed class HubSocketTests
     }
 
     [Fact]
-    public void A_connection_that_fails_in_a_way_of_its_own_ends()
+    public void Unexpected_write_exception_ends_the_connection()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);
         socket.Start(new Broken());
@@ -69,7 +69,7 @@ public sealed class HubSocketTests
     }
 
     [Fact]
-    public void Whatever_two_threads_send_at_once_is_written_before_both_go_on()
+    public void Frames_sent_by_two_threads_at_once_are_all_written()
     {
         WebSocketHubSocket socket = Socket(pendingBytes: 1_024);
         socket.Start(_connection);

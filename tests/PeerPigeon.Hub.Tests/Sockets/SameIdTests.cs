@@ -12,7 +12,7 @@ public sealed class SameIdTests
     private static readonly string B = new('b', 40);
 
     [Fact]
-    public async Task A_living_session_keeps_its_id()
+    public async Task Responsive_session_keeps_its_id()
     {
         await using HubServer hub = await TestHub.StartAsync("take-over-wait = 60s\n proof-wait = 200ms");
         await using HubClient first = await HubClient.JoinAsync(hub, A, "gaming");
@@ -23,7 +23,7 @@ public sealed class SameIdTests
     }
 
     [Fact]
-    public async Task A_session_that_gives_no_sign_of_life_is_replaced()
+    public async Task Unresponsive_session_is_replaced()
     {
         await using HubServer hub = await TestHub.StartAsync("take-over-wait = 300ms\n proof-wait = 300ms");
         await using HubClient other = await HubClient.JoinAsync(hub, B, "gaming");
@@ -42,7 +42,7 @@ public sealed class SameIdTests
     }
 
     [Fact]
-    public async Task Who_shows_the_key_behind_the_id_gets_it_from_a_living_session()
+    public async Task Key_proof_takes_the_id_from_a_responsive_session()
     {
         await using HubServer hub = await TestHub.StartAsync("take-over-wait = 60s\n proof-wait = 60s");
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -99,7 +99,7 @@ public sealed class SameIdTests
     }
 
     [Fact]
-    public async Task Few_may_wait_for_one_id()
+    public async Task Sockets_waiting_for_one_id_are_limited()
     {
         await using HubServer hub = await TestHub.StartAsync("take-over-wait = 60s\n proof-wait = 60s\n limits.held-per-id = 1");
         await using HubClient first = await HubClient.JoinAsync(hub, A, "gaming");

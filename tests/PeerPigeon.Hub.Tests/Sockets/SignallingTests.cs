@@ -28,7 +28,7 @@ public sealed class SignallingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Two_of_a_network_discover_each_other()
+    public async Task Two_peers_of_a_network_discover_each_other()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await using HubClient b = await HubClient.JoinAsync(_hub, B, "gaming");
@@ -118,7 +118,7 @@ public sealed class SignallingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Loss_of_a_socket_is_told_without_a_goodbye()
+    public async Task Lost_socket_is_reported_to_contacts_without_a_goodbye()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         HubClient b = await HubClient.JoinAsync(_hub, B, "gaming");
@@ -195,7 +195,7 @@ public sealed class SignallingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Housekeeping_is_swallowed()
+    public async Task Cleanup_messages_are_ignored()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await a.SendAsync($$"""{"type":"cleanup","data":{"peerId":"{{A}}","targetPeerId":"{{B}}","timestamp":1,"reason":"connection_established"},"networkName":"gaming","targetPeerId":"{{B}}"}""");
@@ -226,7 +226,7 @@ public sealed class SignallingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Announce_data_is_passed_on_without_what_is_the_hubs_alone()
+    public async Task Announce_data_is_forwarded_without_the_private_fields()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await using HubClient b = await HubClient.ConnectAsync(_hub, B);
@@ -249,7 +249,7 @@ public sealed class SignallingTests : IAsyncLifetime
     [InlineData("")]
     [InlineData("abc")]
     [InlineData("zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz")]
-    public async Task An_id_that_is_none_is_refused_after_the_upgrade(string id)
+    public async Task Invalid_id_is_refused_after_the_upgrade(string id)
     {
         await using HubClient a = await HubClient.OpenAsync(_hub, id);
         Assert.Equal((1008, "Invalid peerId format"), await a.Closed);
@@ -257,7 +257,7 @@ public sealed class SignallingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_orderly_stop_tells_every_client()
+    public async Task Graceful_stop_sends_every_client_a_close_frame()
     {
         await using HubClient a = await HubClient.JoinAsync(_hub, A, "gaming");
         await using HubClient b = await HubClient.ConnectAsync(_hub, B);
@@ -267,7 +267,7 @@ public sealed class SignallingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_leaves_can_come_back_at_once()
+    public async Task Client_can_reconnect_immediately_after_closing()
     {
         await using HubClient other = await HubClient.JoinAsync(_hub, B, "gaming");
         for (var i = 0; i < 5; i++)

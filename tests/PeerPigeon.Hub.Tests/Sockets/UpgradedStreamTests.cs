@@ -7,7 +7,7 @@ namespace PeerPigeon.Hub.Tests;
 public sealed class UpgradedStreamTests
 {
     [Fact]
-    public async Task What_arrives_at_once_is_read_at_once_and_handed_on_in_any_parts()
+    public async Task Available_bytes_are_read_ahead_and_returned_in_any_chunk_size()
     {
         byte[] sent = [.. Enumerable.Range(0, 40_000).Select(i => (byte)(i * 31))];
         var connection = new Connection(sent);

@@ -56,7 +56,7 @@ public sealed class RelayLimiterTests
         Assert.Contains("relay.connections-per-address", refusal, StringComparison.Ordinal);
         Assert.Equal(10, first.Count(sender => _limiter.TryEnterGlobal(sender.Lease)));
 
-        // Loopback is where a proxy brings everybody, so only the total applies to it.
+        // All clients may arrive on loopback through a proxy, so only the total limit applies to it.
         Assert.All(Enumerable.Range(0, 50), _ => Assert.NotNull(_limiter.TryAcquire("127.0.0.1", out string _)));
         Assert.Null(_limiter.TryAcquire("203.0.113.1", out refusal));
         Assert.Contains("(relay.connections)", refusal, StringComparison.Ordinal);

@@ -1,8 +1,8 @@
-// What pages need beside Blazor: dialogs, the clipboard, arrow keys between tabs, and coming back after the peer was restarted.
+// What pages need beside Blazor: dialogs, the clipboard, arrow keys between tabs, and reconnecting after the peer restarts.
 window.pigeon = {
   show(dialog) { if (!dialog.open) dialog.showModal(); },
   hide(dialog) { if (dialog.open) dialog.close(); },
-  // To the end, unless somebody reads further up; says whether it is there. The end is where it was when this was last called: much may have come since.
+  // Scrolls to the end unless the user has scrolled up, and returns whether it is there. Compares with the end as of the last call.
   follow(element, always) {
     const there = always || element.scrollTop + element.clientHeight + 24 >= (element.pigeonEnd ?? 0);
     if (there)
@@ -10,13 +10,13 @@ window.pigeon = {
     element.pigeonEnd = element.scrollHeight;
     return there;
   },
-  // As bytes, which go to the peer in pieces. No longer than `empties`, the text is taken out of the field.
+  // Returns the text as bytes, which are streamed to the peer. Clears the field if the text is no longer than `empties`.
   typed(field, empties) {
     const text = new TextEncoder().encode(field.value);
     if (text.length <= empties) field.value = '';
     return text;
   },
-  // A text that was taken and then refused, unless somebody typed another one meanwhile.
+  // Restores a text that was refused, unless the user has typed another one meanwhile.
   giveBack(field, text) { field.value ||= text; },
   focus(id) { document.getElementById(id)?.focus(); },
   async copy(text) {
@@ -29,7 +29,7 @@ window.pigeon = {
   },
 };
 
-// Whoever scrolls to the end needs no button that leads there.
+// Hide the button that jumps to the end once the user has scrolled there.
 document.addEventListener('scroll', ({ target }) => {
   if (target.classList?.contains('chat'))
     target.toggleAttribute('data-end', target.scrollTop + target.clientHeight + 24 >= target.scrollHeight);
@@ -58,7 +58,7 @@ document.addEventListener('keydown', event => {
   if (event.target.closest?.('.ring[role=listbox]') && /^(Arrow|Home|End)/.test(event.key)) event.preventDefault();
 }, { capture: true });
 
-// What the heading says of the peer is its own word, which it cannot take back once it is gone.
+// The peer renders its own status in the heading, and cannot update it once it is gone.
 const lost = isLost => document.documentElement.toggleAttribute('data-lost', isLost);
 
 const modal = document.getElementById('components-reconnect-modal');
@@ -68,20 +68,20 @@ modal?.addEventListener('components-reconnect-state-changed', event => {
   if (state === 'rejected' || state === 'failed') retry();
 });
 
-// The page came, and its script did not.
+// The page loaded, but its script did not.
 if (!window.Blazor) {
   lost(true);
   modal?.classList.add('components-reconnect-failed');
   setTimeout(retry, 2000);
 }
 
-// The peer itself is gone: look until it answers, then load the page anew.
+// The peer itself is gone: poll until it responds, then reload the page.
 async function retry() {
   if (await answers()) location.reload();
   else setTimeout(retry, 2000);
 }
 
-// A proxy before the peer answers for it, with a page of its own: what counts is a file of ours.
+// A proxy may respond with its own error page, so only one of the dashboard's own files counts.
 async function answers() {
   try {
     const answer = await fetch(new URL('_dashboard/icon.svg', document.baseURI), { cache: 'no-store' });

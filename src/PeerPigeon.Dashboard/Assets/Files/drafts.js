@@ -1,5 +1,5 @@
-// Editors of documents. What is typed stays until it is saved or discarded: while others change the document, while another one is open, and when the
-// page is loaded anew because the peer was away. A draft is a text and the version that it changes. It is kept for this tab of the browser alone.
+// Document editors. Input is kept until it is saved or discarded: while others change the document, while another one is open, and when the
+// page reloads because the peer was away. A draft is a text and the version that it is based on. It is kept only for this browser tab.
 const find = field => {
   if (field.pigeonBase)
     return isChanged(field) ? { text: field.value, version: field.pigeonBase.version } : null;
@@ -27,12 +27,12 @@ const keep = field => {
     else
       sessionStorage.removeItem(field.dataset.draft);
   } catch {
-    // The browser keeps no more: the text stays as long as the field.
+    // Browser storage is unavailable or full, so the text lasts only as long as the field.
   }
 };
 
 Object.assign(window.pigeon, {
-  // Shows a version unless there is a draft; says which version the field changes.
+  // Shows a version unless there is a draft, and returns the version that the field is based on.
   edit(field, text, version) {
     const draft = find(field);
     const isKept = draft !== null && draft.text !== text;
@@ -42,7 +42,7 @@ Object.assign(window.pigeon, {
     base(field, text, isKept && !isSame ? draft.version : version);
     return field.pigeonBase.version;
   },
-  // What was sent is now a version with this text; what was typed since then changes it.
+  // The sent text is now saved as this version, and later input is based on it.
   saved(field, sent, text, version) {
     if (field.value === sent) field.value = text;
     base(field, text, version);

@@ -1,7 +1,7 @@
-// The browser as a member of the mesh: PeerPigeon 1.1.3 as npm delivered it, and a page around it.
+// The browser as a member of the mesh: the unmodified npm package PeerPigeon 1.1.3, and a page around it.
 const element = id => document.getElementById(id);
 const { missing } = document.body.dataset;
-// Where this host is the hub, its address is told from the page's own: only the browser knows what a proxy put before it.
+// If this host is the hub, its address is derived from the page's, because only the browser knows a proxy's prefix.
 const hub = document.body.dataset.hub && new URL(document.body.dataset.hub, document.baseURI).href.replace(/^http/, 'ws');
 const maxName = Number(document.body.dataset.name), maxMessage = Number(document.body.dataset.most);
 const maxLines = 300;
