@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Packages.Tests;
 
-/// <summary>All packages in a folder, and a place outside of the repository where services are built from them, without a network.</summary>
+/// <summary>A local NuGet feed with all packages, and a directory outside the repository in which projects are built from it offline.</summary>
 public sealed class Feed : IAsyncLifetime
 {
-    // A machine that does other things besides; only a hang takes this long.
+    // Generous enough for a busy machine; only a hang takes this long.
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(10);
 
     private readonly string _root = Directory.CreateTempSubdirectory("pigeon-packages-").FullName;
@@ -55,7 +55,7 @@ public sealed class Feed : IAsyncLifetime
         .Select(file => Path.GetFileNameWithoutExtension(file)[(package.Length + 1)..])
         .Single(version => char.IsAsciiDigit(version[0]));
 
-    /// <summary>Builds a project that references packages, and says where its assembly is.</summary>
+    /// <summary>Builds a project that references packages, and returns the path of its assembly.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="sdk">What kind of project it is.</param>
     /// <param name="files">Its sources: name and text.</param>
@@ -103,7 +103,7 @@ public sealed class Feed : IAsyncLifetime
     public static async Task<string> RunAsync(ProcessStartInfo start)
     {
         (start.UseShellExecute, start.RedirectStandardOutput, start.RedirectStandardError) = (false, true, true);
-        // What a build server of the tests' own build says to its clients is not meant for this one.
+        // Do not inherit the MSBuild variables of the build that runs these tests.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         foreach (string inherited in start.Environment.Keys.Where(
             key => key.StartsWith("MSBuild", StringComparison.Ordinal) && key != "MSBUILDDISABLENODEREUSE").ToArray())

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Packages.Tests;
 
-/// <summary>What a user gets who writes <c>dotnet add package</c>.</summary>
+/// <summary>Builds and runs projects against the packed NuGet packages, as a user would.</summary>
 public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
 {
     private const string Console = "Microsoft.NET.Sdk";
@@ -14,7 +14,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
     [InlineData("PeerPigeon.Hub", "/networks", 200)]
     [InlineData("PeerPigeon.AspNetCore", "/api/status", 200)]
     [InlineData("PeerPigeon.Dashboard", "/", 200)]
-    public async Task The_service_on_the_page_of_a_package_runs(string package, string path, int status)
+    public async Task Service_in_the_package_readme_runs(string package, string path, int status)
     {
         string assembly = await feed.BuildAsync($"page-{package}", Web, [("Program.cs", Code(package))], (package, null));
 
@@ -25,7 +25,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
     }
 
     [UnixFact("a signal stops the service")]
-    public async Task The_member_of_a_cluster_on_the_page_of_a_package_runs()
+    public async Task Cluster_node_in_the_package_readme_runs()
     {
         const string Package = "PeerPigeon.Hub.Cluster";
         string assembly = await feed.BuildAsync(
@@ -44,7 +44,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
     [InlineData("PeerPigeon.Storage", "the file is sound")]
     [InlineData("PeerPigeon.Transport", "True")]
     [InlineData("PeerPigeon.WebRtc", "hello")]
-    public async Task The_program_on_the_page_of_a_package_runs(string package, string prints)
+    public async Task Program_in_the_package_readme_runs(string package, string prints)
     {
         string assembly = await feed.BuildAsync($"page-{package}", Console, [("Program.cs", Code(package))], (package, null));
 
@@ -52,7 +52,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
     }
 
     [Fact]
-    public async Task The_test_on_the_page_of_the_test_kit_passes()
+    public async Task Test_in_the_test_kit_readme_passes()
     {
         string assembly = await feed.BuildAsync(
             "page-testkit",
@@ -145,7 +145,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
     }
 
     [Fact]
-    public async Task The_names_that_packages_had_once_bring_what_they_are_called_now()
+    public async Task Former_package_names_depend_on_the_current_packages()
     {
         string assembly = await feed.BuildAsync(
             "renamed",
@@ -172,7 +172,7 @@ public sealed class PackageTests(Feed feed) : IClassFixture<Feed>
         Directory.Delete(path, recursive: true);
     }
 
-    /// <summary>The C# of a package's page.</summary>
+    /// <summary>The C# sample in a package's README.</summary>
     private static string Code(string package) =>
         string.Join('\n', DocPage.Blocks($"src/{package}/README.md").Single(block => block.Info == "csharp").Lines);
 

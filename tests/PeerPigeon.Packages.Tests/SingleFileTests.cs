@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace PeerPigeon.Packages.Tests;
 
-/// <summary>The program published as one file, as docs/operations.md has it, and started as a service is.</summary>
+/// <summary>Publishes the program as a single file, as in docs/operations.md, and starts it like a service.</summary>
 public sealed class SingleFileTests : IDisposable
 {
-    // A machine that does other things besides; only a hang takes this long.
+    // Generous enough for a busy machine; only a hang takes this long.
     private static readonly TimeSpan HangGuard = TimeSpan.FromMinutes(2);
 
     private readonly string _root = Directory.CreateTempSubdirectory("pigeon-one-file-").FullName;
@@ -14,7 +14,7 @@ public sealed class SingleFileTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [LinuxFact("a start without a home directory, and SQLite loaded from memory")]
-    public async Task The_program_as_one_file_starts_and_keeps_records_without_a_home_and_an_environment()
+    public async Task Single_file_program_starts_and_stores_records_without_a_home_directory_or_environment()
     {
         string program = Path.Combine(_root, "published", "pigeon"), state = Path.Combine(_root, "state");
         // This restore has no lock file, so NuGet asks its sources for lists of versions even if it has every package.

@@ -37,7 +37,7 @@ internal sealed class Coturn : IDisposable
 
     public IPEndPoint Address { get; }
 
-    /// <summary>One that also takes TLS connections at <see cref="Address"/>.</summary>
+    /// <summary>Starts a server that also accepts TLS connections at <see cref="Address"/>.</summary>
     public static Coturn WithTls(string certificateFile, string keyFile, params string[] more) =>
         new(["--cert", certificateFile, "--pkey", keyFile, "--tls-listening-port", $"{FindFree().Port}"], more);
 
@@ -68,12 +68,12 @@ internal sealed class Coturn : IDisposable
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                // The next one then.
+                // Try another port.
             }
         }
     }
 
-    // It may take connections before it reads datagrams, and some tests send theirs once.
+    // It may accept TCP connections before it reads datagrams, and some tests do not retransmit.
     private void WaitUntilItAnswers()
     {
         byte[] bindingRequest = [0, 1, 0, 0, 0x21, 0x12, 0xA4, 0x42, .. "are you up ?"u8];

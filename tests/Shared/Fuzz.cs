@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace PeerPigeon.Tests;
 
-/// <summary>How long the fuzzers run: short in every test run, longer by command.</summary>
+/// <summary>Scales the number of fuzzing rounds: few by default, and more with <c>PIGEON_FUZZ</c>.</summary>
 internal static class Fuzz
 {
     /// <summary>The trait of all fuzzers: <c>--filter Category=Fuzz</c>.</summary>
@@ -13,7 +13,7 @@ internal static class Fuzz
 
     private static readonly int Factor = Read();
 
-    /// <summary>The rounds of a test run times what <c>PIGEON_FUZZ</c> says.</summary>
+    /// <summary>Multiplies the default number of rounds by <c>PIGEON_FUZZ</c>.</summary>
     public static int Rounds(int rounds) => (int)Math.Min((long)rounds * Factor, int.MaxValue);
 
     private static int Read()

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace PeerPigeon.Tests;
 
-/// <summary>A certificate for this machine that nobody trusts.</summary>
+/// <summary>Creates an untrusted, self-signed certificate for localhost.</summary>
 internal static class SelfSigned
 {
     public static X509Certificate2 Create()

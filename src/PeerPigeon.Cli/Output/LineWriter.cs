@@ -3,11 +3,11 @@ using System.Text;
 
 namespace PeerPigeon.Cli.Output;
 
-/// <summary>Whole lines to a stream that may be slow, in the order of the calls.</summary>
+/// <summary>Writes whole lines, in call order, to a stream that may be slow.</summary>
 /// <remarks>
-/// A caller waits while more than <see cref="MaxPendingChars"/> are queued: a slow reader slows the mesh down instead of filling
-/// memory, and no line is lost. One thread of its own writes, for writing to a pipe blocks. A line that comes alone is written by its
-/// caller, if the stream has room: to wake the thread takes longer than to write the line.
+/// Callers block while more than <see cref="MaxPendingChars"/> are queued, so a slow reader applies backpressure to the mesh and no line is lost. A
+/// dedicated thread does the writing, because pipe writes block. An isolated line is written on the caller's thread if the stream has room, because
+/// waking the thread would take longer.
 /// </remarks>
 internal sealed class LineWriter : IAsyncDisposable
 {

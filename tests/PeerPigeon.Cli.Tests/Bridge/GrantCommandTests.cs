@@ -23,7 +23,7 @@ public sealed class GrantCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_grant_is_one_line_that_holds_for_what_was_asked()
+    public async Task Grant_prints_one_signed_line_with_the_requested_fields()
     {
         DateTimeOffset before = DateTimeOffset.UtcNow;
 
@@ -39,7 +39,7 @@ public sealed class GrantCommandTests : IDisposable
     [Theory]
     [InlineData(Secret, "other", "--by 'other' must be 'gaming' or 'work'")]
     [InlineData("short", "work", "holds 5 characters; a bridge secret has 16 at least")]
-    public async Task What_cannot_be_granted_is_said_in_one_line_without_the_secret(string secret, string by, string named)
+    public async Task Invalid_grant_is_reported_in_one_line_without_the_secret(string secret, string by, string named)
     {
         Assert.Equal(ExitCodes.Unusable, await RunAsync(secret, "--by", by));
 

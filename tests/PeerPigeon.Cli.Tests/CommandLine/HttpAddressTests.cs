@@ -16,7 +16,7 @@ public sealed class HttpAddressTests : IDisposable
     [InlineData("127.0.0.2:0", "127.0.0.2:0")]
     [InlineData("[::1]:0", "[::1]:0")]
     [InlineData("[::1]:8080", "[::1]:8080")]
-    public void Every_form_that_the_error_asks_for_is_taken(string typed, string address) =>
+    public void Port_or_IP_with_port_is_accepted(string typed, string address) =>
         Assert.Equal(
             address,
             JoinCommand.Read(PigeonProgram.Create(Around()).Parse(["join", "ws://h:1", "--network", "a", "--http", typed])).Http?.ToString());
@@ -27,7 +27,7 @@ public sealed class HttpAddressTests : IDisposable
     [InlineData("[::1]")]
     [InlineData("127.0.0.1")]
     [InlineData("[::1]:70000")]
-    public async Task An_address_without_a_port_of_its_own_is_refused(string typed)
+    public async Task Address_without_a_valid_port_is_refused(string typed)
     {
         Assert.Equal(ExitCodes.Unusable, await PigeonProgram.RunAsync(["join", "ws://127.0.0.1:1", "--network", "a", "--http", typed], Around()));
         Assert.Contains(

@@ -7,7 +7,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.CommandLine;
 
-/// <summary>What people put where it does not belong is not said again: errors end up in logs and in questions to others.</summary>
+/// <summary>Errors never echo a misplaced secret, because they end up in logs and bug reports.</summary>
 public sealed class SecretTests : IDisposable
 {
     private const string Secret = "hunter2";
@@ -16,7 +16,7 @@ public sealed class SecretTests : IDisposable
     private readonly Screen _error = new();
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-secrets-").FullName;
 
-    // HERE in an argument: nothing is to be called, and what is called all the same is ours.
+    // The HERE placeholder points to this listener, so that an unexpected connection stays inside the test.
     private readonly TcpListener _here = new(IPAddress.Loopback, 0);
 
     public SecretTests() => _here.Start();
@@ -54,7 +54,7 @@ public sealed class SecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Passwords_of_TURN_servers_come_from_a_file_and_so_stay_out_of_the_list_of_processes()
+    public async Task TURN_passwords_can_be_read_from_a_file_instead_of_the_command_line()
     {
         string file = Path.Combine(_directory, "ice.txt");
         await File.WriteAllTextAsync(file, $"# ours\r\n\r\nturn:pigeon:{Secret}@127.0.0.1:3478\rstun:127.0.0.1\n");
@@ -75,7 +75,7 @@ public sealed class SecretTests : IDisposable
         "join ws://HERE --network a --ice-server-file FILE",
         "pigeon join: --ice-server-file 'secrets.txt': line 2: a TURN server needs a user and a password")]
     [InlineData("doctor --ice-server-file FILE", "pigeon doctor: --ice-server-file 'secrets.txt': line 2: a TURN server needs a user and a password")]
-    public async Task A_line_that_is_no_server_is_named_by_its_number(string arguments, string said)
+    public async Task Invalid_ICE_server_line_is_reported_by_its_number(string arguments, string said)
     {
         await File.WriteAllTextAsync(Path.Combine(_directory, "secrets.txt"), Here($"stun:HERE\nturn:{Secret}@HERE\n"));
 
@@ -93,7 +93,7 @@ public sealed class SecretTests : IDisposable
     [InlineData("--ice-server-file")]
     [InlineData("--network-secret-file")]
     [InlineData("--http-token-file")]
-    public async Task A_file_in_another_encoding_would_be_another_secret_and_is_refused(string option)
+    public async Task Secret_file_that_is_not_valid_UTF8_is_refused(string option)
     {
         string file = Path.Combine(_directory, "ansi.txt");
         await File.WriteAllBytesAsync(file, [(byte)'\n', .. "hunter2"u8, 0xfc]);
@@ -108,7 +108,7 @@ public sealed class SecretTests : IDisposable
     [InlineData("--ice-server-file")]
     [InlineData("--network-secret-file")]
     [InlineData("--http-token-file")]
-    public async Task A_file_that_cannot_be_read_is_named_with_a_remedy(string option)
+    public async Task Unreadable_secret_file_is_reported_with_a_remedy(string option)
     {
         string file = Path.Combine(_directory, "locked.txt");
         await using FileStream locked = new(file, FileMode.Create, FileAccess.Write, FileShare.None);

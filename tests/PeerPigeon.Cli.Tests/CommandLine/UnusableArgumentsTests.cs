@@ -14,7 +14,7 @@ public sealed class UnusableArgumentsTests : IDisposable
     private readonly Screen _out = new();
     private readonly Screen _error = new();
 
-    // HERE in an argument: nothing is to be called, and what is called all the same is ours.
+    // The HERE placeholder points to this listener, so that an unexpected connection stays inside the test.
     private readonly TcpListener _here = new(IPAddress.Loopback, 0);
 
     public UnusableArgumentsTests() => _here.Start();
@@ -121,7 +121,7 @@ public sealed class UnusableArgumentsTests : IDisposable
     [InlineData("store get x", "no node given; start a peer with pigeon join … --http 8080")]
     [InlineData("completion tcsh", "shell 'tcsh' is none of bash, zsh, fish, pwsh")]
     [InlineData("networks nowhere", "hub URL 'nowhere'")]
-    public async Task Unusable_arguments_are_named_in_one_line_on_standard_error_with_exit_code_2(string arguments, string named)
+    public async Task Invalid_arguments_are_reported_in_one_line_on_standard_error_with_exit_code_2(string arguments, string named)
     {
         int code = await RunAsync(
             arguments.Replace("HERE", $"{_here.LocalEndpoint}", StringComparison.Ordinal).Split(' ', StringSplitOptions.RemoveEmptyEntries));
@@ -158,7 +158,7 @@ public sealed class UnusableArgumentsTests : IDisposable
     }
 
     [Fact]
-    public async Task The_version_is_a_verb_too()
+    public async Task Version_verb_prints_the_same_as_the_version_option()
     {
         Assert.Equal(ExitCodes.Done, await RunAsync("version"));
         Assert.Equal(ExitCodes.Done, await RunAsync("--version"));
@@ -188,7 +188,7 @@ public sealed class UnusableArgumentsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reader_who_has_gone_hears_no_complaint()
+    public async Task Broken_pipe_exits_with_1_without_an_error_message()
     {
         using StreamWriter closed = new(new ClosedPipe()) { AutoFlush = true };
 
@@ -207,7 +207,7 @@ public sealed class UnusableArgumentsTests : IDisposable
     }
 
     [Fact]
-    public void What_join_is_not_told_has_defaults_that_fit_together()
+    public void Join_options_that_are_omitted_get_consistent_defaults()
     {
         JoinArguments given = JoinCommand.Read(PigeonProgram.Create(Around()).Parse("join ws://h:1 --network gaming --max-peers 1 --no-fallback"));
 

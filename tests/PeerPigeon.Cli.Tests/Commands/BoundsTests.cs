@@ -12,7 +12,8 @@ using PeerPigeon.Cli.Tests.Fakes;
 namespace PeerPigeon.Cli.Tests.Commands;
 
 /// <summary>
-/// Whatever is typed, piped in or given as an argument is answered, and the next good command works. A real peer with a real neighbour.
+/// Fuzzes arguments, JSON commands and chat input on a real peer with a real neighbour. Every input gets a response, and the next valid command still
+/// works.
 /// </summary>
 [Trait("Category", Fuzz.Category)]
 public sealed class BoundsTests : IAsyncLifetime
@@ -31,7 +32,7 @@ public sealed class BoundsTests : IAsyncLifetime
     public async Task DisposeAsync() => await _peers.DisposeAsync();
 
     [Fact]
-    public async Task Any_argument_is_done_or_refused_in_one_line()
+    public async Task Any_argument_succeeds_or_is_refused_in_one_line()
     {
         // The system ends an argument at its first U+0000, and a lone surrogate cannot be one.
         string[] texts =
@@ -120,7 +121,7 @@ public sealed class BoundsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whatever_is_typed_into_the_chat_steers_no_terminal_and_ends_no_session()
+    public async Task Any_chat_input_prints_no_control_characters_and_keeps_the_session_alive()
     {
         List<string> shown = [];
         using MeshCommands commands = new(_peers.First, TimeProvider.System);
@@ -130,7 +131,7 @@ public sealed class BoundsTests : IAsyncLifetime
             .. Oddities.Depths.Select(depth => Oddities.Nested(depth, objects: false)), new('x', 300_000)];
         foreach (string text in texts)
         {
-            // /connect and /disconnect are left out: they would go elsewhere, or nowhere.
+            // /connect and /disconnect are left out, because they would change the connection.
             foreach (string line in (string[])[
                 text, $"/dm {_peers.Second.PeerId} {text}", $"/dm {text} x", $"/dht put k {text}", $"/dht put {text} 1", $"/dht get {text}",
                 "/dht get k", $"/store put {text} {text}", $"/store get {text}", $"/store list {text}",
@@ -149,7 +150,7 @@ public sealed class BoundsTests : IAsyncLifetime
         }
     }
 
-    // Events of the mesh come beside.
+    // Ignore the mesh events between the replies.
     private static void Reply(string line, Screen screen)
     {
         if (line.StartsWith("""{"event":"reply",""", StringComparison.Ordinal))

@@ -8,7 +8,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Commands;
 
-/// <summary>Documents as <c>join</c> takes them from a script and from a person, of a real peer.</summary>
+/// <summary>The JSON and interactive document commands of <c>pigeon join</c>, on a real peer.</summary>
 public sealed class DocumentCommandTests : IAsyncLifetime
 {
     private readonly Screen _screen = new();
@@ -38,7 +38,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_script_has_the_answers_of_the_http_api()
+    public async Task JSON_store_commands_return_the_same_results_as_the_HTTP_API()
     {
         _ = _loop.RunAsync(CancellationToken.None);
         Assert.Equal("gaming", (string?)(await AskAsync("""{"id":1,"cmd":"storeWatch","prefix":"list/"}"""))["result"]!["networkName"]);
@@ -68,7 +68,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     [InlineData("""{"id":1,"cmd":"storeWatch","prefix":1}""", MeshErrors.BadCommand)]
     [InlineData("""{"id":1,"cmd":"storeGrant","name":"x"}""", MeshErrors.BadCommand)]
     [InlineData("""{"id":1,"cmd":"storeRevoke","name":"x","reader":"bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"}""", MeshErrors.NotFound)]
-    public async Task A_command_that_cannot_be_done_is_refused_by_name(string line, string code)
+    public async Task Invalid_store_command_is_refused_with_its_error_code(string line, string code)
     {
         _ = _loop.RunAsync(CancellationToken.None);
 
@@ -76,7 +76,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_person_types_store()
+    public async Task Interactive_store_commands_write_read_list_and_delete()
     {
         string owner = $"{_peers.First.PeerId}";
         List<string> shown = [];

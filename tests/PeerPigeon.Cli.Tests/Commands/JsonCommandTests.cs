@@ -42,7 +42,7 @@ public sealed class JsonCommandTests : IDisposable
     [InlineData("\"a \\u0041 é\"")]
     [InlineData("[1,{\"x\":null}]")]
     [InlineData("null")]
-    public async Task The_id_comes_back_as_it_was_written(string id)
+    public async Task Reply_echoes_the_id_verbatim(string id)
     {
         await _keyboard.TypeAsync($$"""{"id":{{id}},"cmd":"status"}""");
 
@@ -71,7 +71,7 @@ public sealed class JsonCommandTests : IDisposable
     [InlineData("""{"cmd":"connect"}""", MeshErrors.NoSignalingUrl)]
     [InlineData("""{"cmd":"networks"}""", MeshErrors.NoSignalingUrl)]
     [InlineData("""{"cmd":"fly"}""", MeshErrors.UnknownCommand)]
-    public async Task A_line_that_cannot_be_used_is_answered_and_the_peer_goes_on(string line, string code)
+    public async Task Invalid_line_gets_an_error_reply_and_the_loop_continues(string line, string code)
     {
         await _keyboard.TypeAsync(line);
 
@@ -84,7 +84,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_line_that_is_too_long_is_answered_and_the_peer_goes_on()
+    public async Task Overlong_line_gets_an_error_reply_and_the_loop_continues()
     {
         await _keyboard.TypeAsync($$"""{"cmd":"send","content":"{{new string('x', LineReader.MaxLineBytes)}}"}""");
         await _keyboard.TypeAsync("""{"id":2,"cmd":"status"}""");
@@ -94,7 +94,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_message_that_waits_holds_up_nobody()
+    public async Task Pending_direct_message_does_not_block_other_commands()
     {
         TaskCompletionSource<SentDirectMessage> acknowledged = new();
         _mesh.OnDirect = (_, _, _) => acknowledged.Task;
@@ -113,7 +113,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task One_command_more_than_may_run_waits_until_another_is_done()
+    public async Task Command_above_the_concurrency_limit_waits_for_a_free_slot()
     {
         TaskCompletionSource<SentMessage> sent = new();
         _mesh.OnSend = (_, _) => sent.Task;
@@ -127,7 +127,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Commands_that_find_no_room_in_time_are_answered_with_busy()
+    public async Task Command_fails_with_busy_when_no_slot_frees_in_time()
     {
         TaskCompletionSource<SentMessage> sent = new();
         _mesh.OnSend = (_, _) => sent.Task;
@@ -144,7 +144,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Changes_of_state_run_in_the_order_in_which_they_were_written()
+    public async Task State_changing_commands_run_in_input_order()
     {
         await _mesh.ConnectAsync(new("ws://hub"));
 
@@ -160,7 +160,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Quit_answers_what_is_under_way_before_it_answers_itself()
+    public async Task Quit_replies_after_the_running_commands()
     {
         _mesh.OnSend = (_, stop) => new TaskCompletionSource<SentMessage>().Task.WaitAsync(stop);
         await _keyboard.TypeAsync("""{"id":1,"cmd":"send","content":"x"}""");
@@ -174,7 +174,7 @@ public sealed class JsonCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task The_end_of_the_input_is_no_quit()
+    public async Task End_of_input_does_not_count_as_quit()
     {
         _keyboard.Close();
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.Cli.Tests.Commands;
 public class LineReaderTests
 {
     [Fact]
-    public async Task Lines_end_with_newline_or_carriage_return_newline_or_the_input()
+    public async Task Lines_end_with_LF_or_CRLF_or_the_end_of_input()
     {
         Assert.Equal(["a", "", "b", "c", "(end)"], await ReadAsync("a\n\nb\r\nc"));
     }
@@ -14,7 +14,7 @@ public class LineReaderTests
     [Theory]
     [InlineData("12345678\nx\n")]
     [InlineData("12345678\r\nx\n")]
-    public async Task A_line_of_the_greatest_length_is_taken(string input) => Assert.Equal(["12345678", "x", "(end)"], await ReadAsync(input));
+    public async Task Line_of_the_maximum_length_is_accepted(string input) => Assert.Equal(["12345678", "x", "(end)"], await ReadAsync(input));
 
     [Theory]
     [InlineData("123456789\nx\n")]
@@ -24,7 +24,7 @@ public class LineReaderTests
         Assert.Equal(["(too long)", "x", "(end)"], await ReadAsync(input));
 
     [Fact]
-    public async Task A_line_that_comes_in_pieces_is_one_line() =>
+    public async Task Line_split_across_reads_is_reassembled() =>
         Assert.Equal(["12345678", "x", "(end)"], await ReadAsync("12345678\nx\n", pieces: true));
 
     private static async Task<List<string>> ReadAsync(string input, bool pieces = false)

@@ -12,7 +12,7 @@ public class DemoStoryTests
     private readonly DemoPeer[] _cast = [
         .. DemoCast.Roles.Select((role, i) => new DemoPeer(role.Name, role.Home, new FakeMesh("0123456789a"[i], role.Home.Value)))];
 
-    /// <summary>Whether the last one of an emptied network does what is promised.</summary>
+    /// <summary>Whether the last peer of an emptied network falls back.</summary>
     private bool FallsBack { get; set; } = true;
 
     public DemoStoryTests()
@@ -31,14 +31,14 @@ public class DemoStoryTests
         }
     }
 
-    /// <summary>Peers that hear everything, whatever network it is for.</summary>
+    /// <summary>Peers that receive the messages of every network.</summary>
     private HashSet<string> Eavesdroppers { get; } = [];
 
-    /// <summary>Times that a peer hears each line; once unless it is named here.</summary>
+    /// <summary>How many times a peer receives each message. The default is once.</summary>
     private Dictionary<string, int> Times { get; } = [];
 
     [Fact]
-    public async Task A_mesh_that_works_holds_every_step()
+    public async Task Working_mesh_passes_every_step()
     {
         List<DemoStep> steps = await TellAsync();
 
@@ -47,7 +47,7 @@ public class DemoStoryTests
     }
 
     [Fact]
-    public async Task A_line_that_crosses_is_named_and_ends_the_story()
+    public async Task Message_leaked_to_another_network_is_reported_and_ends_the_scenario()
     {
         Eavesdroppers.Add("finn");
 
@@ -60,7 +60,7 @@ public class DemoStoryTests
     [Theory]
     [InlineData(0, "ivy in family did not hear 'who picks up grandma?' from gina")]
     [InlineData(2, "ivy in family heard 'who picks up grandma?' from gina 2 times")]
-    public async Task A_line_that_is_lost_or_doubled_is_named(int times, string fault)
+    public async Task Lost_or_duplicated_message_is_reported(int times, string fault)
     {
         Times["ivy"] = times;
 
@@ -68,7 +68,7 @@ public class DemoStoryTests
     }
 
     [Fact]
-    public async Task A_peer_that_stands_alone_is_named()
+    public async Task Isolated_peer_is_reported()
     {
         foreach (DemoPeer peer in _cast.Where(peer => peer.Home.Value == "gaming"))
             Mesh(peer).Linked.RemoveAll(link => peer.Name == "cleo" || link.PeerId == _cast[2].Mesh.PeerId);
@@ -77,7 +77,7 @@ public class DemoStoryTests
     }
 
     [Fact]
-    public async Task A_direct_message_without_confirmation_is_named()
+    public async Task Unacknowledged_direct_message_is_reported()
     {
         Mesh(_cast[0]).OnDirect = (_, _, _) => Task.FromException<SentDirectMessage>(
             new MeshException(MeshErrors.NotAcknowledged, "no answer in 10 s"));
@@ -86,7 +86,7 @@ public class DemoStoryTests
     }
 
     [Fact]
-    public async Task A_last_peer_that_stays_where_nobody_is_is_named()
+    public async Task Missing_fallback_is_reported()
     {
         FallsBack = false;
 
@@ -103,7 +103,7 @@ public class DemoStoryTests
     private IEnumerable<DemoPeer> Present(DemoPeer peer) =>
         _cast.Where(other => other != peer && other.Mesh.NetworkName == peer.Mesh.NetworkName && other.Mesh.GetStatus().IsActive);
 
-    // Who is alone at home goes to global, and comes home when somebody is there again.
+    // Simulates the fallback: a peer that is alone at home moves to global, and returns when another member is back.
     private void Move()
     {
         DemoPeer gina = _cast.First(peer => peer.Name == "gina");

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Cli.Tests.Docs;
 
-/// <summary>A fenced block of a page: what stands behind the fence, and its lines.</summary>
+/// <summary>A fenced code block of a Markdown page: its info string and its lines.</summary>
 internal sealed record DocBlock(string Info, int Line, ImmutableArray<string> Lines)
 {
     /// <summary>Commands that a test runs: <c>sh run</c>.</summary>

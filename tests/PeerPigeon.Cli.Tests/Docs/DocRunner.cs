@@ -7,11 +7,11 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Cli.Tests.Docs;
 
-/// <summary>Follows one page from top to bottom in a directory of its own, as somebody would who reads it.</summary>
+/// <summary>Runs the commands of one documentation page in order, in a temporary directory.</summary>
 /// <remarks>
-/// A verb that stays (hub, join, demo, the sample, a stream of events) is started, waited for until it says that it is ready, and stopped by SIGINT
-/// at the end of the page, the last one first; any other must end with exit code 0, a request with an answer below 400. Ports are exchanged for free
-/// ones, and the id in <c>dm 3fa1</c> for that of the last peer.
+/// Long-running commands (hub, join, demo, the sample, event streams) are started and awaited until ready, and are stopped with SIGINT in reverse
+/// order at the end. Other commands must exit with 0, and requests must return a status below 400. Ports are replaced with free ones, and the id in
+/// <c>dm 3fa1</c> with that of the last peer.
 /// </remarks>
 internal sealed partial class DocRunner : IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     private readonly List<(string Command, Process Process)> _staying = [];
     private string _lastPeer = "";
 
-    /// <summary>Does all of it; what does not hold is thrown, with the page's line.</summary>
+    /// <summary>Runs the page. A failure throws with its line number.</summary>
     public async Task FollowAsync(string page)
     {
         Directory.CreateSymbolicLink(Path.Combine(_directory, "hocon"), Repository.PathOf("hocon"));
@@ -144,8 +144,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
         }
     }
 
-    // What the page calls pigeon is the program that was built with these tests. A process
-    // that stays is the shell itself, so that a signal reaches it.
+    // Maps pigeon to the program built with these tests. A long-running command replaces the shell (exec), so that signals reach it.
     private static string Shell(string command) => command.Split(' ', 3) switch
     {
         ["sample", string name, string arguments] => $"dotnet '{Path.Combine(AppContext.BaseDirectory, name + ".dll")}' {arguments}",

@@ -14,7 +14,7 @@ public partial class DocumentationTests
     [LinuxTheory("the pages are run with bash, curl and signals")]
     [MemberData(nameof(Pages))]
     [Trait("Category", "Long")]
-    public async Task Every_command_of_a_page_does_what_a_reader_expects(string page)
+    public async Task Every_command_of_a_page_succeeds(string page)
     {
         await using DocRunner runner = new();
         await runner.FollowAsync(page);
@@ -22,12 +22,12 @@ public partial class DocumentationTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void No_command_of_a_page_escapes_the_test(string page) => Assert.All(
+    public void Every_pigeon_command_of_a_page_is_in_a_runnable_block(string page) => Assert.All(
         DocPage.Blocks(page).Where(block => !block.Runs),
         block => Assert.DoesNotContain(DocPage.Commands(block), command => Pigeon().IsMatch(command)));
 
     [Fact]
-    public void Links_between_pages_lead_somewhere()
+    public void Relative_links_point_to_existing_files()
     {
         string[] linked = ["docs", "docs/decisions"];
         foreach (string page in (string[])[

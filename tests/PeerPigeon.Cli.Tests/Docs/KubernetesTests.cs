@@ -9,7 +9,7 @@ using PeerPigeon.Hub.Cluster;
 
 namespace PeerPigeon.Cli.Tests.Docs;
 
-/// <summary>The manifests of docs/samples/kubernetes have no field that Kubernetes does not know, and fit together and to the program.</summary>
+/// <summary>The manifests in docs/samples/kubernetes are valid, and consistent with each other and with the program.</summary>
 public sealed class KubernetesTests : IDisposable
 {
     private const string Folder = "docs/samples/kubernetes";
@@ -23,7 +23,7 @@ public sealed class KubernetesTests : IDisposable
     public void Dispose() => Directory.Delete(_secret, recursive: true);
 
     [Fact]
-    public void The_program_takes_the_arguments_and_finds_its_ports_and_its_name()
+    public void Container_arguments_parse_and_match_the_ports_and_service_name()
     {
         HubArguments hub = ReadArguments();
         V1Service clients = Service(headless: false), processes = Service(headless: true);
@@ -40,7 +40,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void Two_hubs_cannot_begin_and_one_can()
+    public void Quorum_is_a_majority_and_tolerates_one_unavailable_pod()
     {
         int quorum = ReadArguments().Cluster!.Quorum, replicas = Deployment.Spec.Replicas!.Value;
         Assert.InRange(quorum, (replicas / 2) + 1, replicas - 1);
@@ -55,7 +55,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void All_objects_choose_the_pods_of_the_hub()
+    public void All_selectors_match_the_pod_labels()
     {
         IDictionary<string, string> labels = Deployment.Spec.Template.Metadata.Labels;
         Assert.All(
@@ -67,7 +67,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public async Task The_hub_answers_where_it_is_probed()
+    public async Task Hub_serves_the_probe_paths()
     {
         await using HubServer hub = await HubServer.StartAsync(new() { Urls = ["http://127.0.0.1:0"] });
         using HttpClient http = new() { BaseAddress = new(hub.Urls[0]) };
@@ -80,7 +80,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void A_service_account_may_do_what_the_lookup_does_and_nothing_else()
+    public void Service_account_may_only_list_pods()
     {
         List<object> rights = KubernetesYaml.LoadAllFromString(File.ReadAllText(Repository.PathOf($"{Folder}/hub-api-rights.yaml")), strict: true);
         V1Role role = rights.OfType<V1Role>().Single();

@@ -11,7 +11,7 @@ public sealed partial class LineLengthTests
         .SelectMany(folder => Directory.GetDirectories(Repository.PathOf(folder), "PeerPigeon.*"))
         .Select(path => Path.GetRelativePath(Repository.Root, path))];
 
-    // What stands in quotes does not count: a text in one piece is found by searching for it.
+    // String literals do not count, because an unbroken string is easier to search for.
     [Theory]
     [MemberData(nameof(Projects))]
     public void No_line_of_a_project_is_longer_than_the_editor_settings_allow(string project)

@@ -7,7 +7,7 @@ namespace PeerPigeon.Cli.Tests.Docs;
 public sealed partial class LogPageTests
 {
     [Fact]
-    public void Every_line_of_the_log_has_a_number_and_a_name_of_its_own()
+    public void Every_log_event_has_a_unique_id_and_name()
     {
         Assert.Equal(MeshLog.All.Length, MeshLog.All.Select(line => line.Id.Id).Distinct().Count());
         Assert.Equal(MeshLog.All.Length, MeshLog.All.Select(line => line.Id.Name).Distinct().Count());
@@ -15,7 +15,7 @@ public sealed partial class LogPageTests
     }
 
     [Fact]
-    public void The_table_of_the_log_is_complete()
+    public void Documented_table_lists_every_log_event()
     {
         string[] real = [.. MeshLog.All.Select(line => $"{line.Id.Id} {line.Id.Name} {Name(line.Level)} {string.Join(", ", Hole().Matches(line.Template).Select(hole => $"`{hole.Groups["name"]}`"))}")];
         string[] told = [.. File.ReadLines(Repository.PathOf("docs/telemetry.md"))
@@ -27,7 +27,7 @@ public sealed partial class LogPageTests
     }
 
     [Fact]
-    public void No_library_logs_at_information_or_above_without_a_number() => Assert.All(
+    public void No_library_logs_at_information_or_above_without_an_event_id() => Assert.All(
         ((string[])["Actors", "Hub", "Transport", "Storage", "WebRtc", "AspNetCore", "Dashboard", "Cli"])
             .SelectMany(project => Repository.SourcesOf($"src/PeerPigeon.{project}")),
         path => Assert.False(Bare().IsMatch(File.ReadAllText(path)), $"{path} logs without a number; put the line into MeshLog"));

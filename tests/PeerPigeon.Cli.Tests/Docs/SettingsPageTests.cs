@@ -6,7 +6,7 @@ public class SettingsPageTests
     private const string Rewrite = "PIGEON_WRITE_DOCS";
 
     [Fact]
-    public void The_page_of_settings_says_what_the_defaults_are()
+    public void Settings_page_matches_the_reference_files()
     {
         string written = SettingsPage.Write();
         if (Environment.GetEnvironmentVariable(Rewrite) == "1")
@@ -18,7 +18,7 @@ public class SettingsPageTests
     }
 
     [Fact]
-    public void Every_setting_says_what_it_does()
+    public void Every_setting_has_a_comment()
     {
         foreach (string source in (string[])["src/PeerPigeon.Actors/reference.conf", "src/PeerPigeon.Hub/reference.conf"])
             Assert.All(

@@ -9,7 +9,7 @@ namespace PeerPigeon.Cli.Tests.Doctor;
 public class HubCheckTests
 {
     [Fact]
-    public async Task A_hub_under_a_path_is_asked_there()
+    public async Task Hub_check_keeps_the_path_prefix_of_the_URL()
     {
         await using WebApplication proxy = await StartAsync(tls: false);
 

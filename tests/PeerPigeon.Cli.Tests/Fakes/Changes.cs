@@ -5,13 +5,13 @@ internal sealed class Changes
 {
     private TaskCompletionSource _next = New();
 
-    /// <summary>Says that something has changed.</summary>
+    /// <summary>Signals a change.</summary>
     public void Tell() => Interlocked.Exchange(ref _next, New()).SetResult();
 
-    /// <summary>Waits until a condition holds. It is looked at now, and after each change.</summary>
+    /// <summary>Waits until a condition is true. It is checked now and after each change.</summary>
     /// <param name="holds">The condition.</param>
-    /// <param name="within">Only what hangs takes as long.</param>
-    /// <param name="missing">What the failure says.</param>
+    /// <param name="within">The timeout, which only guards against a hang.</param>
+    /// <param name="missing">Builds the failure message.</param>
     public async Task UntilAsync(Func<bool> holds, TimeSpan within, Func<string> missing)
     {
         using CancellationTokenSource late = new(within);

@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Fakes;
 
-/// <summary>A peer without actors: does what a test tells it, and remembers what it was asked.</summary>
+/// <summary>A fake mesh without actors. A test scripts its behaviour, and it records the calls that it receives.</summary>
 internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
 {
     private MeshStatus _status;
@@ -51,13 +51,13 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
 
     public bool IsUsingGlobalFallback => _status.IsInFallbackMode;
 
-    /// <summary>What was asked of it, in order.</summary>
+    /// <summary>The recorded calls, in order.</summary>
     public List<string> Calls { get; } = [];
 
-    /// <summary>What sending does; by default the message is taken at once.</summary>
+    /// <summary>Handles a broadcast. By default it succeeds immediately.</summary>
     public Func<string, CancellationToken, Task<SentMessage>>? OnSend { get; set; }
 
-    /// <summary>What sending to one peer does; by default it is confirmed at once.</summary>
+    /// <summary>Handles a direct message. By default it is acknowledged immediately.</summary>
     public Func<PeerId, JToken, CancellationToken, Task<SentDirectMessage>>? OnDirect { get; set; }
 
     public List<MeshPeer> Linked { get; } = [];
@@ -161,7 +161,7 @@ internal sealed class FakeMesh : IPeerPigeonMesh, IMeshDht
         return new("stream-1", content.Length);
     }
 
-    /// <summary>Outgoing streams are complete when this is.</summary>
+    /// <summary>Outgoing streams complete when this task does.</summary>
     public Task StreamsEnd { get; set; } = Task.CompletedTask;
 
     /// <summary>What its DHT holds.</summary>

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Tests.Fakes;
 
-/// <summary>A clock that stands still until told; one-shot timers fire on the way, in order.</summary>
+/// <summary>A clock that advances only on request, and fires due one-shot timers in order.</summary>
 internal sealed class ManualTime : TimeProvider
 {
     private readonly List<(long Due, ManualTimer Timer)> _due = [];

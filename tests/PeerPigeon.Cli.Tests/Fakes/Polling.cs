@@ -2,15 +2,15 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Cli.Tests.Fakes;
 
-/// <summary>Waits for what tells nobody that it has happened: another process, a server, a counter that another thread moves.</summary>
+/// <summary>Polls for conditions that have no notification, such as the state of another process, server or thread.</summary>
 internal static class Polling
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Asks again and again until the answer is not null.</summary>
-    /// <param name="look">Asks once.</param>
-    /// <param name="within">Only what hangs takes as long.</param>
-    /// <param name="what">What the failure says to be missing.</param>
+    /// <summary>Polls until the result is not null.</summary>
+    /// <param name="look">Polls once.</param>
+    /// <param name="within">The timeout, which only guards against a hang.</param>
+    /// <param name="what">The awaited thing, for the failure message.</param>
     public static async Task<T> UntilAsync<T>(Func<Task<T?>> look, TimeSpan within, string what) where T : class
     {
         long start = Stopwatch.GetTimestamp();
@@ -24,7 +24,7 @@ internal static class Polling
         }
     }
 
-    /// <summary>Asks again and again until it holds.</summary>
+    /// <summary>Polls until the condition is true.</summary>
     public static Task UntilAsync(Func<bool> holds, TimeSpan within, string what) =>
         UntilAsync(() => Task.FromResult(holds() ? what : null), within, what);
 }

@@ -4,7 +4,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Cli.Tests.Fakes;
 
-/// <summary>A program on a terminal of its own, by <c>script</c> of util-linux: what it shows, and what is typed.</summary>
+/// <summary>Runs a program in a pseudo-terminal with <c>script</c> from util-linux, to type into it and read its output.</summary>
 internal sealed class Pty : IAsyncDisposable
 {
     private readonly Process _process;

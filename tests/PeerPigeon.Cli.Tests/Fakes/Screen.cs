@@ -4,7 +4,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Cli.Tests.Fakes;
 
-/// <summary>What a program under test wrote, line by line, to be waited for.</summary>
+/// <summary>A writer that captures the output of a program under test, and lets the test await lines.</summary>
 internal sealed class Screen : TextWriter
 {
     // A guard against hanging for ever, not a measure: nothing in process takes this long.
@@ -44,7 +44,7 @@ internal sealed class Screen : TextWriter
         }
     }
 
-    /// <summary>Whole, whoever else writes.</summary>
+    /// <summary>Writes the line atomically, even with concurrent writers.</summary>
     public override void WriteLine(string? value)
     {
         lock (_lines)

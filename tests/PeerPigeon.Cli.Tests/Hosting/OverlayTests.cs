@@ -15,7 +15,7 @@ public class OverlayTests
     [InlineData("hub.conf")]
     [InlineData("node.conf")]
     [InlineData("bridge.conf")]
-    public void The_files_in_hocon_can_be_used_as_they_are(string name)
+    public void Sample_config_files_are_valid(string name)
     {
         Config settings = Overlay.Read("demo", new FileInfo(Path.Combine(AppContext.BaseDirectory, "hocon", name)), verbose: false, TextWriter.Null);
 
@@ -24,14 +24,14 @@ public class OverlayTests
     }
 
     [Fact]
-    public void The_files_in_hocon_name_only_keys_that_exist()
+    public void Sample_config_files_contain_only_known_keys()
     {
         foreach (string file in Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "hocon"), "*.conf"))
             Assert.Empty(Overlay.Unknown(HoconValue.Parse(File.ReadAllText(file))));
     }
 
     [Fact]
-    public void A_key_that_nothing_reads_is_told_and_keys_of_the_runtime_are_not() => Assert.Equal(
+    public void Unknown_key_is_reported_and_Akka_keys_are_not() => Assert.Equal(
         ["peerpigeon.topology.reserve-linx"],
         Overlay.Unknown(HoconValue.Parse("akka.loglevel = DEBUG, peerpigeon.topology { reserve-linx = 3, reserve-links = 3 }")).Select(key => key.Path));
 
@@ -43,7 +43,7 @@ public class OverlayTests
     [InlineData("peerpigeon.Fallback { Delay = 2 s }", "there is no setting peerpigeon.Fallback.Delay, so it is ignored; did you mean peerpigeon.fallback.delay?")]
     [InlineData("hub { naem = x }", "there is no setting hub.naem, so it is ignored; did you mean peerpigeon.hub.name?")]
     [InlineData("hub { colour = x }", "there is no setting hub.colour, so it is ignored; docs/settings.md lists them all")]
-    public void A_setting_without_its_root_or_in_another_letter_case_is_told(string text, string said)
+    public void Setting_without_its_root_or_in_the_wrong_case_is_reported(string text, string said)
     {
         string file = Path.GetTempFileName();
         using Screen error = new();
@@ -55,11 +55,11 @@ public class OverlayTests
     }
 
     [Fact]
-    public void Names_that_are_put_in_elsewhere_and_sections_of_others_are_not() => Assert.Empty(Overlay.Unknown(HoconValue.Parse(
+    public void Substituted_keys_and_foreign_sections_are_not_reported() => Assert.Empty(Overlay.Unknown(HoconValue.Parse(
         "hub = \"ws://h\", wait = 2 s, my-app { delay = 1 }, akka.loglevel = INFO, peerpigeon { bridge.hub = ${hub}, fallback.delay = ${wait} }")));
 
     [Fact]
-    public void Names_of_networks_are_the_operators_and_their_neighbours_are_not() => Assert.Equal(
+    public void Network_names_under_bridge_secrets_are_accepted_but_unknown_sibling_keys_are_reported() => Assert.Equal(
         ["peerpigeon.bridge.secret", "peerpigeon.bridge.hops.many"],
         Overlay.Unknown(HoconValue.Parse(
             "peerpigeon.bridge { secrets { team = x, \"a.b \\\" c\" = y }, secret = z, hops { many = 3 } }")).Select(key => key.Path));
@@ -67,7 +67,7 @@ public class OverlayTests
     [Theory]
     [InlineData("peerpigeon { topology { ", "line")]
     [InlineData("include \"x\"", "include")]
-    public void A_file_that_is_not_hocon_is_refused_by_name_and_place(string text, string named)
+    public void Invalid_HOCON_is_refused_with_file_name_and_location(string text, string named)
     {
         string file = Path.GetTempFileName();
         File.WriteAllText(file, text);

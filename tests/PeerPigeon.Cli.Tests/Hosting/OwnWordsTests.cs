@@ -28,11 +28,11 @@ public sealed class OwnWordsTests : IDisposable
     [InlineData("my build/pigeon", "tools", "'my build/pigeon'")]
     [InlineData("sdk/dotnet", "sdk", "dotnet app/pigeon.dll")]
     [InlineData("sdk/dotnet", "", "sdk/dotnet app/pigeon.dll")]
-    public void The_words_for_the_program_work_where_it_was_started(string process, string searched, string words) =>
+    public void Program_command_works_from_the_working_directory(string process, string searched, string words) =>
         Assert.Equal(words, OwnWords.Of(At(process), At("app/pigeon.dll"), _root, string.Join(':', searched.Split(':').Select(At))));
 
     [UnixFact("symbolic links and the quoting of sh")]
-    public void A_program_beside_its_user_is_called_by_a_relative_path_and_elsewhere_by_the_whole_one()
+    public void Program_path_is_relative_inside_the_working_directory_and_absolute_elsewhere()
     {
         Assert.Equal("./pigeon", OwnWords.Of(At("tools/pigeon"), "", At("tools"), null));
         Assert.Equal(At("tools/pigeon"), OwnWords.Of(At("tools/pigeon"), "", At("bin"), null));
@@ -42,7 +42,7 @@ public sealed class OwnWordsTests : IDisposable
     [InlineData("ws://127.0.0.1:3000", "ws://127.0.0.1:3000")]
     [InlineData("ws://[::1]:3000", "'ws://[::1]:3000'")]
     [InlineData("it's", @"'it'\''s'")]
-    public void Arguments_are_quoted_where_a_shell_would_read_more_into_them(string argument, string typed) =>
+    public void Arguments_with_shell_metacharacters_are_quoted(string argument, string typed) =>
         Assert.Equal(typed, OwnWords.Quoted(argument));
 
     private string At(string path) => Path.Combine(_root, path);

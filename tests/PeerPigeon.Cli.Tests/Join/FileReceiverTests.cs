@@ -19,7 +19,7 @@ public sealed class FileReceiverTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task Who_sends_again_and_again_fills_the_quota_and_not_the_disk()
+    public async Task Repeated_files_are_refused_when_the_quota_is_used_up()
     {
         using FileReceiver files = Receiver(quota: 10 * Chunk);
         for (var i = 0; i < 5; i++)
@@ -28,14 +28,14 @@ public sealed class FileReceiverTests : IDisposable
         Assert.Equal(["a (2).txt", "a (3).txt", "a.txt"], Kept());
         Assert.Equal(2, _shown.Count(line => line == $"! a.txt from bbbbbbbb is not kept: neighbours have 100.0 kB of the 100.0 kB in {_directory} that are theirs; move files elsewhere, or raise --save-quota"));
 
-        // What its owner took away makes room.
+        // Deleting a file frees its quota.
         File.Delete(Path.Combine(_directory, "a.txt"));
         await TakeAsync(files, "b.txt", chunks: 4);
         Assert.Contains("b.txt", Kept());
     }
 
     [Fact]
-    public async Task A_disk_that_fills_up_keeps_its_last_bytes()
+    public async Task File_is_refused_when_it_would_use_the_minimum_free_space()
     {
         using FileReceiver files = Receiver(quota: long.MaxValue);
         _disk = DiskShare.MinFreeBytes + (2 * Chunk);
@@ -51,7 +51,7 @@ public sealed class FileReceiverTests : IDisposable
     [Theory]
     [InlineData(11 * Chunk, "that are theirs")]
     [InlineData(FileReceiver.MaxFileBytes + 1, "the most that one file may have")]
-    public async Task A_file_that_is_announced_as_too_long_is_not_even_begun(long size, string said)
+    public async Task File_announced_as_too_large_is_refused_before_reading(long size, string said)
     {
         using FileReceiver files = Receiver(quota: 10 * Chunk);
         var read = false;
@@ -70,7 +70,7 @@ public sealed class FileReceiverTests : IDisposable
     }
 
     [Fact]
-    public void Files_without_a_byte_are_counted_too()
+    public void Empty_files_count_towards_the_file_limit()
     {
         DiskShare share = new(_directory, long.MaxValue, () => long.MaxValue);
         string there = Path.Combine(_directory, "there");
@@ -88,7 +88,7 @@ public sealed class FileReceiverTests : IDisposable
     [Theory]
     [InlineData("--save d --save-quota 0", "--save-quota '0' must be a whole number of GiB from 1 to 1000000")]
     [InlineData("--save-quota 3", "--save-quota is for the directory of --save DIR; give both")]
-    public void A_quota_that_cannot_be_used_is_refused(string options, string said)
+    public void Invalid_quota_option_is_refused(string options, string said)
     {
         Surroundings around = new() { In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null };
         ParseResult parsed = PigeonProgram.Create(around).Parse($"join ws://hub --network a {options}");

@@ -29,7 +29,7 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Who_sends_a_file_to_somebody_who_saves_none_is_told()
+    public async Task Sender_is_notified_when_the_receiver_does_not_save_files()
     {
         using FileRefuser refuser = new(_peers.Second, _there.WriteLine);
 
@@ -44,7 +44,7 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_is_saved_arrives_whole()
+    public async Task Saved_file_arrives_intact()
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-saved-").FullName;
         using FileReceiver receiver = new(_peers.Second, directory, long.MaxValue, new(TimeProvider.System), _there.WriteLine, Paint.None);

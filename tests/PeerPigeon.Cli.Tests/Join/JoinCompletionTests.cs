@@ -23,7 +23,7 @@ public class JoinCompletionTests
     [InlineData("/store ", "delete get list put")]
     [InlineData("hello /d", "")]
     [InlineData("/dm bbbb /d", "")]
-    public void Commands_peers_networks_and_words_are_offered_where_they_belong(string before, string offered)
+    public void Completion_offers_commands_peers_networks_and_keywords_by_position(string before, string offered)
     {
         _mesh.Linked.Add(new(Id('b'), Gaming, "connected", "outgoing", "direct", 5, null, 1, 2));
         _mesh.Members = new(
@@ -44,7 +44,7 @@ public class JoinCompletionTests
         FallbackPhase.Fallback, "global", 8,
         "aaaaaaaa  in global since 12:03, because gaming is empty; looking again in 8 s  ·  1 link, 4 known  ·  hub connected")]
     [InlineData(FallbackPhase.Returning, "global", 2, "aaaaaaaa  in global, going home to gaming in 2 s  ·  1 link, 4 known  ·  hub connected")]
-    public void The_row_of_state_says_in_words_where_the_peer_is(FallbackPhase phase, string network, int? next, string row)
+    public void Status_row_describes_the_fallback_phase(FallbackPhase phase, string network, int? next, string row)
     {
         DateTimeOffset now = new(2026, 5, 1, 12, 4, 0, TimeSpan.Zero);
         MeshStatus status = _mesh.GetStatus() with
@@ -73,7 +73,7 @@ public class JoinCompletionTests
     [InlineData("setup.exe. ", "setup.exe")]
     [InlineData(null, "stream-ab12")]
     [InlineData("a\u001b[31mb.txt", "au001b[31mb.txt")]
-    public void Names_of_strangers_files_stay_in_the_directory(string? theirs, string ours) =>
+    public void Remote_file_names_are_sanitized(string? theirs, string ours) =>
         Assert.Equal(ours, FileReceiver.SafeName(theirs, "ab-12"));
 
     [Fact]

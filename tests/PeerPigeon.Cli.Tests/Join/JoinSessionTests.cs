@@ -24,7 +24,7 @@ public sealed class JoinSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task Ready_comes_first_and_the_goodbye_last()
+    public async Task First_event_is_ready_and_last_is_the_disconnected_status()
     {
         Task<bool> session = Start(json: true);
         await _screen.EventAsync("ready", ready => ready.ContainsKey("http") && (string?)ready["peer"] == _mesh.PeerId.ToString());
@@ -54,7 +54,7 @@ public sealed class JoinSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task What_somebody_says_is_text_on_a_terminal_with_json_too()
+    public async Task JSON_output_escapes_control_characters_in_messages()
     {
         Task<bool> session = Start(json: true);
         _mesh.Receive(Message("\u009b2J\u007f"));
@@ -66,7 +66,7 @@ public sealed class JoinSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_person_chats_and_asks_in_plain_lines()
+    public async Task Text_mode_sends_chat_and_runs_slash_commands()
     {
         _mesh.Linked.Add(new(Other, NetworkName.Parse("gaming"), "connected", "outgoing", "direct", 5, "js/1", 1, 2));
         _mesh.Members = new(
@@ -111,7 +111,7 @@ public sealed class JoinSessionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_outage_is_told_once_with_its_cause(bool json)
+    public async Task Hub_outage_is_reported_once_with_its_cause(bool json)
     {
         Task<bool> session = Start(json);
         for (var i = 0; i < 3; i++)
@@ -143,7 +143,7 @@ public sealed class JoinSessionTests : IDisposable
     }
 
     [Fact]
-    public async Task Quit_waits_for_a_file_that_is_under_way()
+    public async Task Quit_waits_for_a_file_transfer_in_progress()
     {
         TaskCompletionSource arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _mesh.StreamsEnd = arrived.Task;

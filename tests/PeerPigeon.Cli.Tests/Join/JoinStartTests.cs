@@ -23,7 +23,7 @@ public sealed class JoinStartTests : IDisposable
     [Theory]
     [InlineData(ExitCodes.Interrupted)]
     [InlineData(ExitCodes.Terminated)]
-    public async Task A_signal_while_a_peer_is_starting_ends_it_as_one_later_does(int code)
+    public async Task Signal_during_startup_exits_with_the_signal_code(int code)
     {
         using StopSignals signals = new(TimeProvider.System, static _ => { });
         signals.Raise(code);
@@ -53,7 +53,7 @@ public sealed class JoinStartTests : IDisposable
         "join ws://127.0.0.1:1 --network a --http 192.0.2.7:3000 --http-token-file TOKEN",
         "cannot listen on http://192.0.2.7:3000: that is no address of this machine")]
     [InlineData("join ws://127.0.0.1:1 --network a --udp 192.0.2.7:4000", "UDP 192.0.2.7:4000 for WebRTC links cannot be bound")]
-    public async Task An_address_that_cannot_be_had_is_named_with_a_remedy(string arguments, string said)
+    public async Task Address_that_cannot_be_bound_is_reported_with_a_remedy(string arguments, string said)
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
         taken.Start();
@@ -81,7 +81,7 @@ public sealed class JoinStartTests : IDisposable
     [InlineData("http://192.0.2.7:8080", "http://192.0.2.7:8080")]
     [InlineData("http://localhost:8080", "http://localhost:8080")]
     [InlineData("http://*:8080", "http://*:8080")]
-    public void Where_one_listens_is_not_always_where_one_is_called(string listen, string call) => Assert.Equal(call, ListenAddress.Callable(listen));
+    public void Wildcard_listen_address_maps_to_loopback(string listen, string call) => Assert.Equal(call, ListenAddress.Callable(listen));
 
     private Surroundings Around() => new() { In = Stream.Null, Out = _out, Error = _error };
 }

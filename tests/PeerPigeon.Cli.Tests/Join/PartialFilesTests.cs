@@ -11,7 +11,7 @@ public sealed class PartialFilesTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Only_the_same_file_of_the_same_sender_finds_its_part_after_a_restart()
+    public void Partial_file_path_depends_on_sender_and_size_and_is_stable_across_restarts()
     {
         string part = Start().PathOf(Sender, "a.iso", 100);
 

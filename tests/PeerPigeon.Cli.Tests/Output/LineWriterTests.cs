@@ -21,7 +21,7 @@ public class LineWriterTests
     }
 
     [Fact]
-    public async Task A_reader_that_stops_makes_writers_wait_and_loses_nothing_when_it_goes_on()
+    public async Task Stalled_reader_blocks_writers_without_losing_lines()
     {
         using ManualResetEventSlim reading = new();
         StuckWriter stuck = new(reading);
@@ -43,7 +43,7 @@ public class LineWriterTests
     }
 
     [Fact]
-    public async Task A_reader_that_has_gone_ends_the_output_and_holds_nobody_up()
+    public async Task Closed_reader_ends_the_output_without_blocking_writers()
     {
         await using LineWriter output = new(new ClosedWriter());
 
@@ -54,7 +54,7 @@ public class LineWriterTests
     }
 
     [Fact]
-    public async Task A_line_that_comes_alone_is_written_at_once_if_there_is_room()
+    public async Task Isolated_line_is_written_synchronously_when_there_is_room()
     {
         Screen screen = new();
         await using LineWriter output = new(screen, hasRoom: static () => true);
@@ -67,7 +67,7 @@ public class LineWriterTests
     [Theory]
     [InlineData(false, 5)]
     [InlineData(true, 4096)]
-    public async Task Nobody_is_held_up_by_a_line_for_which_there_may_be_no_room(bool hasRoom, int bytes)
+    public async Task Caller_is_not_blocked_by_a_line_that_may_not_fit(bool hasRoom, int bytes)
     {
         using ManualResetEventSlim reading = new();
         StuckWriter stuck = new(reading);
@@ -81,7 +81,7 @@ public class LineWriterTests
     }
 
     [Fact]
-    public async Task Lines_stay_whole_and_in_order_whoever_writes_them()
+    public async Task Concurrent_writers_keep_lines_whole_and_in_order()
     {
         Screen screen = new();
         var asked = 0;
@@ -103,7 +103,7 @@ public class LineWriterTests
     }
 
     [Fact]
-    public async Task A_reader_that_has_gone_is_noticed_by_whoever_writes_at_once()
+    public async Task Synchronous_write_detects_a_closed_reader()
     {
         await using LineWriter output = new(new ClosedWriter(), hasRoom: static () => true);
 

@@ -34,7 +34,7 @@ public sealed class MeshEventLineTests : IDisposable
     }
 
     [Fact]
-    public void Bytes_are_told_by_size_and_hash()
+    public void Binary_event_has_size_and_hash()
     {
         _mesh.Receive(new MeshBinary(Other, NetworkName.Global, "abc"u8.ToArray()));
 
@@ -45,7 +45,7 @@ public sealed class MeshEventLineTests : IDisposable
     }
 
     [Fact]
-    public void Links_networks_and_errors_are_told_and_the_status_follows()
+    public void Link_network_and_error_events_are_followed_by_a_status()
     {
         _mesh.Link(new(Other, NetworkName.Global, "direct"));
         _mesh.Change(MeshStatusChange.Network, "home is work", status => status with { NetworkName = NetworkName.Parse("work") });
@@ -62,7 +62,7 @@ public sealed class MeshEventLineTests : IDisposable
     }
 
     [Fact]
-    public void Members_that_come_and_go_are_told()
+    public void Member_join_and_leave_emit_events()
     {
         _mesh.Join(new(new(Other, NetworkName.Global, [], "ours/1", IsSuspected: false, Verified: true)));
         _mesh.Part(new(Other, NetworkName.Global));

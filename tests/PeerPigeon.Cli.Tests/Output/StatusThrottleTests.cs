@@ -30,7 +30,7 @@ public class StatusThrottleTests
     }
 
     [Fact]
-    public void A_change_that_changes_nothing_is_not_shown()
+    public void Unchanged_value_is_not_emitted_again()
     {
         using StatusThrottle throttle = Make();
         _value = 7;
@@ -44,7 +44,7 @@ public class StatusThrottleTests
     }
 
     [Fact]
-    public void A_value_that_waits_is_shown_at_the_end()
+    public void Flush_emits_the_pending_value()
     {
         using StatusThrottle throttle = Make();
         _value = 1;

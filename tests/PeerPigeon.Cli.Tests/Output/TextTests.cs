@@ -13,7 +13,7 @@ public class TextTests
     [InlineData("user\u202egnp.exe", "user\\u202egnp.exe")]
     [InlineData("\u009b31m", "\\u009b31m")]
     [InlineData("grüße 🕊", "grüße 🕊")]
-    public void Nothing_from_a_stranger_steers_the_terminal(string text, string shown) => Assert.Equal(shown, Printable.Of(text));
+    public void Control_characters_in_untrusted_text_are_escaped(string text, string shown) => Assert.Equal(shown, Printable.Of(text));
 
     [Fact]
     public void Half_a_surrogate_pair_survives_as_an_escape()
@@ -25,7 +25,7 @@ public class TextTests
     }
 
     [Fact]
-    public void No_character_of_a_JSON_line_steers_the_terminal_and_none_is_lost()
+    public void JSON_line_escapes_control_characters_losslessly()
     {
         string all = string.Concat(Enumerable.Range(0, 0x2100).Select(code => (char)code));
         string line = JsonText.Of(new JObject { [all] = all, ["id"] = new JRaw("\"\u009b31m\"") });
@@ -39,7 +39,7 @@ public class TextTests
     [InlineData("\"2026-01-01T00:00:00Z\"")]
     [InlineData("123456789012345678901234567890")]
     [InlineData("{\"a\":[1,2.5,null,true]}")]
-    public void Values_come_back_as_they_went(string json) => Assert.Equal(json, JsonText.Of(JsonText.Parse(json)));
+    public void JSON_values_round_trip(string json) => Assert.Equal(json, JsonText.Of(JsonText.Parse(json)));
 
     [Theory]
     [InlineData("hello", "\"hello\"")]
@@ -47,7 +47,7 @@ public class TextTests
     [InlineData("\"1\"", "\"1\"")]
     [InlineData("1e400", "\"1e400\"")]
     [InlineData("[1,", "\"[1,\"")]
-    public void What_is_typed_is_JSON_or_else_a_text(string typed, string json) => Assert.Equal(json, JsonText.Of(JsonText.Typed(typed)));
+    public void Typed_value_is_parsed_as_JSON_or_else_as_a_string(string typed, string json) => Assert.Equal(json, JsonText.Of(JsonText.Typed(typed)));
 
     [Fact]
     public void JSON_that_nests_too_deeply_does_not_become_a_text()
@@ -59,13 +59,13 @@ public class TextTests
     }
 
     [Fact]
-    public void A_number_that_no_double_holds_is_refused() => Assert.Throws<FormatException>(() => JsonText.Parse("[1e999]"));
+    public void Number_outside_the_double_range_is_refused() => Assert.Throws<FormatException>(() => JsonText.Parse("[1e999]"));
 
     [Theory]
     [InlineData("jion", "join")]
     [InlineData("netwroks", "networks")]
     [InlineData("dmo", "demo")]
     [InlineData("xyzzy", null)]
-    public void A_near_name_is_suggested_and_a_far_one_is_not(string typed, string? suggested) =>
+    public void Only_a_similar_name_is_suggested(string typed, string? suggested) =>
         Assert.Equal(suggested, NearName.Of(typed, ["demo", "hub", "join", "networks"]));
 }

@@ -16,7 +16,7 @@ public sealed partial class BridgeTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task With_grants_by_both_owners_for_its_ids_a_bridge_carries_in_the_granted_direction_alone()
+    public async Task Bridge_with_grants_from_both_networks_forwards_only_in_the_granted_direction()
     {
         await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0");
         string url = (string)hub.Events[0]["listen"]![0]!;

@@ -2,10 +2,10 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
-/// <summary>The processes that one under test has started, as Linux lists them.</summary>
+/// <summary>Finds the children of a process under test, through <c>/proc</c>.</summary>
 internal static class ChildProcesses
 {
-    /// <summary>Waits until there are some.</summary>
+    /// <summary>Waits until the process has children, and returns their ids.</summary>
     public static Task<string[]> OfAsync(PigeonProcess parent) => Polling.UntilAsync(
         () => Task.FromResult(Of(parent.Id) is { Length: > 0 } children ? children : null), Patience.Start, $"child of process {parent.Id}");
 
@@ -18,7 +18,7 @@ internal static class ChildProcesses
         .. Directory.GetDirectories($"/proc/{process}/task")
             .SelectMany(thread => Read($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))];
 
-    // A dead process may wait for somebody to take its exit code.
+    // A zombie process does not count as running.
     private static bool IsRunning(string process) => Read($"/proc/{process}/stat").Split(") ")[^1] is [not ('Z' or 'X'), ..];
 
     // Empty when the process or the thread has ended meanwhile.

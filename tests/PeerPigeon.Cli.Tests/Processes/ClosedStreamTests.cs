@@ -13,7 +13,7 @@ public class ClosedStreamTests
     [InlineData("sim --list >&-", 0)]
     [InlineData("sim --list >&- <&-", 0)]
     [InlineData("networks nowhere >&- 2>&-", 2)]
-    public async Task A_verb_does_its_work_with_a_closed_stream_and_without_a_word(string command, int code)
+    public async Task Verb_runs_silently_with_closed_standard_streams(string command, int code)
     {
         using Process shell = Shell(command);
         Task<string> said = shell.StandardError.ReadToEndAsync();
@@ -23,7 +23,7 @@ public class ClosedStreamTests
     }
 
     [UnixFact("sh closes the streams")]
-    public async Task A_hub_whose_output_was_closed_at_the_start_serves_on()
+    public async Task Hub_keeps_serving_when_started_with_closed_output()
     {
         int port = FreePort();
         using Process hub = Shell($"hub --listen http://127.0.0.1:{port} >&- 2>&- <&-");

@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 public class CrowdTests
 {
     [CrowdFact]
-    public async Task An_interrupted_simulation_of_a_crowd_leaves_no_process_behind()
+    public async Task Interrupted_large_simulation_leaves_no_child_process()
     {
         await using PigeonProcess sim = PigeonProcess.Start("sim", "churn", "--nodes", "1000");
         string[] children = await ChildProcesses.OfAsync(sim);

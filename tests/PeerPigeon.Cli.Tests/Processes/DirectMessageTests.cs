@@ -32,7 +32,7 @@ public class DirectMessageTests
                 Assert.All(replies, reply => Assert.True((bool?)reply["result"]?["acknowledged"], reply.ToString()));
             }
 
-            // Whatever was acknowledged was told to its application before, and nothing was told twice.
+            // Every acknowledged message was already delivered to its application, exactly once.
             string[] arrived = [
                 .. peers.SelectMany(peer => peer.Events)
                 .Where(line => (string?)line["event"] == "message")

@@ -6,7 +6,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 public class DoctorTests
 {
     [Fact]
-    public async Task A_doctor_that_is_given_a_working_hub_and_directory_finds_no_error()
+    public async Task Doctor_finds_no_error_with_a_working_hub_and_directory()
     {
         string state = Directory.CreateTempSubdirectory("pigeon-doctor-").FullName;
         try
@@ -30,12 +30,12 @@ public class DoctorTests
     }
 
     [Fact]
-    public async Task What_is_in_the_way_is_named_with_a_remedy_and_ends_with_3()
+    public async Task Doctor_reports_each_error_with_a_remedy_and_exits_with_3()
     {
         string file = Path.GetTempFileName();
         try
         {
-            // Nobody listens on port 9 of loopback, and a file is no directory.
+            // Nothing listens on loopback port 9, and the state path is below a regular file.
             await using PigeonProcess doctor = PigeonProcess.Start(
                 "doctor", "ws://127.0.0.1:9", "--state", Path.Combine(file, "state"), "--ice-server", "stun:127.0.0.1:9", "--json");
 
@@ -53,7 +53,7 @@ public class DoctorTests
 
     [CoturnFact]
     [Trait("Category", "Long")]
-    public async Task A_server_that_answers_is_told_apart_from_a_wrong_password_and_a_closed_port()
+    public async Task Doctor_distinguishes_a_working_ICE_server_from_a_wrong_password_and_a_closed_port()
     {
         using Coturn server = new();
         string turn = $"@127.0.0.1:{server.Address.Port}";

@@ -22,7 +22,7 @@ public class HubHealthTests
     }
 
     [Fact]
-    public async Task A_file_that_happens_to_lie_where_hub_and_peer_start_says_nothing_to_them()
+    public async Task Hub_and_peer_ignore_an_appsettings_file_in_the_content_root()
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-settings-").FullName;
         try
@@ -48,7 +48,7 @@ public class HubHealthTests
         }
     }
 
-    // promtool belongs to Debian's package prometheus. Without it, unless PIGEON_REQUIRE_INTEROP says that it must be there, the rules are not tried.
+    // promtool is in Debian's prometheus package. If it is missing, the check is skipped, unless PIGEON_REQUIRE_INTEROP is set.
     private static async Task CheckAsync(string metrics)
     {
         ProcessStartInfo start = new("promtool", ["check", "metrics"])

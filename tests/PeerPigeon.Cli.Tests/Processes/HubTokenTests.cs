@@ -11,7 +11,7 @@ public sealed class HubTokenTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task Peers_with_the_token_meet_and_one_without_hears_what_it_lacks_until_it_has_it()
+    public async Task Peer_with_a_wrong_token_gets_an_error_and_connects_once_its_token_file_is_fixed()
     {
         string right = Path.Combine(_directory, "right"), late = Path.Combine(_directory, "late");
         await File.WriteAllTextAsync(right, $"{Token}\n");

@@ -24,7 +24,7 @@ public sealed class HubTraversalTests : IDisposable
     }
 
     [Fact]
-    public async Task Both_can_be_turned_off()
+    public async Task STUN_and_the_relay_can_be_turned_off()
     {
         await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0", "--no-stun", "--no-relay");
 

@@ -17,7 +17,7 @@ public class LifeTests
         string listen = $"http://127.0.0.1:{FreePort()}";
         try
         {
-            // The hub is down at first: the peer is ready all the same, and connects when it comes.
+            // The hub is down at first. The peer still becomes ready, and connects when the hub starts.
             await using PigeonProcess peer = await PigeonProcess.ReadyAsync("join", listen, "--network", "gaming", "--state", state);
             peer.EndInput();
             await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", listen);
@@ -32,7 +32,7 @@ public class LifeTests
             Assert.Equal(peer.PeerId, again.PeerId);
             await again.EventAsync("status", line => (bool)line["status"]!["connected"]!, Patience.Mesh);
 
-            // Both leave in five seconds, whoever goes first.
+            // Both exit within five seconds, in either order.
             hub.Signal(PosixSignal.SIGTERM);
             Assert.Equal(143, await hub.ExitAsync(Patience.Stop));
             again.Signal(PosixSignal.SIGTERM);
@@ -46,7 +46,7 @@ public class LifeTests
     }
 
     [Fact]
-    public async Task One_process_at_a_time_has_a_state_directory_and_a_killed_one_frees_it()
+    public async Task State_directory_is_locked_by_one_process_and_freed_when_it_is_killed()
     {
         string state = Directory.CreateTempSubdirectory("pigeon-state-").FullName;
         string[] join = ["join", "ws://127.0.0.1:1", "--network", "gaming", "--state", state];
@@ -74,7 +74,7 @@ public class LifeTests
     }
 
     [Fact]
-    public async Task A_start_that_fails_says_why_in_one_line_and_writes_nothing_to_standard_output()
+    public async Task Failed_start_prints_one_error_line_and_nothing_on_standard_output()
     {
         string config = Path.GetTempFileName();
         await File.WriteAllTextAsync(config, "peerpigeon.webrtc.port = 70000");
@@ -94,7 +94,7 @@ public class LifeTests
     [UnixTheory("signals")]
     [InlineData("hub", "--listen", "http://127.0.0.1:0")]
     [InlineData("join", "ws://127.0.0.1:1", "--network", "gaming", "--http", "0")]
-    public async Task The_first_start_on_a_machine_leaves_no_key_in_the_home_directory_and_warns_of_none(params string[] arguments)
+    public async Task First_start_writes_no_data_protection_key_and_logs_no_warning_about_it(params string[] arguments)
     {
         string home = Directory.CreateTempSubdirectory("pigeon-home-").FullName;
         try
@@ -133,7 +133,7 @@ public class LifeTests
     }
 
     [Fact]
-    public async Task The_demo_tells_its_story_serves_the_first_peer_and_ends_with_0()
+    public async Task Demo_runs_all_steps_serves_the_first_peer_and_exits_with_0()
     {
         long start = Stopwatch.GetTimestamp();
         await using PigeonProcess demo = await PigeonProcess.ReadyAsync("demo", "--http", "0");
@@ -152,7 +152,7 @@ public class LifeTests
     }
 
     [UnixFact("signals")]
-    public async Task The_demo_serves_a_browser_as_a_peer_and_the_hubs_page_opens_to_others_with_its_token()
+    public async Task Demo_serves_the_browser_peer_page_and_the_hub_dashboard_requires_its_token_remotely()
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-npm-").FullName;
         string file = Path.Combine(directory, "token.txt"), token = new('k', 32);
@@ -178,7 +178,7 @@ public class LifeTests
             Directory.Delete(directory, recursive: true);
         }
 
-        // As a browser elsewhere asks: by a name that is not this machine's own.
+        // Simulates a remote browser by using a foreign host name.
         async Task<HttpStatusCode> AskAsync(string url, string? with)
         {
             using HttpRequestMessage request = new(HttpMethod.Get, url) { Headers = { Host = "hub.example" } };
@@ -189,7 +189,7 @@ public class LifeTests
     }
 
     [Fact]
-    public async Task A_simulation_writes_the_same_bytes_in_two_processes_and_others_for_another_seed()
+    public async Task Simulation_output_is_identical_for_the_same_seed_and_differs_for_another()
     {
         string[] arguments = ["sim", "mesh", "--nodes", "8", "--trace", "--json", "--seed"];
         await using PigeonProcess first = PigeonProcess.Start([.. arguments, "7"]);

@@ -11,7 +11,7 @@ public class NetworkTests(ITestOutputHelper output)
     private static readonly string GivenId = new('7', 40);
 
     [Fact]
-    public async Task Four_in_gaming_and_two_in_work_hear_each_other_once_and_nobody_else()
+    public async Task Peers_in_two_networks_receive_each_message_once_and_only_from_their_own_network()
     {
         await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0");
         string url = (string)hub.Events[0]["listen"]![0]!;
@@ -57,7 +57,7 @@ public class NetworkTests(ITestOutputHelper output)
             }
         }
 
-        // A line that came twice, or over to others, would have come with or before these echoes of a later one.
+        // A duplicated or leaked message would arrive no later than this final broadcast.
         foreach (PigeonProcess[] network in networks)
         {
             Assert.True((bool)(await network[0].CommandAsync("send", ("content", "last")))["ok"]!);

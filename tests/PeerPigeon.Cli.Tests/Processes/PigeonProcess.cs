@@ -6,7 +6,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
-/// <summary>The built program as a process of its own, driven over its standard streams as a script would.</summary>
+/// <summary>Runs the built <c>pigeon</c> as a child process, and drives it over its standard streams.</summary>
 internal sealed partial class PigeonProcess : IAsyncDisposable
 {
     private static readonly string Dll = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
@@ -64,7 +64,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
 
     public static PigeonProcess Start(params IEnumerable<string> arguments) => Start([], arguments);
 
-    /// <summary>Starts one with variables of its own in its environment.</summary>
+    /// <summary>Starts the program with extra environment variables.</summary>
     public static PigeonProcess Start(IReadOnlyList<(string Name, string Value)> environment, params IEnumerable<string> arguments) =>
         Start("dotnet", [Dll], environment, arguments);
 
@@ -91,10 +91,10 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         return new(Process.Start(start)!, string.Join(' ', arguments.Take(2)));
     }
 
-    /// <summary>Starts one with <c>--json</c> and waits until it listens.</summary>
+    /// <summary>Starts the program with <c>--json</c> and waits for its <c>ready</c> event.</summary>
     public static Task<PigeonProcess> ReadyAsync(params IEnumerable<string> arguments) => ReadyAsync([], arguments);
 
-    /// <summary>The same, with variables of its own in its environment.</summary>
+    /// <summary>Starts the program with <c>--json</c> and extra environment variables, and waits for its <c>ready</c> event.</summary>
     public static async Task<PigeonProcess> ReadyAsync(IReadOnlyList<(string Name, string Value)> environment, params IEnumerable<string> arguments)
     {
         PigeonProcess process = Start(environment, [.. arguments, "--json"]);
@@ -102,7 +102,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         return process;
     }
 
-    /// <summary>The first such event, now or later.</summary>
+    /// <summary>Waits for the first matching event, which may already have arrived.</summary>
     public Task<JObject> EventAsync(string name, Func<JObject, bool>? wanted = null, TimeSpan? within = null) => WaitAsync(
         $"event {name}",
         () => _events.Find(line => (string?)line["event"] == name && (wanted?.Invoke(line) ?? true)),
@@ -131,7 +131,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public void Signal(PosixSignal signal) =>
         Assert.Equal(0, Kill(_process.Id, signal switch { PosixSignal.SIGINT => 2, PosixSignal.SIGTERM => 15, _ => 9 }));
 
-    /// <summary>SIGKILL: no goodbye, no end of anything.</summary>
+    /// <summary>Sends SIGKILL, so the process cannot shut down gracefully.</summary>
     public void Shoot() => _process.Kill();
 
     public async Task<int> ExitAsync(TimeSpan within)

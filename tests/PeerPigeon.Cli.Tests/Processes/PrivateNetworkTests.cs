@@ -17,7 +17,7 @@ public sealed class PrivateNetworkTests : IDisposable
     [Theory]
     [InlineData("direct")]
     [InlineData("webrtc")]
-    public async Task Members_talk_and_neither_a_stranger_nor_the_hub_nor_a_disk_learns_anything(string link)
+    public async Task Members_exchange_data_that_outsiders_the_hub_and_the_disk_cannot_read(string link)
     {
         string key = Path.Combine(_directory, "family.key");
         await File.WriteAllTextAsync(key, NetworkKey.Create().ToText());
@@ -56,7 +56,7 @@ public sealed class PrivateNetworkTests : IDisposable
     private Task<PigeonProcess> Join(string hub, string link, string state, string network, params string[] more) => PigeonProcess.ReadyAsync(
         ["join", hub, "--network", network, "--link", link, "--no-fallback", "--state", Path.Combine(_directory, state), .. more]);
 
-    // Nobody can read the lock while the peer runs; it is empty.
+    // The lock file is empty, and cannot be read while the peer runs.
     private IEnumerable<string> StateFiles(string peer) =>
         Directory.GetFiles(Path.Combine(_directory, peer)).Where(file => Path.GetFileName(file) != "lock");
 

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Cli.Tests.Processes;
 
-/// <summary>Tests that start processes run one after another, and beside no others: they measure promises in seconds.</summary>
+/// <summary>The collection for tests that start processes. They run without parallelism, because they check real time limits.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public static class ProcessCollection
 {

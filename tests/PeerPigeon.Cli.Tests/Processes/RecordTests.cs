@@ -11,7 +11,7 @@ public class RecordTests
     private static readonly TimeSpan Repaired = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Of_twelve_three_are_killed_at_once_and_all_hundred_records_are_found()
+    public async Task All_records_are_found_after_three_of_twelve_peers_are_killed()
     {
         await using PigeonProcess hub = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0");
         string url = (string)hub.Events[0]["listen"]![0]!;
@@ -71,14 +71,14 @@ public class RecordTests
         {
             PigeonProcess writer = peers[i % Peers];
             JObject put = await writer.CommandAsync("dhtPut", ("key", $"record-{i}"), ("value", i));
-            // As soon as everybody knows three others there are three owners beside the writer; the first writes may come before.
+            // A write gets three replicas once every peer knows three others. Earlier writes are repeated.
             Assert.True((bool)put["ok"]! && (int)put["result"]!["owners"]! >= 1, put.ToString());
             if ((int)put["result"]!["owners"]! < 3)
                 i--;
         }
     }
 
-    // A record is there at once where one of its four holders is asked; members notice within half a minute who is gone, and make up for it.
+    // A read succeeds as soon as it reaches one of the four copies. Members detect the failures and repair replicas within 30 seconds.
     private static async Task FindAllAsync(PigeonProcess[] survivors)
     {
         DateTimeOffset end = TimeProvider.System.GetUtcNow() + Repaired;

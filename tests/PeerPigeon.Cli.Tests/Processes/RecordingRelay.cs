@@ -4,7 +4,7 @@ using System.Text;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
-/// <summary>A TCP relay in front of a server, which keeps every byte that passes.</summary>
+/// <summary>A TCP proxy in front of a server that records every byte.</summary>
 internal sealed class RecordingRelay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -22,7 +22,7 @@ internal sealed class RecordingRelay : IAsyncDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>All that passed so far, each byte a character.</summary>
+    /// <summary>The recorded bytes, as Latin-1 text.</summary>
     public string Seen
     {
         get

@@ -23,7 +23,7 @@ public class TelemetryTests
             ("OTEL_EXPORTER_OTLP_ENDPOINT", collector.Url), ("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"),
             ("OTEL_METRIC_EXPORT_INTERVAL", "500"), ("OTEL_BSP_SCHEDULE_DELAY", "500"), ("OTEL_BLRP_SCHEDULE_DELAY", "500"),
             ("OTEL_SERVICE_NAME", "pigeon-of-a-test"),
-            // Nobody listens there: hub and collector are on this machine, and no proxy is asked for them.
+            // Nothing listens there. The hub and the collector are local, so the proxy must be bypassed.
             ("http_proxy", "http://127.0.0.1:9"),
         ];
         await using PigeonProcess hub = await PigeonProcess.ReadyAsync(environment, "hub", "--listen", "http://127.0.0.1:0");
@@ -38,13 +38,13 @@ public class TelemetryTests
         await collector.HasAsync("peerpigeon.join", "peerpigeon.hub.connect", "peerpigeon.direct");
         Assert.Contains("pigeon-of-a-test", collector.Texts);
 
-        // It falls back alone: the line that says so has its name, its category and its parameters, and leaves standard error alone.
+        // This lone peer falls back. Its log record must have a name, a category and parameters, and must not appear on standard error.
         await using PigeonProcess alone = await PigeonProcess.ReadyAsync(environment, "join", url, "--network", "family", "--link", "direct");
         await collector.HasAsync(nameof(MeshLog.FallbackChanged), typeof(FallbackSupervisorActor).FullName!, "Before", "family");
         Assert.Equal("", alone.Errors);
     }
 
-    /// <summary>Takes OTLP over HTTP, and finds the names in it: every text that is a field of the protobuf.</summary>
+    /// <summary>A fake OTLP/HTTP collector that extracts the names and other strings from the protobuf requests.</summary>
     private sealed class Collector : IAsyncDisposable
     {
         private readonly WebApplication _web;

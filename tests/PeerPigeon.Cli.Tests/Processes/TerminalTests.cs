@@ -6,7 +6,7 @@ namespace PeerPigeon.Cli.Tests.Processes;
 public class TerminalTests
 {
     [LinuxFact("script of util-linux")]
-    public async Task A_person_pastes_several_lines_as_one_and_gets_the_terminal_back_after_control_c()
+    public async Task Multi_line_paste_becomes_one_line_and_Ctrl_C_restores_the_terminal()
     {
         await using Pty terminal = new(
             $"dotnet '{Path.Combine(AppContext.BaseDirectory, "pigeon.dll")}' join ws://127.0.0.1:1 --network gaming", AppContext.BaseDirectory);
@@ -17,7 +17,7 @@ public class TerminalTests
         await terminal.ShowsAsync("x!", Patience.Event);
         Assert.DoesNotContain("> /dht g\r\n", terminal.Shown, StringComparison.Ordinal);
 
-        // A terminal shows each change once, not each character of it.
+        // The prompt redraws once per change, not once per character.
         Assert.True(terminal.Shown.Length < 10_000, $"{terminal.Shown.Length} characters were drawn");
 
         await terminal.TypeAsync("\u0003");

@@ -51,7 +51,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_running_peer_is_asked_and_told()
+    public async Task Verbs_query_and_command_a_running_peer()
     {
         Assert.Equal(0, await RunAsync("status"));
         Assert.Equal(["peer      " + _mesh.PeerId, "network   gaming"], _out.Lines.Take(2));
@@ -93,7 +93,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("dm bb x", "2 peers have ids that begin with 'bb'; give more characters")]
     [InlineData("dm ee x", "no peer that the node knows has an id that begins with 'ee'")]
     [InlineData("dht get nothing", "nothing under 'nothing' (not_found)")]
-    public async Task What_the_peer_refuses_is_said_in_one_line_with_exit_code_1(string arguments, string said)
+    public async Task Peer_error_is_reported_in_one_line_with_exit_code_1(string arguments, string said)
     {
         Assert.Equal(1, await RunAsync(arguments.Split(' ')));
         Assert.Contains(said, Assert.Single(_error.Lines), StringComparison.Ordinal);
@@ -101,7 +101,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Where_no_peer_answers_the_remedy_is_named()
+    public async Task Unreachable_peer_is_reported_with_a_remedy()
     {
         string gone = _server.BaseUrl;
         await _server.DisposeAsync();
@@ -111,7 +111,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_that_this_machine_does_not_trust_is_named()
+    public async Task Untrusted_certificate_is_reported()
     {
         await using WebApplication node = await AnswerAsync("application/json", 200, "{}", tls: true);
 
@@ -133,7 +133,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("text/plain", 500, "oops", "it answered 500 and no problem document for /")]
     [InlineData("application/json", 500, "{\"code\":[1],\"detail\":{}}", "it answered 500 and no problem document for /")]
     [InlineData("application/json", 404, "{\"code\":\"not_here\",\"detail\":7}", "refused (not_here)")]
-    public async Task What_is_no_peer_is_told_apart_whatever_it_answers(string type, int status, string body, string said)
+    public async Task Response_from_something_other_than_a_peer_is_reported(string type, int status, string body, string said)
     {
         await using WebApplication other = await AnswerAsync(type, status, body);
         foreach (string arguments in (string[])[
@@ -158,7 +158,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("text/event-stream", 200, "data: 7\n\n", "it answered no object for /api/storage?watch=true; use the URL")]
     [InlineData("text/event-stream", 200, "retry: 2000\n\n", "ended the stream; is the peer still running?")]
     [InlineData("application/json", 503, "{\"code\":\"busy\",\"detail\":\"32 streams are open\"}", "32 streams are open (busy)")]
-    public async Task What_tells_of_no_changes_is_named(string type, int status, string body, string said)
+    public async Task Watch_reports_an_invalid_or_ended_event_stream(string type, int status, string body, string said)
     {
         await using WebApplication other = await AnswerAsync(type, status, body);
 
@@ -170,7 +170,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("0123456789\nabcdef", "PIGEON_TOKEN has white space at character 11 of 17; it must be the token alone")]
     [InlineData("0123456789é", "PIGEON_TOKEN has a character that no header can carry at character 11 of 11")]
-    public async Task A_token_that_no_header_carries_is_refused_and_not_shown(string token, string said)
+    public async Task Token_that_is_invalid_in_a_header_is_refused_and_not_shown(string token, string said)
     {
         Assert.Equal(2, await RunAtAsync(_server.BaseUrl, token, ["status"]));
         string line = Assert.Single(_error.Lines);
@@ -180,7 +180,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task No_value_makes_a_terminal_do_anything()
+    public async Task Control_characters_in_values_are_escaped_on_a_terminal()
     {
         _mesh.Records["text"] = "\u009b31m\u001b[2J";
         _mesh.Records["object"] = new JObject { ["a\u009b"] = "\u009b31m\u007f" };
@@ -195,13 +195,13 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
             Assert.True(JToken.DeepEquals(_mesh.Records[key], Screen.Parse(_out.Lines[0]).SelectToken("record.value")));
         }
 
-        // In a pipe a text is what it is.
+        // Piped output is not escaped.
         Assert.Equal(0, await RunAsync("dht", "get", "text"));
         Assert.Contains('\u009b', Assert.Single(_out.Lines));
     }
 
     [Fact]
-    public async Task A_peer_that_listens_on_all_addresses_names_one_that_can_be_called()
+    public async Task Peer_listening_on_all_addresses_reports_a_loopback_URL()
     {
         await using NodeApiServer everywhere = await NodeApiServer.StartAsync(
             new(IPAddress.Any, 0), _api, page => page.Mesh = _mesh, static _ => { }, CancellationToken.None);
@@ -215,7 +215,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("/openapi/v1.json", Token, null, 200)]
     [InlineData("/api/status", Token, "https://pigeon.example", 200)]
     [InlineData("/api/status", Token, "http://pigeon.example", 403)]
-    public async Task Behind_a_proxy_with_TLS_the_name_there_is_the_peers_own_and_the_token_guards_everything(
+    public async Task Behind_a_TLS_proxy_the_forwarded_host_is_the_origin_and_the_token_is_required(
         string path, string? token, string? origin, int status)
     {
         using NodeApiEndpoints guarded = new(_mesh, _commands, _events, TimeProvider.System, new() { Token = Token });
@@ -237,12 +237,12 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
         Assert.Equal(status, (int)answer.StatusCode);
     }
 
-    // A stranger's name that resolves to 127.0.0.1: the page is of one origin with the peer, and may set these headers.
+    // DNS rebinding: a foreign name resolves to 127.0.0.1, so its page is same-origin with the peer and can set these headers.
     [Theory]
     [InlineData("/api/status")]
     [InlineData("/openapi/v1.json")]
     [InlineData("/network")]
-    public async Task A_page_under_a_strangers_name_gets_nothing_by_saying_that_a_proxy_passed_it_on(string path)
+    public async Task Foreign_host_is_refused_despite_forged_forwarded_headers(string path)
     {
         await using NodeApiServer server = await NodeApiServer.StartAsync(
             new(IPAddress.Loopback, 0), _api, page => page.Mesh = _mesh, static _ => { }, CancellationToken.None);

@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.Cli.Tests.Remote;
 
-// Maps, sets and counters, files that are no JSON, and backups.
+// Maps, sets and counters, malformed JSON input, and backups.
 public sealed partial class StoreVerbTests
 {
     [Fact]
@@ -28,7 +28,7 @@ public sealed partial class StoreVerbTests
     [InlineData("// limits\r\n{\"limit\": 5}", "line 1")]
     [InlineData("\ufeff[1,\nNaN]", "line 2")]
     [InlineData("```json\n{}\n```", "line 1")]
-    public async Task Input_that_begins_like_JSON_and_is_none_is_refused_unless_it_is_called_a_text(string content, string line)
+    public async Task Malformed_JSON_input_is_refused_unless_the_text_option_is_given(string content, string line)
     {
         Assert.Equal(2, await RunAsync(["store", "put", "settings", "-"], new MemoryStream(Encoding.UTF8.GetBytes(content))));
         Assert.Contains(line, Assert.Single(_error.Lines), StringComparison.Ordinal);
@@ -40,7 +40,7 @@ public sealed partial class StoreVerbTests
     [Theory]
     [InlineData("utf-8", "\r")]
     [InlineData("utf-16", "\r\n")]
-    public async Task An_export_is_imported_by_another_peer_also_twice_and_a_damaged_one_not_at_all(string encoding, string lineEnd)
+    public async Task Export_imports_idempotently_on_another_peer_and_a_damaged_one_is_refused(string encoding, string lineEnd)
     {
         string file = Path.GetTempFileName();
         try

@@ -69,7 +69,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_list_goes_on_to_its_end_or_to_the_limit()
+    public async Task List_reads_all_pages_or_stops_at_the_limit()
     {
         const int Count = 501;      // one more than a page has
         for (var i = 0; i < Count; i++)
@@ -84,7 +84,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_names_the_version_does_not_write_over_a_later_one()
+    public async Task Conditional_write_fails_when_the_version_is_stale()
     {
         var first = (string?)Screen.Parse(await OneAsync("store", "put", "doc", "1", "--if-version", "", "--json"))["document"]!["version"];
         await OneAsync("store", "put", "doc", "2", "--if-version", first!);
@@ -109,7 +109,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Files))]
-    public async Task A_file_and_standard_input_give_the_value_whatever_wrote_them(byte[] bytes, string value)
+    public async Task File_and_standard_input_give_the_same_value_for_any_encoding_and_line_ending(byte[] bytes, string value)
     {
         string path = Path.GetTempFileName();
         await File.WriteAllBytesAsync(path, bytes);
@@ -139,7 +139,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     [InlineData("get nothing", 1, "no document 'nothing'")]
     [InlineData("grant doc eeee", 1, "no peer that the node knows has an id that begins with 'eeee'")]
     [InlineData("grant doc bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb", 1, "(not_found)")]
-    public async Task What_cannot_be_done_is_said_in_one_line(string arguments, int code, string said)
+    public async Task Invalid_store_command_is_reported_in_one_line(string arguments, int code, string said)
     {
         Assert.Equal(code, await RunAsync(["store", .. arguments.Split(' ')]));
         Assert.Contains(said, Assert.Single(_error.Lines), StringComparison.Ordinal);
@@ -147,7 +147,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_can_read_a_private_document_is_said()
+    public async Task Grant_and_revoke_print_whether_the_peer_can_read()
     {
         await _peers.LinkedAsync();
         await OneAsync("store", "put", "diary", "dear");
@@ -180,7 +180,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Changes_show_until_the_peer_ends()
+    public async Task Watch_prints_changes_until_the_peer_stops()
     {
         Task<int> watching = RunAsync("store", "watch", "--prefix", "list/", "--json");
         await _out.EventAsync("ready");
@@ -198,13 +198,13 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_name_and_no_value_makes_a_terminal_do_anything()
+    public async Task Control_characters_in_names_and_values_are_escaped_on_a_terminal()
     {
         await _peers.First.Storage.StoreAsync("\u202ename", "\u009b31m\u001b[2J");
         foreach (string[] arguments in (string[][])[["get", "\u202ename"], ["list"], ["put", "\u202ename", "\u009b1m"], ["delete", "\u202ename"]])
         {
             Assert.Equal(0, await RunAsync(["store", .. arguments], terminal: true));
-            // The head of the table is dim; nobody else's words are.
+            // Only the dimmed table header may contain escape sequences.
             Assert.DoesNotContain(_out.Lines.Where(line => !line.EndsWith("name\u001b[0m", StringComparison.Ordinal)), line => !Printable.Is(line));
         }
     }

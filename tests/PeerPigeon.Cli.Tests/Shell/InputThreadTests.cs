@@ -9,12 +9,12 @@ public sealed class InputThreadTests
     private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Whoever_awaits_input_goes_on_where_it_was_read()
+    public async Task Read_continuation_runs_on_the_input_thread()
     {
         using ManualResetEventSlim typed = new();
         InputThread input = new(new Keyboard(typed));
 
-        // The key is pressed when the read is awaited: what is there already needs no thread.
+        // Press the key only after the read is awaited, because a completed read would continue synchronously.
         Task<string?> reading = await Task.Run(() => Task.FromResult(ThreadAfterAsync(input)));
         typed.Set();
 
@@ -37,7 +37,7 @@ public sealed class InputThreadTests
     }
 
     [Fact]
-    public async Task A_fault_of_the_stream_is_one_of_the_read_and_the_next_one_works()
+    public async Task Stream_exception_fails_one_read_and_the_next_succeeds()
     {
         InputThread input = new(new Moody());
         var buffer = new byte[1];

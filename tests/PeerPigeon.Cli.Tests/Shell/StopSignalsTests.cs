@@ -9,7 +9,7 @@ public class StopSignalsTests
     private readonly List<int> _exits = [];
 
     [Fact]
-    public void The_first_signal_asks_and_the_second_ends_at_once()
+    public void First_signal_requests_a_stop_and_the_second_exits_immediately()
     {
         using StopSignals signals = new(_time, _exits.Add);
 

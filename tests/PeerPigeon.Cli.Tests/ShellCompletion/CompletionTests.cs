@@ -36,7 +36,7 @@ public class CompletionTests
     }
 
     [Fact]
-    public void Every_shell_is_told_of_every_verb_and_option()
+    public void Every_script_contains_every_verb_and_option()
     {
         foreach (string script in (string[])[BashScript.Of(Model), ZshScript.Of(Model), PowerShellScript.Of(Model)])
         {

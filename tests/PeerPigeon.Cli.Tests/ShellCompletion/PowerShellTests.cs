@@ -5,7 +5,9 @@ using PeerPigeon.Cli.ShellCompletion;
 
 namespace PeerPigeon.Cli.Tests.ShellCompletion;
 
-/// <summary>The script in PowerShell's own engine, which is a package; its files and directories belong to a module that is none.</summary>
+/// <summary>
+/// Runs the script in the PowerShell engine from NuGet. Path completion is not tested, because its module is not available as a package.
+/// </summary>
 public sealed class PowerShellTests(PowerShellTests.Engine engine) : IClassFixture<PowerShellTests.Engine>
 {
     [Theory]
@@ -25,7 +27,7 @@ public sealed class PowerShellTests(PowerShellTests.Engine engine) : IClassFixtu
     [InlineData("pigeon join --link=w", "--link=webrtc")]
     [InlineData("pigeon join ws://h --no", "--no-fallback")]
     [InlineData("pigeon join --network ", "")]
-    public void PowerShell_offers_what_may_stand_there(string typed, string offered)
+    public void PowerShell_offers_the_valid_completions(string typed, string offered)
     {
         using var shell = PowerShell.Create(engine.Runspace);
 
@@ -35,7 +37,7 @@ public sealed class PowerShellTests(PowerShellTests.Engine engine) : IClassFixtu
     }
 
     [Fact]
-    public void PowerShell_describes_what_it_offers()
+    public void PowerShell_completions_have_descriptions()
     {
         using var shell = PowerShell.Create(engine.Runspace);
 
@@ -44,7 +46,7 @@ public sealed class PowerShellTests(PowerShellTests.Engine engine) : IClassFixtu
         Assert.StartsWith("Read the value", Assert.Single(completion.CompletionMatches).ToolTip, StringComparison.Ordinal);
     }
 
-    /// <summary>One engine with the script for all lines: its start takes longer than they do.</summary>
+    /// <summary>One engine with the script loaded, shared by all cases because starting it takes longer than they do.</summary>
     public sealed class Engine : IDisposable
     {
         public Engine()

@@ -6,7 +6,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Cli.Tests.ShellCompletion;
 
-/// <summary>The scripts in the shells that they are for, with Tab.</summary>
+/// <summary>Runs the completion scripts in real shells.</summary>
 [Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
 public sealed class ShellTests : IDisposable
@@ -16,7 +16,7 @@ public sealed class ShellTests : IDisposable
         In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null
     }));
 
-    // In place of the program: one neighbour, and what it was called with.
+    // A stub for the program: it lists one neighbour, or prints its arguments.
     private const string Pigeon = """pigeon() { if [ "$1" = peers ]; then echo '{"event":"peer-listed","peerId":"abcdef01"}'; else printf '<%s>' "$@"; echo; fi; }""";
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-shell-").FullName;
 
@@ -50,7 +50,7 @@ public sealed class ShellTests : IDisposable
     }
 
     [ShellTheory("zsh"), MemberData(nameof(Lines))]
-    public async Task Zsh_completes_with_the_first_tab_also_where_it_found_the_script_itself(string typed, string called)
+    public async Task Zsh_completes_with_the_first_tab_when_sourced_or_autoloaded(string typed, string called)
     {
         Directory.CreateDirectory(Path.Combine(_directory, ".functions"));
         await File.WriteAllTextAsync(Path.Combine(_directory, ".functions", "_pigeon"), ZshScript.Of(Model));
@@ -72,7 +72,7 @@ public sealed class ShellTests : IDisposable
     [InlineData("pigeon join ws://h --no", "--no-fallback")]
     [InlineData("pigeon hub --config m", "my file.conf")]
     [InlineData("pigeon join --network ", "")]
-    public async Task Fish_offers_what_may_stand_there(string typed, string offered)
+    public async Task Fish_offers_the_valid_completions(string typed, string offered)
     {
         var script = $$"""
             function pigeon; echo '{"event":"peer-listed","peerId":"abcdef01"}'; end

@@ -9,7 +9,7 @@ public sealed class SimSeedsTests
         new(Scenario.All.Single(scenario => scenario.Name == "mesh"), Nodes: 4, FirstSeed: 1, seeds, MaxPeers: 3, Trace: false, Json: false);
 
     [Fact]
-    public async Task Who_plays_is_told_of_all_the_time_that_passes()
+    public async Task Progress_callback_receives_all_simulated_time()
     {
         long ticks = 0;
         double simulated = 0;
@@ -22,7 +22,7 @@ public sealed class SimSeedsTests
     }
 
     [Fact]
-    public async Task A_stop_ends_the_seeds_that_are_being_played_too()
+    public async Task Cancellation_also_stops_running_seeds()
     {
         using CancellationTokenSource stop = new();
         List<ulong> ended = [];

@@ -11,7 +11,7 @@ public sealed class HistoryTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void What_was_typed_is_there_at_the_next_start_and_readable_by_its_owner_alone()
+    public void History_persists_in_a_file_that_only_its_owner_can_read()
     {
         var first = History.Open(Path);
         first.Add("hello");
@@ -39,7 +39,7 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
-    public void Control_characters_in_a_file_from_elsewhere_reach_no_terminal()
+    public void Lines_with_control_characters_are_dropped_on_load()
     {
         File.WriteAllText(Path, "good\n\u001b[31mbad\nalso good\n");
 

@@ -37,7 +37,7 @@ public class LineEditorTests
     }
 
     [Fact]
-    public void What_would_make_the_line_too_long_is_left_out()
+    public void Insert_is_ignored_when_the_line_would_be_too_long()
     {
         LineEditor editor = new(History.InMemory(), 4);
         editor.Insert("abc");

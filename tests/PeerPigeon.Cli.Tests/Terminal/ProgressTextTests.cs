@@ -14,7 +14,7 @@ public class ProgressTextTests
         Assert.Equal(row, ProgressText.Of("x.bin", done, total, TimeSpan.FromSeconds(seconds), ProgressText.Bytes, room));
 
     [Fact]
-    public void Where_the_total_is_not_known_there_is_no_bar() =>
+    public void Bar_is_omitted_when_the_total_is_unknown() =>
         Assert.Equal("x  3.0 MB  1.5 MB/s", ProgressText.Of("x", 3e6, null, TimeSpan.FromSeconds(2), ProgressText.Bytes, 80));
 
     [Theory]

@@ -15,7 +15,7 @@ public class PromptTests
     private static readonly ConsoleKeyInfo ControlD = new('\u0004', ConsoleKey.D, false, false, control: true);
 
     [Fact]
-    public async Task What_arrives_stands_above_what_is_being_typed()
+    public async Task Output_appears_above_the_input_line()
     {
         StringWriter terminal = new();
         Queue<ConsoleKeyInfo> keys = new([.. Keys("ab"), Enter]);
@@ -34,7 +34,7 @@ public class PromptTests
     }
 
     [Fact]
-    public async Task Keys_correct_and_recall_and_end_the_input()
+    public async Task Keys_edit_recall_history_and_end_the_input()
     {
         Queue<ConsoleKeyInfo> keys = new([.. Keys("ax"), Backspace, .. Keys("b🕊"), Backspace, Enter, Up, .. Keys("c"), Enter, ControlD]);
         using Prompt prompt = new(new StringWriter(), () => Next(keys), () => false, () => 80, History.InMemory());
@@ -45,7 +45,7 @@ public class PromptTests
     }
 
     [Fact]
-    public async Task Of_a_long_line_the_end_is_shown_and_all_is_taken()
+    public async Task Long_line_shows_its_end_and_is_returned_whole()
     {
         StringWriter terminal = new();
         Queue<ConsoleKeyInfo> keys = new([.. Keys("0123456789abcdef"), Enter]);
@@ -56,7 +56,7 @@ public class PromptTests
     }
 
     [Fact]
-    public async Task Rows_of_state_stand_under_the_line_and_the_cursor_stays_in_it()
+    public async Task Footer_is_drawn_below_the_input_and_the_cursor_returns_to_the_input()
     {
         StringWriter terminal = new();
         Queue<ConsoleKeyInfo> keys = new([.. Keys("ab"), Left, .. Keys("x"), Enter]);
@@ -67,7 +67,7 @@ public class PromptTests
     }
 
     [Fact]
-    public async Task Tab_completes_what_is_certain_and_shows_what_is_not()
+    public async Task Tab_completes_a_unique_match_and_lists_ambiguous_ones()
     {
         StringWriter terminal = new();
         Queue<ConsoleKeyInfo> keys = new([.. Keys("/d"), Tab, .. Keys("m"), Tab, .. Keys("b"), Enter]);
@@ -82,7 +82,7 @@ public class PromptTests
     }
 
     [Fact]
-    public async Task What_comes_at_once_is_drawn_once()
+    public async Task Burst_of_keys_is_drawn_once()
     {
         StringWriter terminal = new();
         string text = new('x', 50_000);
@@ -99,7 +99,7 @@ public class PromptTests
     [InlineData("<paste>/quit\n</paste>", "/quit")]
     [InlineData("<paste></paste>x", "x")]
     [InlineData("\u001b[20x", "[20x")]
-    public async Task A_paste_is_one_change_of_one_line_and_never_ends_it(string typed, string line)
+    public async Task Paste_is_inserted_as_one_line_and_never_submits_it(string typed, string line)
     {
         string bytes = typed.Replace("<paste>", "\u001b[200~", StringComparison.Ordinal).Replace("</paste>", "\u001b[201~", StringComparison.Ordinal);
         foreach (bool joined in (bool[])[false, true])
@@ -111,7 +111,7 @@ public class PromptTests
     }
 
     [Fact]
-    public async Task A_paste_that_is_too_long_is_left_out_whole_and_said()
+    public async Task Overlong_paste_is_dropped_and_reported()
     {
         StringWriter terminal = new();
         string half = new('x', LineReader.MaxLineBytes / 2);
@@ -124,7 +124,7 @@ public class PromptTests
     }
 
     [Fact]
-    public void The_terminal_brackets_pastes_until_the_end()
+    public void Bracketed_paste_is_enabled_until_disposal()
     {
         StringWriter terminal = new();
         Prompt prompt = Bursts(terminal, new());
@@ -152,7 +152,7 @@ public class PromptTests
     private static Prompt Bursts(TextWriter terminal, Queue<ConsoleKeyInfo> keys) =>
         new(terminal, () => keys.Dequeue(), () => keys.Count > 0, () => 80, History.InMemory());
 
-    // As the console hands them over; at the end of its buffer an escape and what follows come as Alt.
+    // Keys as the console delivers them. At the end of its buffer, an escape and the next character arrive as Alt.
     private static IEnumerable<ConsoleKeyInfo> Bytes(string text, bool joined)
     {
         for (var i = 0; i < text.Length; i++)

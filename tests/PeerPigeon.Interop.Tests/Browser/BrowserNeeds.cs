@@ -1,12 +1,12 @@
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>What a test in a browser needs of the machine.</summary>
+/// <summary>Locates the browsers and tools that browser tests need, and gives the skip reason if one is missing.</summary>
 internal static class BrowserNeeds
 {
     private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome"];
     private static readonly string[] FirefoxNames = ["firefox-esr", "firefox"];
 
-    /// <summary>Chromium's program; null when there is none on the path.</summary>
+    /// <summary>The Chromium executable; null when there is none on the path.</summary>
     public static string? Chromium { get; } = Names.Select(OnPath).FirstOrDefault(found => found is not null);
 
     /// <summary>The Firefox executable: the value of <c>PIGEON_FIREFOX</c>, or the first one on the path; null when there is none.</summary>

@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>Debian's Chromium without a window, for the tests of one class.</summary>
+/// <summary>Debian's Chromium in headless mode, shared by the tests of one class.</summary>
 public sealed class ChromiumBrowser : ITabBrowser, IAsyncLifetime
 {
     private static readonly string[] Flags =
@@ -11,7 +11,7 @@ public sealed class ChromiumBrowser : ITabBrowser, IAsyncLifetime
         "--disable-sync",
         "--allow-loopback-in-peer-connection", "--disable-features=WebRtcHideLocalIpsWithMdns",
         "--use-fake-ui-for-media-stream", "--use-fake-device-for-media-stream",
-        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",      // 1.1.3 asks a STUN server of the internet; here no name has an address
+        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",      // 1.1.3 uses a public STUN server, so block name resolution
     ];
 
     private IPlaywright? _playwright;

@@ -4,14 +4,14 @@ using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>A tab of 1.1.3 acknowledges nothing; whether a direct message reached it is known all the same, and said.</summary>
+/// <summary>Direct messages to a PeerPigeon 1.1.3 tab. It sends no acknowledgements, but the sender still reports whether it was reached.</summary>
 [Collection(ProcessCollection.Name)]
 public sealed class DirectMessagesToTabsTests(ChromiumBrowser chromium) : IClassFixture<ChromiumBrowser>
 {
     [BrowserTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_message_to_a_tab_whose_script_stands_still_is_not_said_to_have_arrived(bool fromAfar)
+    public async Task Direct_message_to_a_paused_tab_fails_with_not_acknowledged(bool fromAfar)
     {
         await using Cast cast = await Cast.StartAsync(chromium, original: null);
         Backend between = await cast.BackendAsync("gaming", "webrtc", "--no-fallback");
@@ -20,7 +20,7 @@ public sealed class DirectMessagesToTabsTests(ChromiumBrowser chromium) : IClass
         await cast.PhaseAsync("links", () => tab.LinkedAsync([between.PeerId], cast.LinkPatience));
         if (fromAfar)
         {
-            // A process with direct links alone cannot link with a tab.
+            // A process with only direct links cannot link with a tab.
             sender = await cast.BackendAsync("gaming", "direct", "--no-fallback");
             await cast.PhaseAsync("links", () => sender.LinkedAsync([between.PeerId], cast.LinkPatience));
         }

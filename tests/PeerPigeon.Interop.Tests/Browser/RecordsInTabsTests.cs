@@ -4,7 +4,7 @@ using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>An unmodified tab and a process that are two hops apart read each other's records through a process of ours between them.</summary>
+/// <summary>An unmodified tab and a native process two hops apart read each other's records through a native process between them.</summary>
 [Collection(ProcessCollection.Name)]
 public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture<ChromiumBrowser>
 {
@@ -12,7 +12,7 @@ public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture
     public async Task A_tab_and_a_process_two_hops_away_read_what_the_other_wrote()
     {
         await using Cast cast = await Cast.StartAsync(chromium, original: null);
-        // A process with direct links alone cannot link with a tab.
+        // A process with only direct links cannot link with a tab.
         Backend far = await cast.BackendAsync("gaming", "direct", "--no-fallback");
         Backend between = await cast.BackendAsync("gaming", "webrtc", "--no-fallback");
         Tab tab = await cast.TabAsync("gaming");
@@ -29,7 +29,7 @@ public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture
         {
             await tab.WriteRecordAsync("answer", "hello process");
             string? value = null;
-            // The tab is not told when its neighbour has adopted the record.
+            // Poll, because the tab is not notified when its neighbour has adopted the record.
             for (var tries = 0; tries < 20 && value is null; tries++)
                 value = (string?)(await far.Process.CommandAsync("dhtGet", ("key", "answer")))["result"]?.SelectToken("value");
             Assert.Equal("hello process", value);

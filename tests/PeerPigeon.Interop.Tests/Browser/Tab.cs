@@ -3,10 +3,10 @@ using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>One tab with one mesh of PeerPigeon 1.1.3 (<c>page/tab.js</c>). Its waits end in the page, at an event of the mesh.</summary>
+/// <summary>A browser tab that runs one PeerPigeon 1.1.3 mesh (<c>page/tab.js</c>). Waits run inside the page and complete on mesh events.</summary>
 internal sealed class Tab : IMember
 {
-    /// <summary>What the page's own deadline gets on top before the page itself is given up.</summary>
+    /// <summary>Extra time beyond the page's own timeout, after which the page counts as unresponsive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     private const int ConsoleLines = 25;
@@ -40,14 +40,14 @@ internal sealed class Tab : IMember
 
     public async Task<IReadOnlyCollection<string>> LinksAsync() => await AskAsync<string[]>("links", MemberPatience.Event, "() => tab.links()");
 
-    /// <summary>Offers that it began so far.</summary>
+    /// <summary>The number of offers that it has started.</summary>
     public Task<int> OffersAsync() => AskAsync<int>("offers", MemberPatience.Event, "() => tab.offers()");
 
     /// <summary>Whether the current link with a peer was established from this tab's offer.</summary>
     public Task<bool> IsOffererAsync(string peer) =>
         AskAsync<bool>($"role in the link with {Short(peer)}", MemberPatience.Event, "id => tab.isOfferer(id)", peer);
 
-    /// <summary>Links that it lost or gave up so far.</summary>
+    /// <summary>The number of links that it has lost or closed.</summary>
     public Task<int> LostLinksAsync() => AskAsync<int>("lost links", MemberPatience.Event, "() => tab.state.gone.length");
 
     public Task<bool> IsOfferingAsync() => AskAsync<bool>("offers", MemberPatience.Event, "() => tab.isOffering()");
@@ -66,7 +66,7 @@ internal sealed class Tab : IMember
         await AskAsync<string?>(
             $"direct message to {Short(to)}", MemberPatience.Event, "([to, content]) => tab.direct(to, content)", new[] { to, content }));
 
-    /// <summary>1.1.3's own encryption. It needs the peer's key, which comes soon after the link.</summary>
+    /// <summary>Sends a message with 1.1.3's own encryption. It waits for the peer's key, which arrives soon after the link opens.</summary>
     public async Task EncryptedAsync(string to, string content)
     {
         await UntilAsync<bool>($"key of {Short(to)}", MemberPatience.Event, "id => () => tab.hasKeyOf(id)", to);
@@ -83,7 +83,7 @@ internal sealed class Tab : IMember
     public Task ToGroupAsync(string id, string content) => AskAsync<object?>(
         $"message to group {id}", MemberPatience.Event, "([id, content]) => tab.toGroup(id, content).then(() => null)", new[] { id, content });
 
-    /// <summary>What came encrypted and could be read.</summary>
+    /// <summary>The encrypted messages that it received and decrypted.</summary>
     public async Task<IReadOnlyList<string>> HeardEncryptedAsync() =>
         await AskAsync<string[]>("encrypted texts", MemberPatience.Event, "() => tab.encryptedTexts()");
 
@@ -116,14 +116,14 @@ internal sealed class Tab : IMember
     public Task WriteRecordAsync(string key, string value) => AskAsync<bool>(
         $"write of record '{key}'", MemberPatience.Event, "([key, value]) => tab.put(key, value)", new[] { key, value });
 
-    /// <summary>Asks the neighbours, whatever the tab itself holds.</summary>
+    /// <summary>Reads a record from the neighbours, ignoring the tab's own copy.</summary>
     public Task<Dictionary<string, string>?> ReadRecordAsync(string key) =>
         AskAsync<Dictionary<string, string>?>($"read of record '{key}'", MemberPatience.Event, "key => tab.get(key)", key);
 
-    /// <summary>Its script stands still while the browser goes on taking what comes on its links; until disposed.</summary>
+    /// <summary>Pauses the tab's script until the result is disposed. The browser keeps receiving data on its links.</summary>
     public Task<IAsyncDisposable> FreezeAsync() => _page.FreezeAsync();
 
-    /// <summary>The tab closes. What it calls after the others then reaches nobody in a network with a name, which it leaves out.</summary>
+    /// <summary>Closes the tab. Its goodbye message lacks the network name, so no peer in a named network receives it.</summary>
     public Task VanishAsync() => _page.CloseAsync();
 
     public async ValueTask DisposeAsync()

@@ -3,7 +3,7 @@ using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>Unmodified tabs of 1.1.3 and processes of ours are one mesh, on our hub and on 1.1.3's.</summary>
+/// <summary>Unmodified PeerPigeon 1.1.3 tabs and native processes form one mesh, on a native hub and on a legacy hub.</summary>
 [Collection(ProcessCollection.Name)]
 public sealed class TabsAndProcessesTests(ChromiumBrowser chromium, OriginalHub original) : IClassFixture<ChromiumBrowser>, IClassFixture<OriginalHub>
 {
@@ -17,7 +17,7 @@ public sealed class TabsAndProcessesTests(ChromiumBrowser chromium, OriginalHub 
         await using Cast cast = await Cast.StartAsync(chromium, onOriginalHub ? original : null);
         Tab worker = await cast.TabAsync("work");
 
-        // The greater id offers: here tabs to processes, processes to tabs, and each kind to its own.
+        // The peer with the greater id offers. These ids cover every combination of tab and process.
         Task<Tab>[] opening = [.. "3b".Select(digit => cast.TabAsync("gaming", Id(digit)))];
         Task<Backend>[] joining = [.. "7f".Select(digit => cast.BackendAsync("gaming", Link, "--peer-id", Id(digit)))];
         (Tab[] tabs, Backend[] processes) = (await Task.WhenAll(opening), await Task.WhenAll(joining));
@@ -34,7 +34,7 @@ public sealed class TabsAndProcessesTests(ChromiumBrowser chromium, OriginalHub 
     [BrowserTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Five_tabs_and_five_processes_with_three_links_each_hear_every_broadcast(bool onOriginalHub)
+    public async Task Five_tabs_and_five_processes_with_three_links_each_receive_every_broadcast(bool onOriginalHub)
     {
         await using Cast cast = await Cast.StartAsync(chromium, onOriginalHub ? original : null);
         Task<Tab>[] opening = [.. "13579".Select(digit => cast.TabAsync("gaming", Id(digit)))];

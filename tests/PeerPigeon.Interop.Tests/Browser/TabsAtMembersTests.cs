@@ -3,12 +3,12 @@ using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>Unmodified tabs of 1.1.3 that know the address of a member, and no hub.</summary>
+/// <summary>Unmodified PeerPigeon 1.1.3 tabs bootstrap through a member instead of a hub.</summary>
 [Collection(ProcessCollection.Name)]
 public sealed class TabsAtMembersTests(ChromiumBrowser chromium) : IClassFixture<ChromiumBrowser>
 {
     [BrowserFact]
-    public async Task Two_tabs_join_through_a_member_and_all_hear_each_other()
+    public async Task Two_tabs_join_through_a_member_and_all_peers_exchange_broadcasts()
     {
         await using Cast cast = await Cast.StartAsync(chromium, original: null);
         Backend member = await cast.BackendAsync("gaming", "webrtc", "--http", "0", "--newcomers"), other = await cast.BackendAsync("gaming", "webrtc");

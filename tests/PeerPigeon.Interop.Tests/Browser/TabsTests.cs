@@ -3,14 +3,16 @@ using PeerPigeon.Interop.Tests.Members;
 
 namespace PeerPigeon.Interop.Tests.Browser;
 
-/// <summary>Tabs alone: what our hub owes to legacy peers, and, on 1.1.3's hub, what the tests with processes of ours are measured by.</summary>
+/// <summary>
+/// A mesh of only tabs. It checks the native hub's support for legacy peers, and on the legacy hub it is the baseline for the mixed tests.
+/// </summary>
 [Collection(ProcessCollection.Name)]
 public sealed class TabsTests(ChromiumBrowser chromium, OriginalHub original) : IClassFixture<ChromiumBrowser>, IClassFixture<OriginalHub>
 {
     [BrowserTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Three_tabs_in_gaming_hear_each_other_and_one_in_work_hears_nothing_of_them(bool onOriginalHub)
+    public async Task Three_tabs_in_gaming_exchange_messages_and_a_tab_in_work_receives_none(bool onOriginalHub)
     {
         await using Cast cast = await Cast.StartAsync(chromium, onOriginalHub ? original : null);
         Tab worker = await cast.TabAsync("work");

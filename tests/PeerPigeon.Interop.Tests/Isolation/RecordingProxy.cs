@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>Stands between peers and a hub, passes every message on, and remembers both ways.</summary>
+/// <summary>A WebSocket proxy between peers and a hub that records the messages in both directions.</summary>
 internal sealed class RecordingProxy : IAsyncDisposable
 {
     private readonly WebApplication _app;

@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>A strict peer that is alone at home: it stays alone, and the global network does not learn that it exists.</summary>
+/// <summary>A strict peer that is alone in its home network never falls back, and leaves no trace in the global network.</summary>
 [Collection(ProcessCollection.Name)]
 public sealed class StrictPeerTests(OriginalHub original) : IClassFixture<OriginalHub>
 {
@@ -16,7 +16,7 @@ public sealed class StrictPeerTests(OriginalHub original) : IClassFixture<Origin
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task No_byte_of_a_strict_peer_is_in_global_at_the_hub_or_on_a_link(bool onOriginalHub)
+    public async Task Strict_peer_leaks_nothing_to_global_through_the_hub_or_a_link(bool onOriginalHub)
     {
         string config = Path.GetTempFileName();
         try
@@ -46,7 +46,7 @@ public sealed class StrictPeerTests(OriginalHub original) : IClassFixture<Origin
                 message => Assert.Equal("gaming", (string?)JObject.Parse(message)["networkName"]));
             Assert.All(strictLine.FromHub, message => Assert.DoesNotContain("global", message, StringComparison.Ordinal));
 
-            // Neither its id nor its network's name nor its words.
+            // Its id, its network name and its message must not appear.
             string[] seen = [.. globalLine.ToHub, .. globalLine.FromHub, .. first.Lines, .. second.Lines];
             Assert.NotEmpty(seen);
             foreach (string mark in (string[])[strict.PeerId, "gaming", "is anybody home?"])

@@ -4,7 +4,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Interop.Tests.Members;
 
-/// <summary>A member that is <c>pigeon join</c>, driven by its JSON lines.</summary>
+/// <summary>A native member: a <c>pigeon join</c> process, driven through JSON Lines.</summary>
 internal sealed class Backend : IMember
 {
     private readonly PigeonProcess _process;
@@ -15,7 +15,7 @@ internal sealed class Backend : IMember
 
     public string Network { get; }
 
-    /// <summary>The process, for what only such a member can do.</summary>
+    /// <summary>The process, for operations that only a native member supports.</summary>
     public PigeonProcess Process => _process;
 
     public static async Task<Backend> JoinAsync(Uri hub, string network, string link, params IEnumerable<string> more) => new(
@@ -23,7 +23,7 @@ internal sealed class Backend : IMember
 
     public Task<IReadOnlyCollection<string>> LinksAsync() => Task.FromResult<IReadOnlyCollection<string>>(Links(_process.Events));
 
-    public Task<bool> IsOfferingAsync() => Task.FromResult(false);      // what comes of its offers costs no link
+    public Task<bool> IsOfferingAsync() => Task.FromResult(false);      // its offers never close an existing link
 
     public Task LinkedAsync(IReadOnlyCollection<string> peers, TimeSpan within) =>
         _process.UntilAsync($"links with {string.Join(", ", peers)}", events => peers.All(Links(events).Contains), within);

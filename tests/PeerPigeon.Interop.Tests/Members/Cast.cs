@@ -3,7 +3,7 @@ using Xunit.Sdk;
 
 namespace PeerPigeon.Interop.Tests.Members;
 
-/// <summary>A hub, and everybody whom a test brings onto it. What fails in a phase is told with the state of all.</summary>
+/// <summary>A hub and the tabs and processes that a test connects to it. A failed phase is reported with the state of every member.</summary>
 internal sealed class Cast : IAsyncDisposable
 {
     private readonly ITabBrowser _browser;
@@ -12,14 +12,14 @@ internal sealed class Cast : IAsyncDisposable
 
     private Cast(ITabBrowser browser, HubInUse hub) => (_browser, _hub) = (browser, hub);
 
-    /// <param name="browser">Where tabs open.</param>
-    /// <param name="original">1.1.3's hub; null for one of ours.</param>
+    /// <param name="browser">The browser for the tabs.</param>
+    /// <param name="original">The legacy hub, or null to start a native hub.</param>
     public static async Task<Cast> StartAsync(ITabBrowser browser, OriginalHub? original) => new(browser, await HubInUse.StartAsync(original));
 
-    /// <summary>How long a process of ours and another member may take to link on this hub.</summary>
+    /// <summary>How long a native process and another member may take to link on this hub.</summary>
     public TimeSpan LinkPatience => _hub.IsOriginal ? MemberPatience.MeshOfOriginals : MemberPatience.Mesh;
 
-    /// <summary>A tab that is connected with the hub, or with another one.</summary>
+    /// <summary>Opens a tab and connects it to this hub, or to the given one.</summary>
     public async Task<Tab> TabAsync(string network, string? peerId = null, Uri? hub = null)
     {
         Tab tab = await Tab.OpenAsync(_browser, network, peerId);
@@ -28,7 +28,7 @@ internal sealed class Cast : IAsyncDisposable
         return tab;
     }
 
-    /// <summary>A process of ours that has joined.</summary>
+    /// <summary>Starts a native process that joins a network.</summary>
     /// <param name="network">Its network.</param>
     /// <param name="link">What kind of links it offers.</param>
     /// <param name="more">Further arguments.</param>

@@ -3,23 +3,23 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Interop.Tests.Members;
 
-/// <summary>Members who have fewer links than there are others: what one says goes through several hands.</summary>
+/// <summary>A scenario with a partially connected mesh, in which broadcasts travel over several hops.</summary>
 internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
 {
-    /// <summary>How often the broadcasts are played at most.</summary>
+    /// <summary>The maximum number of attempts at a round of broadcasts.</summary>
     private const int Rounds = 3;
 
-    /// <summary>Between two looks at all links: no process and no tab tells when the last one has settled.</summary>
+    /// <summary>The polling interval for links, because no event signals that the topology has settled.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>For how long nobody may change a link: longer than 1.1.3 takes between two tries.</summary>
+    /// <summary>How long the links must stay unchanged. It is longer than the retry interval of 1.1.3.</summary>
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(5);
 
     private readonly List<IMember> _members = [.. members];
     private readonly Random _chance = new(7);
     private readonly List<(string From, string Content)> _said = [];
 
-    /// <summary>Waits until all of them hang together and have changed no link for some seconds.</summary>
+    /// <summary>Waits until the mesh is connected and no link has changed for a few seconds.</summary>
     public Task SettleAsync() => cast.PhaseAsync($"{_members.Count} members settle", async () =>
     {
         long start = Stopwatch.GetTimestamp(), since = start;
@@ -39,10 +39,10 @@ internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
         }
     });
 
-    /// <summary>So many broadcasts, each by somebody; each reaches everybody else, once.</summary>
+    /// <summary>Sends broadcasts from random members, and checks that each reaches every other member once.</summary>
     /// <remarks>
-    /// A tab makes room before the new link is open, at any time, and repeats nothing: what it says or should pass on meanwhile is lost.
-    /// So a round in which a tab lost a link and somebody missed a message shows nothing, and is played again.
+    /// A tab may evict a link at any time, before its replacement opens, and never retransmits. Messages that it sends or forwards meanwhile are
+    /// lost. A round in which a tab lost a link and a message was missed is therefore inconclusive, and is repeated.
     /// </remarks>
     public async Task TalkAsync(int broadcasts)
     {
@@ -60,7 +60,7 @@ internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
         });
     }
 
-    /// <summary>One of them vanishes; those who had a link with it notice.</summary>
+    /// <summary>Kills a member and waits until its neighbours notice.</summary>
     public Task VanishAsync(IMember gone) => cast.PhaseAsync($"{gone} vanishes", async () =>
     {
         _members.Remove(gone);
@@ -96,7 +96,7 @@ internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
 
     private async Task<int> LinksLostByTabsAsync() => (await Task.WhenAll(_members.OfType<Tab>().Select(tab => tab.LostLinksAsync()))).Sum();
 
-    // Null: nothing.
+    // Returns null if the member missed nothing.
     private static async Task<string?> MissedAsync(IMember member, (string From, string Content)[] said)
     {
         string[] expected = [.. said.Where(one => one.From != member.PeerId).Select(one => one.Content)];
@@ -116,7 +116,7 @@ internal sealed class Crowd(Cast cast, IEnumerable<IMember> members)
 
     private static string Short(string content) => content[..Math.Min(content.Length, 9)];
 
-    // A link counts when both ends say that they have it.
+    // A link counts when both ends report it.
     private async Task<HashSet<(string, string)>> LinksAsync()
     {
         IReadOnlyCollection<string>[] ends = await Task.WhenAll(_members.Select(member => member.LinksAsync()));

@@ -2,7 +2,9 @@ using PeerPigeon.Interop.Tests.Browser;
 
 namespace PeerPigeon.Interop.Tests.Members;
 
-/// <summary>Members of "gaming" tell each other everything that can be told; one of "work" on the same hub hears nothing of it.</summary>
+/// <summary>
+/// A scenario in which the members of "gaming" exchange every kind of message, and a member of "work" on the same hub receives none.
+/// </summary>
 internal sealed class GamingAndWork(Cast cast, IEnumerable<IMember> gaming, IMember worker)
 {
     /// <summary>One byte, a usual message, and the most that Chromium's data channels take at once.</summary>
@@ -22,7 +24,7 @@ internal sealed class GamingAndWork(Cast cast, IEnumerable<IMember> gaming, IMem
         await cast.PhaseAsync("everybody is linked with everybody", async () =>
         {
             TimeSpan patience = _gaming.Count(member => member is Tab) > 1 ? MemberPatience.MeshOfOriginals : cast.LinkPatience;
-            // Whoever was ready first may have lost a link again while others were not.
+            // Check twice, because a member that was ready early may have lost a link while the others were still linking.
             for (var look = 0; look < 2; look++)
                 await Task.WhenAll(_gaming.Select(member => member.LinkedAsync(Others(member), patience)));
         });
@@ -31,7 +33,7 @@ internal sealed class GamingAndWork(Cast cast, IEnumerable<IMember> gaming, IMem
         await cast.PhaseAsync("binary", BinaryAsync);
     }
 
-    /// <summary>Twenty megabytes, all the way and back.</summary>
+    /// <summary>Streams twenty megabytes in each direction.</summary>
     public Task StreamAsync(IMember one, IMember other) => cast.PhaseAsync("streams", async () =>
     {
         foreach ((IMember from, IMember to) in ((IMember, IMember)[])[(one, other), (other, one)])
@@ -41,7 +43,7 @@ internal sealed class GamingAndWork(Cast cast, IEnumerable<IMember> gaming, IMem
         }
     });
 
-    /// <summary>After some last words, which come behind everything else: each got each text once, and no other.</summary>
+    /// <summary>Sends final broadcasts as a barrier, and then checks that each member received exactly its expected messages, once each.</summary>
     public Task CompareAsync() => cast.PhaseAsync("everything came once, and nothing crossed", async () =>
     {
         await BroadcastsAsync("last words");
@@ -55,7 +57,7 @@ internal sealed class GamingAndWork(Cast cast, IEnumerable<IMember> gaming, IMem
         Assert.Empty(await worker.LinksAsync());
     });
 
-    /// <summary>One of them vanishes, and each of the others notices; the others go on.</summary>
+    /// <summary>Kills a member, and checks that the others notice and can still broadcast.</summary>
     public Task VanishAsync(IMember gone) => cast.PhaseAsync($"{gone} vanishes", async () =>
     {
         _gaming.Remove(gone);

@@ -1,8 +1,6 @@
 namespace PeerPigeon.Interop.Tests.Members;
 
-/// <summary>
-/// One peer of a mesh, in a tab or in a process of ours, as a test sees it. Every wait has an end, and says at which member it ended.
-/// </summary>
+/// <summary>A peer under test: a browser tab or a native process. Every wait has a timeout whose error names the member.</summary>
 internal interface IMember : IAsyncDisposable
 {
     string PeerId { get; }
@@ -10,13 +8,13 @@ internal interface IMember : IAsyncDisposable
     /// <summary>The network that it joined.</summary>
     string Network { get; }
 
-    /// <summary>Whom it is linked with.</summary>
+    /// <summary>The ids of its neighbours.</summary>
     Task<IReadOnlyCollection<string>> LinksAsync();
 
-    /// <summary>Whether it is making an offer: a link may go when it gives that up.</summary>
+    /// <summary>Whether it has a pending offer. Abandoning that offer may close a link.</summary>
     Task<bool> IsOfferingAsync();
 
-    /// <summary>Waits for a link with each of these, until no offer of its own is under way that could cost one.</summary>
+    /// <summary>Waits until it is linked with all of these peers and has no pending offer that could close a link.</summary>
     Task LinkedAsync(IReadOnlyCollection<string> peers, TimeSpan within);
 
     /// <summary>Waits until no link with a peer is left.</summary>
@@ -26,29 +24,29 @@ internal interface IMember : IAsyncDisposable
 
     Task DirectAsync(string to, string content);
 
-    /// <summary>All texts so far.</summary>
+    /// <summary>All messages received so far.</summary>
     Task<IReadOnlyList<HeardText>> HeardAsync();
 
-    /// <summary>Waits until it has heard all of these, from whomever.</summary>
+    /// <summary>Waits until it has received all of these messages, from any sender.</summary>
     Task HearsAsync(IReadOnlyCollection<string> contents);
 
-    /// <summary>Sends <see cref="SeededBytes"/> to a neighbour in one piece.</summary>
+    /// <summary>Sends <see cref="SeededBytes"/> to a neighbour as one binary message.</summary>
     /// <returns>Their SHA-256.</returns>
     Task<string> SendBinaryAsync(string to, int size, int seed);
 
-    /// <summary>The first piece of that size from there, now or later.</summary>
+    /// <summary>Waits for the first binary message of that size from that peer.</summary>
     Task<HeardBinary> BinaryAsync(string from, int size);
 
     /// <summary>Streams <see cref="SeededBytes"/> to a neighbour.</summary>
     /// <returns>Their SHA-256.</returns>
     Task<string> SendStreamAsync(string to, int size, int seed);
 
-    /// <summary>The first stream from there that came to its end, now or later.</summary>
+    /// <summary>Waits for the first stream from that peer to end.</summary>
     Task<HeardStream> StreamAsync(string from);
 
-    /// <summary>Ends without a word: a tab that closes, a process that is killed.</summary>
+    /// <summary>Stops without a graceful leave: the tab is closed, or the process is killed.</summary>
     Task VanishAsync();
 
-    /// <summary>Its state and the last of what it logged, for a failure's report.</summary>
+    /// <summary>Its state and recent log lines, for a failure report.</summary>
     Task<string> DescribeAsync();
 }

@@ -4,12 +4,14 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>A hub of ours beside one of PeerPigeon 1.1.3: their clients meet, and neither speaks for the other's.</summary>
+/// <summary>
+/// A native hub federated with a PeerPigeon 1.1.3 hub. Their clients find each other, and neither hub can take over the other's clients.
+/// </summary>
 [Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
 public sealed class FederationTests(FederationTests.OfFederation original) : IClassFixture<FederationTests.OfFederation>
 {
-    /// <summary>The server of 1.1.3 as a hub that knows others.</summary>
+    /// <summary>The 1.1.3 server in federated hub mode.</summary>
     public sealed class OfFederation : OriginalHub
     {
         /// <inheritdoc />
@@ -41,7 +43,7 @@ public sealed class FederationTests(FederationTests.OfFederation original) : ICl
     }
 
     [Fact]
-    public async Task A_client_of_ours_keeps_its_id_whatever_the_other_hub_says()
+    public async Task Client_of_the_native_hub_keeps_its_id_when_the_legacy_hub_announces_the_same_id()
     {
         await using PigeonProcess hub = await StartHubAsync();
         Uri ours = AddressOf(hub);
@@ -60,7 +62,7 @@ public sealed class FederationTests(FederationTests.OfFederation original) : ICl
 
     private static Uri AddressOf(PigeonProcess hub) => new UriBuilder((string)hub.Events[0]["listen"]![0]!) { Scheme = "ws" }.Uri;
 
-    // The hubs take a moment to meet. A client that comes afterwards is told of whoever is there.
+    // The hubs take a moment to connect. A client that joins afterwards is introduced to the peers of both.
     private static async Task<RawPeer> JoinWhereAsync(Uri hub, string network, string other) => await Polling.UntilAsync(
         async () =>
         {

@@ -2,7 +2,7 @@ using PeerPigeon.Cli.Tests.Processes;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>The hub that a test runs on: a process of ours, or 1.1.3's own server.</summary>
+/// <summary>The hub that a test runs on: a native hub process, or the PeerPigeon 1.1.3 server.</summary>
 internal sealed class HubInUse : IAsyncDisposable
 {
     private readonly PigeonProcess? _ours;

@@ -3,21 +3,21 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>The npm package, as the lock file beside it pins it, installed beside the tests when it is not there yet.</summary>
+/// <summary>Installs the PeerPigeon 1.1.3 npm package next to the tests, as pinned by the lock file, and runs programs in its folder.</summary>
 internal static class NpmPackage
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     public static string Folder { get; } = Path.Combine(AppContext.BaseDirectory, "npm");
 
-    /// <summary>Whether it is there, as the lock file wants it: then no network is asked.</summary>
+    /// <summary>Whether the installation matches the lock file, so that no network access is needed.</summary>
     public static bool IsInstalled => File.Exists(Mark) && File.ReadAllText(Mark) == File.ReadAllText(LockFile);
 
     private static string LockFile => Path.Combine(Folder, "package-lock.json");
 
     private static string Mark => Path.Combine(Folder, "installed.txt");
 
-    /// <summary>Installs it once per lock file; a later call finds the mark that the first one left.</summary>
+    /// <summary>Installs the package once per lock file. Later calls find the marker file and return.</summary>
     public static async Task InstallAsync()
     {
         if (IsInstalled)

@@ -23,7 +23,7 @@ public class OriginalHub : IAsyncLifetime
         while (await _node.StandardOutput.ReadLineAsync().WaitAsync(StartPatience) is { } line)
         {
             if (!line.StartsWith('{'))
-                continue;      // the server talks to people
+                continue;      // skip human-readable output
             Address = new($"ws://127.0.0.1:{(int)JObject.Parse(line)["port"]!}");
             _ = _node.StandardOutput.ReadToEndAsync();
             return;

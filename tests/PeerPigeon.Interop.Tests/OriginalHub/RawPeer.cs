@@ -5,7 +5,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Interop.Tests;
 
-/// <summary>One socket of a client that says exactly what a test tells it.</summary>
+/// <summary>A raw WebSocket client of a hub, which sends exactly the messages that a test specifies.</summary>
 internal sealed class RawPeer : IAsyncDisposable
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
@@ -20,15 +20,15 @@ internal sealed class RawPeer : IAsyncDisposable
 
     public string Id { get; }
 
-    /// <summary>Code and reason of the server's close frame, once both sides are through with it.</summary>
+    /// <summary>The code and reason of the server's close frame, once the close handshake is complete.</summary>
     public Task<(int? Code, string Reason)> Closed => _closed.Task.WaitAsync(HangGuard);
 
     public static string NewId() => Interlocked.Increment(ref s_serial).ToString("x40", System.Globalization.CultureInfo.InvariantCulture);
 
     /// <summary>Opens a socket.</summary>
-    /// <param name="hub">Where.</param>
-    /// <param name="id">The query's id.</param>
-    /// <param name="reads">False for a client that reads nothing, so that a close that it began never gets through.</param>
+    /// <param name="hub">The hub.</param>
+    /// <param name="id">The peer id in the query string.</param>
+    /// <param name="reads">False for a client that never reads, so that its close handshake never completes.</param>
     public static async Task<RawPeer> ConnectAsync(Uri hub, string id, bool reads = true)
     {
         RawPeer peer = new(id);
@@ -39,7 +39,7 @@ internal sealed class RawPeer : IAsyncDisposable
         return peer;
     }
 
-    /// <summary>Opens a socket with a new id, announces, and waits until everybody who was there is known.</summary>
+    /// <summary>Connects with a new id, announces, and waits until the hub has introduced the existing peers.</summary>
     public static async Task<RawPeer> JoinAsync(Uri hub, string network)
     {
         RawPeer peer = await ConnectAsync(hub, NewId());
@@ -60,7 +60,7 @@ internal sealed class RawPeer : IAsyncDisposable
     public Task SendAsync(string text) =>
         _web.SendAsync(Encoding.UTF8.GetBytes(text), WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None).WaitAsync(HangGuard);
 
-    /// <summary>A pong comes after everything that the server answered before.</summary>
+    /// <summary>Waits for a pong, which the server sends after all its earlier replies.</summary>
     public async Task PingAsync()
     {
         await SendAsync("""{"type":"ping"}""");
@@ -90,7 +90,7 @@ internal sealed class RawPeer : IAsyncDisposable
     public Task CloseAsync() =>
         _web.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, "Client disconnect", CancellationToken.None).WaitAsync(HangGuard);
 
-    /// <summary>The TCP connection ends.</summary>
+    /// <summary>Drops the TCP connection.</summary>
     public void Abort() => _web.Abort();
 
     public ValueTask DisposeAsync()

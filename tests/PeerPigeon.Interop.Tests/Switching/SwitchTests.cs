@@ -8,10 +8,10 @@ namespace PeerPigeon.Interop.Tests;
 /// </summary>
 public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
 {
-    /// <summary>What has not come by then does not come: a message takes a few milliseconds.</summary>
+    /// <summary>How long to wait before concluding that a message will not arrive. Delivery takes a few milliseconds.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the switch waits after its old socket's close: the server does not say when it has dealt with it.</summary>
+    /// <summary>The delay after closing the old socket, because the server does not signal when it has cleaned up.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromMilliseconds(500);
 
     // Every test has networks of its own, since all share one server.
@@ -20,7 +20,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     private readonly string _id = RawPeer.NewId();
 
     [Fact]
-    public async Task Goodbye_close_a_pause_and_a_new_socket_move_a_peer_whole()
+    public async Task Goodbye_close_pause_and_reconnect_move_a_peer_to_another_network()
     {
         await using RawPeer homely = await RawPeer.JoinAsync(hub.Address, _home);
         await using RawPeer before = await EnterAsync(_home);
@@ -48,7 +48,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     }
 
     [Fact]
-    public async Task Announcing_again_on_the_same_socket_leaves_a_ghost_in_the_old_network()
+    public async Task Announcing_again_on_the_same_socket_leaves_a_stale_entry_in_the_old_network()
     {
         await using RawPeer peer = await EnterAsync(_home);
         await peer.AnnounceAsync(_global);
@@ -62,7 +62,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await peer.Closed;
         await Task.Delay(Settling);
         await using RawPeer again = await EnterAsync(_global);
-        Assert.True(await IsHeardOfInAsync(_home));      // and it haunts for as long as the server runs
+        Assert.True(await IsHeardOfInAsync(_home));      // the stale entry stays until the server restarts
     }
 
     [Fact]
@@ -100,12 +100,12 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     }
 
     [Fact]
-    public async Task A_socket_opened_at_once_is_lost_when_the_close_of_the_old_one_is_through()
+    public async Task Socket_opened_immediately_is_lost_when_the_old_one_finishes_closing()
     {
         await using RawPeer witness = await RawPeer.JoinAsync(hub.Address, _global);
         await using RawPeer first = await RawPeer.ConnectAsync(hub.Address, _id, reads: false);
         await first.AnnounceAsync(_home);
-        await first.CloseAsync();      // the server is closing now, and its close is not through before ours is
+        await first.CloseAsync();      // the server's close handshake stays pending until this client completes it
         await using RawPeer second = await AcceptedAsync();
         await second.AnnounceAsync(_global);
         await second.PingAsync();
@@ -116,7 +116,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     }
 
     [Fact]
-    public async Task Closing_without_goodbye_tells_the_old_network_nothing_that_a_peer_of_1_1_3_acts_on()
+    public async Task Closing_without_goodbye_sends_the_old_network_only_peer_disconnected()
     {
         await using RawPeer homely = await RawPeer.JoinAsync(hub.Address, _home);
         await using RawPeer peer = await EnterAsync(_home);
@@ -127,7 +127,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     }
 
     [Fact]
-    public async Task A_hub_of_1_1_3_lists_no_networks_and_the_error_says_why()
+    public async Task Listing_networks_on_a_legacy_hub_fails_with_an_explanation()
     {
         using WebSocketSignalingConnector connector = new();
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(() => connector.ListNetworksAsync(hub.Address, default));
@@ -163,7 +163,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         throw new InvalidOperationException("the server refused the second socket a hundred times");
     }
 
-    // Its socket is open, and nobody is told of it or reaches it any more.
+    // Asserts that the peer's socket is open, but that it can no longer be discovered or reached.
     private async Task LostAsync(RawPeer witness, RawPeer lost)
     {
         await witness.ExpectAsync(
@@ -190,7 +190,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await Assert.ThrowsAsync<TimeoutException>(() => peer.ExpectAsync("offer", message => (string?)message["fromPeerId"] == caller.Id, Silence));
     }
 
-    // When it returns, the server has passed the offer on, or has not.
+    // When this returns, the server has either forwarded or dropped the offer.
     private async Task<RawPeer> CallAsync(string network)
     {
         RawPeer caller = await RawPeer.JoinAsync(hub.Address, network);

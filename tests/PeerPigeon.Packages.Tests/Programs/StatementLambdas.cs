@@ -1,4 +1,4 @@
-// As people write it who like braces: statement lambdas, and the mesh right after Build().
+// Uses statement lambdas, and resolves the mesh right after Build().
 using Akka.Hosting;
 using PeerPigeon.Actors;
 
