@@ -47,7 +47,7 @@ public class TextTests
     [InlineData("\"1\"", "\"1\"")]
     [InlineData("1e400", "\"1e400\"")]
     [InlineData("[1,", "\"[1,\"")]
-    public void Typed_value_is_parsed_as_JSON_or_else_as_a_string(string typed, string json) => Assert.Equal(json, JsonText.Of(JsonText.Typed(typed)));
+    public void Typed_value_is_JSON_or_else_a_string(string typed, string json) => Assert.Equal(json, JsonText.Of(JsonText.Typed(typed)));
 
     [Fact]
     public void JSON_that_nests_too_deeply_does_not_become_a_text()
