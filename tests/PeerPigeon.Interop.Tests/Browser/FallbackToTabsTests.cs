@@ -30,7 +30,7 @@ public sealed class FallbackToTabsTests(ChromiumBrowser chromium) : IClassFixtur
             await gamer.BroadcastAsync("anybody here?");
             await strangers[0].BroadcastAsync("we two");
             await Task.WhenAll(strangers.Select(tab => tab.HearsAsync(["anybody here?"])));
-            await gamer.HearsAsync(["we two"]);
+            await Task.WhenAll(gamer.HearsAsync(["we two"]), strangers[1].HearsAsync(["we two"]));
         });
         Tab friend = await cast.TabAsync("gaming");
         await cast.PhaseAsync("a tab comes to gaming, and it returns", async () =>
@@ -41,17 +41,17 @@ public sealed class FallbackToTabsTests(ChromiumBrowser chromium) : IClassFixtur
         });
         await cast.PhaseAsync("what is said in gaming stays there", async () =>
         {
+            // Nothing waits for this one: the two tabs may have been connected only through the process.
+            await strangers[0].BroadcastAsync("is it gone?");
             await gamer.BroadcastAsync("home again");
             await friend.HearsAsync(["home again"]);
             await friend.BroadcastAsync("welcome");
             await gamer.HearsAsync(["welcome"]);
-            await strangers[0].BroadcastAsync("is it gone?");
-            await strangers[1].HearsAsync(["is it gone?"]);
         });
 
         Assert.Equal(["home again"], Contents(await friend.HeardAsync()));
         Assert.Equal(["anybody here?"], Contents(await strangers[0].HeardAsync()));
-        Assert.Equal(new HashSet<string> { "anybody here?", "we two", "is it gone?" }, [.. Contents(await strangers[1].HeardAsync())]);
+        Assert.Equal(["anybody here?", "we two"], Contents(await strangers[1].HeardAsync()).Where(text => text != "is it gone?").Order());
         Assert.Equal(["we two", "welcome"], Contents(await gamer.HeardAsync()));
     }
 

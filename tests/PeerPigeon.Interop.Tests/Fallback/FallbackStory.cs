@@ -9,7 +9,6 @@ internal sealed class FallbackStory : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("pigeon-fallback-").FullName;
     private readonly List<PigeonProcess> _cast = [];
     private string _hub = "";
-    private string _link = "";
 
     private FallbackStory()
     {
@@ -44,10 +43,12 @@ internal sealed class FallbackStory : IAsyncDisposable
     /// <param name="carryOver">The setting.</param>
     public static async Task<FallbackStory> BeginAsync(Uri? hub, string link, bool carryOver)
     {
-        FallbackStory story = new() { _link = link };
+        FallbackStory story = new();
+        // Not "--link webrtc": that switches to a direct link after a failed handshake, and a move between networks can interrupt one.
         await File.WriteAllTextAsync(
             story.Config,
-            $"peerpigeon.fallback {{ delay = 2s, return-dwell = 1s, flap-window = 0, carry-over = {(carryOver ? "on" : "off")} }}");
+            $"peerpigeon.links = [{link}]\n"
+            + $"peerpigeon.fallback {{ delay = 2s, return-dwell = 1s, flap-window = 0, carry-over = {(carryOver ? "on" : "off")} }}");
         try
         {
             if (hub is null)
@@ -117,7 +118,7 @@ internal sealed class FallbackStory : IAsyncDisposable
     private string Config => Path.Combine(_folder, "node.conf");
 
     private Task<PigeonProcess> JoinAsync(string network, string name) =>
-        PigeonProcess.ReadyAsync("join", _hub, "--network", network, "--link", _link, "--config", Config, "--state", Path.Combine(_folder, name));
+        PigeonProcess.ReadyAsync("join", _hub, "--network", network, "--config", Config, "--state", Path.Combine(_folder, name));
 
     private static Task LinkedAtHomeAsync(PigeonProcess peer, string home) => peer.UntilAsync(
         $"link in {home}",
