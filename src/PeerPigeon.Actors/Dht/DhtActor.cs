@@ -104,14 +104,13 @@ public sealed class DhtActor : GuardedActor, IWithTimers
             case NeighbourSaid { Message: DhtMessage.Response answer } m: _legacyQuestions.OnAnswer(answer, m.Peer); break;
             case NetworkRouterProtocol.Heard m: _frames.OnHeard(m); break;
             case NetworkRouterProtocol.HeardOnLink m: OnHeardOnLink(m); break;
-            case DhtShardProtocol.ReadDone m: m.Then(m.Record); break;
-            case DhtShardProtocol.Written m: m.Then(m); break;
-            case DhtShardProtocol.Compared m: m.Then(m); break;
+            case StorageProtocol.FoundForTab m: _legacyRequests.OnDocumentFound(m); break;
+            case DhtShardProtocol.Reply m: _shards.OnReply(m, Sender); break;
             case DhtShardProtocol.Changed m: OnChanged(m); break;
             case DhtShardProtocol.Lacking m: _transfers.OnLacking(m.ByMember); break;
             case DhtShardProtocol.IsDue m: _renewals.OnDue(m.Record); break;
             case DhtShardProtocol.NotDurable m: _disk.OnFailed(m.Error); break;
-            case DhtShardProtocol.Restarted: _rounds.TellOfLoss(); break;
+            case DhtShardProtocol.Restarted m: _shards.Abandon(Sender, m.LastRequest); _rounds.TellOfLoss(); break;
             case Terminated m: OnShardLost(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -178,7 +177,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         foreach (LinkChange change in links.ChangesSince(before))
         {
             if (change is LinkChange.Opened { Entry.Capabilities: null })
-                _mesh.Storage.Actor?.Tell(new StorageProtocol.TabCame(_network), Self);
+                _mesh.Storage?.Tell(new StorageProtocol.TabCame(_network), Self);
             if (change is LinkChange.Opened)
                 continue;
             _legacyQuestions.OnGone(change.Entry.Peer);     // closed or identified: either way it is no longer a legacy neighbour

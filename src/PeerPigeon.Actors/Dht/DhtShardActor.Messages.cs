@@ -4,67 +4,74 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a shard of the DHT is told, and what it tells.</summary>
-/// <remarks><c>Then</c> comes back with the answer, for the DHT actor to run: a shard runs none of it.</remarks>
+/// <summary>The messages between a <see cref="DhtActor"/> and its shards.</summary>
 internal static class DhtShardProtocol
 {
-    /// <summary>Read a record; answered with <see cref="ReadDone"/>.</summary>
-    public sealed record Read(DhtKey Key, Action<ProvenRecord?> Then);
-
-    /// <summary>Judge a record and keep it if it wins; answered with <see cref="Written"/> once that is durable.</summary>
-    /// <param name="Record">The record, nothing of it checked.</param>
-    /// <param name="Holder">Who has it, and so needs not be sent it.</param>
-    /// <param name="Then">Goes on.</param>
-    public sealed record Write(DhtRecord Record, PeerId? Holder, Action<Written> Then)
+    /// <summary>A message that the shard answers with a <see cref="Reply"/> of the same number. Numbers increase.</summary>
+    public abstract record Request
     {
-        /// <summary>What its signature proves, where that is known: we have just made it. Null: it has to be checked.</summary>
+        public long Number { get; init; }
+    }
+
+    /// <summary>The answer to the <see cref="Request"/> with this number.</summary>
+    public abstract record Reply(long Number);
+
+    /// <summary>Reads a record; answered with <see cref="ReadDone"/>.</summary>
+    public sealed record Read(DhtKey Key) : Request;
+
+    /// <summary>Validates a record and stores it if it wins; answered with <see cref="Written"/> once that is durable.</summary>
+    /// <param name="Record">The record, not yet validated.</param>
+    /// <param name="Holder">A member that already has the record, and so need not be sent it.</param>
+    public sealed record Write(DhtRecord Record, PeerId? Holder) : Request
+    {
+        /// <summary>What the signature proves, if this peer has just made it; null if it must be verified.</summary>
         public RecordProof? Proof { get; init; }
     }
 
-    /// <summary>Compare what another member holds with what is held here; answered with <see cref="Compared"/>.</summary>
-    public sealed record Compare(DhtKey Key, RecordEntry Entry, PeerId Holder, Action<Compared> Then);
+    /// <summary>Compares another member's version of a record with the local one; answered with <see cref="Compared"/>.</summary>
+    public sealed record Compare(DhtKey Key, RecordEntry Entry, PeerId Holder) : Request;
 
     /// <summary>
-    /// Look through the records: who lacks what, what is no longer ours; and, unless only those that changed are meant, what has expired or is due.
+    /// Scans the records for missing replicas and for records that now belong elsewhere. A full scan also expires and renews records.
     /// </summary>
     public sealed record LookThrough(Holders Holders, bool ChangedOnly);
 
     /// <summary>A member holds these versions, or newer ones.</summary>
     public sealed record HeldBy(PeerId Peer, ImmutableArray<RecordVersion> Versions);
 
-    /// <summary>A member may hold nothing of what it held.</summary>
+    /// <summary>A member has restarted and may have lost its records.</summary>
     public sealed record BeginsAnew(PeerId Peer);
 
-    /// <summary>Tell of a key's changes until then.</summary>
+    /// <summary>Notifies a member of a key's changes until the given time.</summary>
     public sealed record Watch(PeerId Peer, DhtKey Key, DateTimeOffset Until);
 
-    /// <summary>What was read.</summary>
-    public sealed record ReadDone(ProvenRecord? Record, Action<ProvenRecord?> Then);
+    /// <summary>The record that was read; null if there is none.</summary>
+    public sealed record ReadDone(long Number, ProvenRecord? Record) : Reply(Number);
 
-    /// <summary>What became of a write.</summary>
-    /// <param name="Verdict">The verdict; <see cref="RecordVerdict.Full"/> also where it could not be made durable.</param>
-    /// <param name="Held">What is held now.</param>
-    /// <param name="Then">Goes on.</param>
-    public sealed record Written(RecordVerdict Verdict, ProvenRecord? Held, Action<Written> Then);
+    /// <summary>The result of a write.</summary>
+    /// <param name="Number">The number of the request.</param>
+    /// <param name="Verdict">Whether it was accepted; <see cref="RecordVerdict.Full"/> also if the commit failed.</param>
+    /// <param name="Held">The record that is stored now.</param>
+    public sealed record Written(long Number, RecordVerdict Verdict, ProvenRecord? Held) : Reply(Number);
 
-    /// <summary>The outcome of a comparison.</summary>
-    /// <param name="IsHeld">Whether the same or a better record is held here.</param>
-    /// <param name="Better">The better one.</param>
-    /// <param name="Then">Goes on.</param>
-    public sealed record Compared(bool IsHeld, ProvenRecord? Better, Action<Compared> Then);
+    /// <summary>The result of a comparison.</summary>
+    /// <param name="Number">The number of the request.</param>
+    /// <param name="IsHeld">Whether the same or a newer record is stored here.</param>
+    /// <param name="Better">The newer record, if there is one.</param>
+    public sealed record Compared(long Number, bool IsHeld, ProvenRecord? Better) : Reply(Number);
 
-    /// <summary>Members that should hold what they have not said that they hold.</summary>
+    /// <summary>The records that each member should hold but has not confirmed.</summary>
     public sealed record Lacking(ImmutableSortedDictionary<PeerId, ImmutableArray<RecordVersion>> ByMember);
 
-    /// <summary>A record changed; these others watch it.</summary>
+    /// <summary>A record has changed, and these members watch it.</summary>
     public sealed record Changed(ProvenRecord Record, ImmutableArray<PeerId> Watchers);
 
-    /// <summary>Our own record is to be written anew before it expires.</summary>
+    /// <summary>One of this peer's own records must be renewed before it expires.</summary>
     public sealed record IsDue(ProvenRecord Record);
 
     /// <summary>A commit failed, and with it every write that waited for it.</summary>
     public sealed record NotDurable(string Error);
 
-    /// <summary>The shard begins anew and may hold less than before.</summary>
-    public sealed record Restarted;
+    /// <summary>The shard has failed and is restarting. It may have lost records, and the requests up to this number.</summary>
+    public sealed record Restarted(long LastRequest);
 }

@@ -23,6 +23,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private IRecordStore? _store;
     private ShardCommits? _commits;
     private int _held;
+    private long _lastRequest;
 
     public DhtShardActor(MeshContext mesh, NetworkName network, int slice)
     {
@@ -55,10 +56,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             opening.AsTask().PipeTo(Self, useConfigureAwait: true, success: store => new Opened(store), failure: error => new OpenFailed(error));
     }
 
-    protected override void PostRestart(Exception reason)
+    protected override void PreRestart(Exception reason, object message)
     {
-        base.PostRestart(reason);
-        Context.Parent.Tell(new Restarted());
+        base.PreRestart(reason, message);
+        Context.Parent.Tell(new Restarted(_lastRequest));
     }
 
     protected override void PostStop() => _mesh.Counters.Dht.Holds(-_held, _slice, _settings.Shards);
@@ -75,9 +76,11 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
     private void Serving(object message)
     {
+        if (message is Request request)
+            _lastRequest = request.Number;
         switch (message)
         {
-            case Read m: Sender.Tell(new ReadDone(Store.Get(m.Key, Now), m.Then)); break;
+            case Read m: Sender.Tell(new ReadDone(m.Number, Store.Get(m.Key, Now))); break;
             case Write m: OnWrite(m); break;
             case Compare m: OnCompare(m); break;
             case LookThrough m: OnLookThrough(m); break;
@@ -118,7 +121,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
         if (write.Holder is { } holder && held is not null && verdict.IsHeld())
             _replication.Held(holder, DhtShards.VersionOf(held), now);
-        var written = new Written(verdict, held, write.Then);
+        var written = new Written(write.Number, verdict, held);
         if (verdict.IsHeld())
         {
             Commits.Add(written);
@@ -146,7 +149,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             && (held.Record.Timestamp, held.Record.Publisher).CompareTo((entry.Timestamp, entry.Publisher)) > 0;
         if (same)
             _replication.Held(compare.Holder, DhtShards.VersionOf(held!), now);
-        Sender.Tell(new Compared(same || better, better ? held : null, compare.Then));
+        Sender.Tell(new Compared(compare.Number, same || better, better ? held : null));
     }
 
     private void OnHeldBy(HeldBy held)

@@ -13,6 +13,8 @@ namespace PeerPigeon.Actors;
 internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
 {
     private readonly IActorRef?[] _started = new IActorRef?[slices];
+    private readonly Dictionary<long, (IActorRef Shard, Action<Reply> Then)> _pending = [];
+    private long _requests;
 
     /// <summary>What is enough to say of a record.</summary>
     public static RecordVersion VersionOf(ProvenRecord held) =>
@@ -34,13 +36,31 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     {
         int slice = Array.IndexOf(_started, shard);
         _started[slice] = null;
+        Abandon(shard, lastRequest: long.MaxValue);
         return slice;
+    }
+
+    /// <summary>Runs the continuation of a request. The shard is checked because numbers start over when the DHT restarts.</summary>
+    public void OnReply(Reply reply, IActorRef shard)
+    {
+        if (_pending.TryGetValue(reply.Number, out var pending) && pending.Shard.Equals(shard) && _pending.Remove(reply.Number))
+            pending.Then(reply);
+    }
+
+    /// <summary>Forgets the requests that a failed shard will not answer. The operations that made them end by their deadlines.</summary>
+    public void Abandon(IActorRef shard, long lastRequest)
+    {
+        foreach ((long number, (IActorRef asked, _)) in _pending)
+        {
+            if (number <= lastRequest && asked.Equals(shard))
+                _pending.Remove(number);
+        }
     }
 
     public void Read(DhtKey key, Action<ProvenRecord?> then)
     {
         if (Find(key.Position) is { } shard)
-            shard.Tell(new Read(key, then));
+            Ask<ReadDone>(shard, new Read(key), reply => then(reply.Record));
         else
             then(null);
     }
@@ -74,19 +94,19 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     /// <param name="holder">Who has it, and so needs not be sent it.</param>
     /// <param name="then">Goes on once it is durable, or refused.</param>
     public void Write(DhtRecord record, PeerId? holder, Action<Written> then) =>
-        Of(SliceOf(record.Key.Position)).Tell(new Write(record, holder, then));
+        Ask(Of(SliceOf(record.Key.Position)), new Write(record, holder), then);
 
     /// <summary>The same, of a record that we have just signed, or not.</summary>
     public void WriteOwn(DhtRecord record, RecordProof proof, Action<Written> then) =>
-        Of(SliceOf(record.Key.Position)).Tell(new Write(record, Holder: null, then) { Proof = proof });
+        Ask(Of(SliceOf(record.Key.Position)), new Write(record, Holder: null) { Proof = proof }, then);
 
     /// <summary>Compares what another member holds with what is held here.</summary>
     public void Compare(DhtKey key, RecordEntry entry, PeerId holder, Action<Compared> then)
     {
         if (Find(key.Position) is { } shard)
-            shard.Tell(new Compare(key, entry, holder, then));
+            Ask(shard, new Compare(key, entry, holder), then);
         else
-            then(new(IsHeld: false, Better: null, then));
+            then(new(Number: 0, IsHeld: false, Better: null));
     }
 
     /// <summary>Has a member told of a key's changes until then.</summary>
@@ -118,6 +138,12 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     {
         foreach (IGrouping<int, RecordVersion> slice in versions.GroupBy(version => SliceOf(version.Position)))
             _started[slice.Key]?.Tell(new HeldBy(peer, [.. slice]));
+    }
+
+    private void Ask<TReply>(IActorRef shard, Request request, Action<TReply> then) where TReply : Reply
+    {
+        _pending[++_requests] = (shard, reply => then((TReply)reply));
+        shard.Tell(request with { Number = _requests });
     }
 
     private int SliceOf(RingPosition position) => position.Slice(slices);

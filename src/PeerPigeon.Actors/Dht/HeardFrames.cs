@@ -124,7 +124,7 @@ internal sealed class HeardFrames(
             if (message.IsAnswer)
                 requests.OnAnswer(new(message, maker));
             else if (message is RecordMessage.Documents documents)
-                mesh.Storage.Actor?.Tell(new StorageProtocol.Said(network, from, documents.Said), ActorRefs.NoSender);
+                mesh.Storage?.Tell(new StorageProtocol.Said(network, from, documents.Said), ActorRefs.NoSender);
             else if (message is RecordMessage.Signal signal)
                 networkActor.Tell(new NetworkProtocol.SaidInMesh(from, signal.Said), ActorRefs.NoSender);
             else if (message is RecordMessage.Changed changed)

@@ -17,6 +17,7 @@ internal sealed class LegacyRequests(
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly SortedDictionary<PeerId, int> _queries = [];
+    private readonly HashSet<object> _awaitingStorage = new(ReferenceEqualityComparer.Instance);
     private int _adopting;      // records that wait for their walk, or are on it
 
     /// <summary>A neighbour asks to keep a record.</summary>
@@ -30,7 +31,7 @@ internal sealed class LegacyRequests(
             return;
         }
 
-        mesh.Storage.Actor?.Tell(new StorageProtocol.StoredByTab(record), ActorRefs.NoSender);
+        mesh.Storage?.Tell(new StorageProtocol.StoredByTab(record), ActorRefs.NoSender);
         // The walk first: what the network knows to be newer, or deleted, is not written over by a copy that a legacy peer had kept.
         _adopting++;
         background.Start(record.Key, static () => false, search =>
@@ -57,6 +58,13 @@ internal sealed class LegacyRequests(
             link.Tell(new RemotePeerProtocol.SendFrame(frame));
     }
 
+    /// <summary>Continues a query with the storage actor's reply. A reply to a request from before a restart is ignored.</summary>
+    public void OnDocumentFound(StorageProtocol.FoundForTab reply)
+    {
+        if (_awaitingStorage.Remove(reply.Request))
+            LookUp(reply.Request.Query, reply.Request.From, reply.Request.Link, reply.Document);
+    }
+
     private bool TryLookUp(DhtMessage.Query query, PeerId from, IActorRef link)
     {
         int underWay = _queries.GetValueOrDefault(from);
@@ -67,10 +75,12 @@ internal sealed class LegacyRequests(
         }
 
         _queries[from] = underWay + 1;
-        if (mesh.Storage.Actor is { } storage)
-            storage.Tell(new StorageProtocol.FindForTab(query.Key, document => LookUp(query, from, link, document)), self);
+        StorageProtocol.FindForTab request = new(query, from, link);
+        _awaitingStorage.Add(request);
+        if (mesh.Storage is { } storage)
+            storage.Tell(request, self);
         else
-            LookUp(query, from, link, document: null);
+            OnDocumentFound(new(request, Document: null));
         return true;
     }
 

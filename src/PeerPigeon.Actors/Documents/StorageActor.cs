@@ -21,10 +21,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     private string? _fault;
     private HomeDocuments _home;
 
-    private StorageActor(MeshContext mesh, MeshView view, IActorRef networks, StorageMemory memory)
+    private StorageActor(MeshContext mesh, MeshView view, StorageMemory memory)
     {
         _context = new(
-            mesh, view, networks, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
+            mesh, view, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
         _shares = new(mesh.Settings.Dht, _context.Clock);
         _home = new(_context, view.Status.OriginalNetworkName);
     }
@@ -36,10 +36,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     public IStash Stash { get; set; } = null!;
 
     /// <summary>The recipe for one.</summary>
-    public static Props Props(MeshContext mesh, MeshView view, IActorRef networks)
+    public static Props Props(MeshContext mesh, MeshView view)
     {
         StorageMemory memory = new();
-        return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, networks, memory));
+        return ActorFactory<StorageActor>.Props(() => new StorageActor(mesh, view, memory));
     }
 
     /// <inheritdoc />
@@ -204,8 +204,8 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
 
     private void OnFindForTab(FindForTab find)
     {
-        DhtRecord? found = _isLoaded && find.Key.Network == _home.Network ? _home.Tabs.OnLookUp(find.Key) : null;
-        Sender.Tell(new ActorClock.Due(() => find.Then(found)));
+        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? _home.Tabs.OnLookUp(find.Query.Key) : null;
+        Sender.Tell(new FoundForTab(find, found));
     }
 
     private sealed record Loaded(HomeDocuments Home, IReadOnlyList<object>? Found, Exception? Error);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Actor;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
@@ -118,8 +119,11 @@ internal static class StorageProtocol
     /// <summary>A tab is linked.</summary>
     public sealed record TabCame(NetworkName Network);
 
-    /// <summary>A tab looks for a key; <paramref name="Then"/> is called by the sender, as an <see cref="ActorClock.Due"/>.</summary>
-    public sealed record FindForTab(DhtKey Key, Action<DhtRecord?> Then);
+    /// <summary>Looks up the document that a legacy neighbour's query may refer to; answered with <see cref="FoundForTab"/>.</summary>
+    public sealed record FindForTab(DhtMessage.Query Query, PeerId From, IActorRef Link);
+
+    /// <summary>The document in the form of a record; null if there is none.</summary>
+    public sealed record FoundForTab(FindForTab Request, DhtRecord? Document);
 
     /// <summary>Another member says something about documents.</summary>
     public sealed record Said(NetworkName Network, PeerId From, RawJson Content);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
@@ -18,7 +19,8 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private readonly MeshContext _mesh;
     private readonly IActorRef _signaling;
-    private readonly FallbackOrders _orders;
+    private readonly IActorRef _networks;
+    private readonly IActorRef _globalRouter;
     private readonly FallbackMemory _memory;
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -39,8 +41,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private FallbackSupervisorActor(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter, FallbackMemory memory)
     {
-        (_mesh, _signaling, _memory) = (mesh, signaling, memory);
-        _orders = new(networks, signaling, globalRouter, Rules);
+        (_mesh, _networks, _signaling, _globalRouter, _memory) = (mesh, networks, signaling, globalRouter, memory);
         _random = mesh.Ports.NewRandom();
         _facts = new(mesh, Home, memory, Now);
     }
@@ -91,7 +92,12 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         if (_memory.Watched is { } watched)
         {
             _state = FallbackState.Start(Now);
-            Switch(_orders.ComeHome(watched.Home, _memory.IsInGlobal), Assess(_facts.Count(Now, out _), check: null));
+            Assessed assessed = Assess(_facts.Count(Now, out _), check: null);
+            // The command to suspend home may still be on its way through the mesh, so the one to resume it takes the same path.
+            if (_memory.IsInGlobal)
+                ReturnHome(LinkReasons.InternalFault, assessed, new NetworkProtocol.JoinNetwork(Home));
+            else if (!Home.IsGlobal)
+                LeaveGlobal(atOnce: false);     // it may have been joined already
             Connect(watched);
             Judge();
         }
@@ -163,7 +169,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         _state = next;
         Assessed assessed = Assess(numbers, deadline);
         foreach (FallbackEffect effect in effects)
-            Switch(_orders.Perform(effect, watched.Home, wasInGlobal, numbers, assessed.Status.UnreachableHomePeers), assessed);
+            Perform(effect, wasInGlobal, numbers, assessed);
         Report(assessed);
         Arm(Earlier(deadline, nextChange), now);
     }
@@ -175,15 +181,63 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         },
         _facts.HubCount);
 
-    // The mesh changes the active network and passes the router's orders on, in one step.
-    private void Switch(NetworkSwitch? change, Assessed assessed)
+    private void Perform(FallbackEffect effect, bool wasInGlobal, HomeCensus.Numbers numbers, Assessed assessed)
     {
-        if (change is null)
-            return;
-        _told = assessed;
-        _memory.IsInGlobal = change.Network != Home;
-        Context.Parent.Tell(new Switched(change.Network, change.Reason, assessed, change.Then));
+        switch (effect)
+        {
+            case FallbackEffect.EnterGlobal:
+                Enter(NetworkName.Global);
+                break;
+            case FallbackEffect.EnterHome:
+                Enter(Home);
+                break;
+            case FallbackEffect.ActivateGlobal:
+                Switch(
+                    NetworkName.Global,
+                    $"fell back to '{NetworkName.Global}': '{Home}' has {TooFew(numbers.Home, assessed.Status.UnreachableHomePeers)}",
+                    assessed,
+                    [new NetworkProtocol.ToRouter(Home, new NetworkRouterProtocol.Escalate(_globalRouter)), new NetworkProtocol.RestNetwork(Home)]);
+                break;
+            case FallbackEffect.ActivateHome when wasInGlobal:
+                ReturnHome($"it has {Peers(numbers.Return)} again", assessed);
+                break;
+            case FallbackEffect.ActivateHome:
+                LeaveGlobal(atOnce: false);
+                break;
+            case FallbackEffect.EndGlobal:
+                LeaveGlobal(atOnce: true);
+                Enter(Home);
+                if (wasInGlobal)
+                    ReturnHome("fallback is forbidden", assessed);
+                break;
+        }
     }
+
+    private void Enter(NetworkName network)
+    {
+        _networks.Tell(new NetworkProtocol.JoinNetwork(network));
+        _signaling.Tell(new SignalingProtocol.Move(network));
+    }
+
+    private void LeaveGlobal(bool atOnce) => _networks.Tell(new NetworkProtocol.LeaveNetwork(NetworkName.Global, atOnce, _globalRouter));
+
+    // The home router notifies the global router, behind the last message that it escalated. That one then leaves "global".
+    private void ReturnHome(string reason, Assessed assessed, params ReadOnlySpan<NetworkProtocol.ICommand> first) => Switch(
+        Home, $"back home in '{Home}': {reason}", assessed, [.. first, new NetworkProtocol.ToRouter(Home, new NetworkRouterProtocol.ReturnHome())]);
+
+    // The mesh actor changes the active network and forwards the commands in one step, so no message falls between the two.
+    private void Switch(NetworkName network, string reason, Assessed assessed, ImmutableArray<NetworkProtocol.ICommand> commands)
+    {
+        _told = assessed;
+        _memory.IsInGlobal = network != Home;
+        Context.Parent.Tell(new Switched(network, reason, assessed, commands));
+    }
+
+    private string TooFew(int reachable, int unreachable) => unreachable == 0 ? $"{Peers(reachable)}, fewer than {Rules.Threshold}"
+        : reachable == 0 ? $"{Peers(unreachable)}, none reachable"
+        : $"{Peers(reachable + unreachable)}, only {reachable} reachable";
+
+    private static string Peers(int count) => count == 1 ? "1 peer" : $"{count} peers";
 
     private void Report(Assessed assessed)
     {

@@ -90,8 +90,8 @@ internal sealed class MemberNotices(
     {
         mesh.Counters.Drop(DropReason.MemberStale);
         GossipFrame frame = heard.Frame;
-        if (alive.EncryptionKey is { } key && mesh.Recipients.IsNewer(frame.From, key, frame.Timestamp) && Check(heard) == true)
-            mesh.Recipients.Learn(frame.From, key, frame.Timestamp);
+        if (alive.EncryptionKey is { } key && mesh.Ports.PeerKeys.Encryption.IsNewer(frame.From, key, frame.Timestamp) && Check(heard) == true)
+            mesh.Ports.PeerKeys.Encryption.Learn(frame.From, key, frame.Timestamp);
     }
 
     private void Believe(MemberAnnouncement told, Notice heard, TimeSpan left)
@@ -103,9 +103,9 @@ internal sealed class MemberNotices(
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
             members.RemoveGone(told.Id);
         if (told.IsProven && told.Notice.EncryptionKey is { } key)
-            mesh.Recipients.Learn(told.Id, key, heard.Frame.Timestamp);
+            mesh.Ports.PeerKeys.Encryption.Learn(told.Id, key, heard.Frame.Timestamp);
         if (told.IsProven && heard.Frame.Signature is { } signature)
-            mesh.PublicKeys.Learn(told.Id, signature.Key);
+            mesh.Ports.PeerKeys.Identity.Learn(told.Id, signature.Key);
         if (told.IsProven)
             router.Tell(new NetworkRouterProtocol.LearnRoute(told.Id, heard.Via, told.Notice.Incarnation, told.Notice.Sequence, heard.Frame.Id));
         if (!told.Notice.Capabilities.Contains(Capabilities.SharedSignatures))

@@ -10,15 +10,6 @@ internal sealed class ApplicationHandlers(MeshContext mesh, IHandlers handlers, 
 {
     private bool _leavesOut;
 
-    /// <summary>Hands over what neighbours sent. It is bounded by the windows of their links.</summary>
-    /// <param name="raise">Calls the handlers.</param>
-    /// <param name="then">Called after them, also if they throw.</param>
-    public void Hand(Action raise, Action? then = null) => handlers.Run(() =>
-    {
-        Guard(raise, MeshLog.HandlerThrew);
-        then?.Invoke();
-    });
-
     /// <summary>Tells what the mesh says of itself. No window bounds that, so some of it is left out while too much waits.</summary>
     public void Tell(Action raise)
     {

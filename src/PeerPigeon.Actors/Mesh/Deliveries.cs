@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
@@ -11,9 +12,9 @@ namespace PeerPigeon.Actors;
 /// slow slows its neighbours down.</remarks>
 /// <param name="mesh">Checks signatures, and counts.</param>
 /// <param name="view">Where messages come out.</param>
-/// <param name="handlers">Call the application.</param>
 /// <param name="bridged">Admits what bridges bring.</param>
-internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHandlers handlers, BridgedMessages bridged)
+/// <param name="log">Receives the exceptions of the application's handlers.</param>
+internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessages bridged, ILoggingAdapter log)
 {
     /// <summary>A message arrived.</summary>
     /// <param name="deliver">The frame that carries it.</param>
@@ -29,7 +30,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
         if (standing == FrameStanding.Forged)
             mesh.Counters.Drop(DropReason.ForgedSignature);
-        else if (!verified && mesh.IsKeyKnown(frame.From))
+        else if (!verified && mesh.Ports.PeerKeys.IsProven(frame.From))
             mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
         else if (bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
@@ -45,7 +46,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
 
     /// <summary>A neighbour sent bytes.</summary>
     public void Deliver(NetworkProtocol.BinaryArrived arrived) =>
-        handlers.Hand(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
+        Raise(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
 
     /// <summary>A neighbour began a stream.</summary>
     public void Deliver(MeshStream stream)
@@ -54,7 +55,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
         if (!view.HasStreamReader)
             stream.Abort("nobody takes streams here");
         else
-            handlers.Hand(() => view.Raise(stream));
+            Raise(() => view.Raise(stream));
     }
 
     private static MeshMessage Read(GossipFrame frame, NetworkRouterProtocol.Deliver deliver, bool verified, BridgeTrail? trail, GroupKeys groups)
@@ -78,6 +79,21 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
         var claim = new FrameClaim(frame, feeds.Length + 1);
         foreach (MessageFeed feed in feeds)
             feed.Add(message, claim);
-        handlers.Hand(() => view.Raise(message), claim.Release);
+        Raise(() => view.Raise(message), claim.Release);
     }
+
+    // The handler queue needs no limit here: the receive windows of the links bound it.
+    private void Raise(Action raise, Action? release = null) => view.Handlers.Run(() =>
+    {
+        try
+        {
+            raise();
+        }
+        catch (Exception error)
+        {
+            MeshLog.HandlerThrew.To(log, error);
+        }
+
+        release?.Invoke();
+    });
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
@@ -20,6 +19,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _signaling;
     private readonly IActorRef _networks;
+    private readonly NetworkDispatch _dispatch;
     private readonly IActorRef _fallback;
     private readonly IActorRef _storage;
     private readonly IActorRef _globalRouter;
@@ -39,26 +39,27 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     /// <param name="mesh">Who it is.</param>
     /// <param name="view">Where its status and its events come out.</param>
     /// <param name="unlisted">Whether hubs leave its home network out of their lists.</param>
-    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new(), new())
+    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new())
     {
     }
 
-    private MeshActor(MeshContext mesh, MeshView view, bool unlisted, RecordSubscriptions subscriptions, StrongBox<BridgedMessages> bridged)
+    private MeshActor(MeshContext mesh, MeshView view, bool unlisted, RetainedState retained)
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(view);
-        _mesh = mesh = mesh.Guarded() with { Home = () => view.Status.OriginalNetworkName };
-        (_view, _unlisted, _subscriptions) = (view, unlisted, subscriptions);
+        mesh = mesh.Guarded();
+        (_view, _unlisted, _subscriptions) = (view, unlisted, retained.Subscriptions);
         view.Count(mesh.Counters);
         view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);
         _report = new(view, _handlers, _log);
-        _deliveries = new(mesh, view, _handlers, bridged.Value ??= new(mesh, Now));
-        _signaling = Context.ActorOf(SignalingActor.Props(mesh), "signaling");
-        _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling), "networks");
-        _storage = Context.ActorOf(StorageActor.Props(mesh, view, _networks), "storage");
-        mesh.Storage.Actor = _storage;
+        _deliveries = new(mesh, view, retained.Bridged ??= new(mesh, Now), _log);
+        _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
+        _storage = Context.ActorOf(StorageActor.Props(mesh, view), "storage");
+        _mesh = mesh = mesh with { Storage = _storage };
+        _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling, retained.Networks), "networks");
+        _dispatch = new(_networks, Self);
         _globalRouter = Context.ActorOf(GlobalRouterActor.Props(mesh, _networks), "global-router");
         _fallback = Context.ActorOf(FallbackSupervisorActor.Props(mesh, _networks, _signaling, _globalRouter), "fallback");
     }
@@ -70,6 +71,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         {
             case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender, Now); break;
             case UseStorage m: _storage.Forward(m.Command); break;
+            case NetworkProtocol.ToRouter m: _dispatch.Send(m, Sender); break;
+            case NetworkProtocol.ToDht m: _dispatch.Send(m, Sender); break;
+            case NetworkProtocol.Located m: _dispatch.OnLocated(m); break;
             case ICommand m when MustWait(m): Stash.Stash(); break;
             case SendDirect m: OnSendDirect(m); break;
             case UseDht m: OnUseDht(m); break;
@@ -97,7 +101,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SignalingProtocol.HubLost m: _networks.Tell(new NetworkProtocol.MissHub(IsGone: true)); _fallback.Tell(m); _report.On(m); break;
             case SignalingProtocol.HubLeft: _networks.Tell(new NetworkProtocol.LeaveAll()); break;
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
-            case NetworkProtocol.NetworkReset m: _fallback.Tell(m); _report.Forget(m.Network, m.Reason); break;
+            case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
             case NetworkProtocol.RecordsBegun m: OnRecordsBegun(m.Network); break;
             case NetworkProtocol.PeerJoined m: OnLinks(_view.LinksOf(m.Network).Apply(m, Now)); break;
             case NetworkProtocol.PeerGone m: OnLinks(_view.LinksOf(m.Network).Apply(m)); break;
@@ -126,10 +130,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     /// <summary>The recipe for one.</summary>
     public static Props Props(MeshContext mesh, MeshView view, bool unlisted)
     {
-        // These outlive a fault: what the application subscribed to, and what was delivered.
-        RecordSubscriptions subscriptions = new();
-        StrongBox<BridgedMessages> bridged = new();
-        return ActorFactory<MeshActor>.Props(() => new MeshActor(mesh, view, unlisted, subscriptions, bridged));
+        RetainedState retained = new();
+        return ActorFactory<MeshActor>.Props(() => new MeshActor(mesh, view, unlisted, retained));
     }
 
     /// <inheritdoc />
@@ -175,7 +177,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (!Status.IsActive || Status.SignalingUrl is not { } hub)
             return;
         NetworkName home = Status.OriginalNetworkName;
-        _networks.Tell(new NetworkProtocol.JoinNetwork(home));
+        JoinHome();
         _report.Change(MeshStatusChange.Network, $"begins anew in '{home}': internal fault", AtHome(Status) with { Connected = false });
         Watch(hub);
     }
@@ -218,7 +220,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     // Messages go through the home network's router, always; it alone knows whether traffic is escalated.
     private void Publish(NetworkRouterProtocol.IPublication publication) =>
-        _networks.Forward(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication));
+        _dispatch.Send(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication), Sender);
 
     private void TellStorage(NetworkName network, object fact)
     {
@@ -233,8 +235,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _report.On(links);
     }
 
+    private void OnNetworkReset(NetworkProtocol.NetworkReset reset)
+    {
+        if (reset.Network == Status.OriginalNetworkName)
+            _dispatch.Close();
+        _fallback.Tell(reset);
+        _report.Forget(reset.Network, reset.Reason);
+    }
+
     private void OnRecordsBegun(NetworkName network)
     {
+        if (IsConnected && network == Status.OriginalNetworkName)
+            _dispatch.Synchronize(network);
         TellStorage(network, new StorageProtocol.Serve());
         TellAll(_subscriptions.For(network, Status.NetworkName, Status.OriginalNetworkName));
     }
@@ -254,13 +266,13 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         else if (use.Command is DhtProtocol.Subscribe subscribe)
             OnSubscribe(subscribe with { Changed = _handlers.InTurn(subscribe.Changed) }, use.HomeOnly);
         else
-            _networks.Forward(new NetworkProtocol.ToDht(network, use.Command));
+            _dispatch.Send(new NetworkProtocol.ToDht(network, use.Command), Sender);
     }
 
     private void OnSubscribe(DhtProtocol.Subscribe subscribe, bool homeOnly)
     {
         if (_subscriptions.TryAdd(subscribe, homeOnly, _mesh.Settings.Dht.Watches))
-            _networks.Forward(new NetworkProtocol.ToDht(Status.NetworkName, subscribe));
+            _dispatch.Send(new NetworkProtocol.ToDht(Status.NetworkName, subscribe), Sender);
         else
             Sender.Tell(
                 new Refused(MeshErrors.Busy, $"{_mesh.Settings.Dht.Watches} keys (dht.watches) are watched already; end some subscriptions first"));
@@ -269,7 +281,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void TellAll(IEnumerable<NetworkProtocol.ToDht> commands)
     {
         foreach (NetworkProtocol.ToDht command in commands)
-            _networks.Tell(command, ActorRefs.NoSender);
+            _dispatch.Send(command, ActorRefs.NoSender);
     }
 
     private void OnConnect(ConnectMesh command)
@@ -290,12 +302,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (!Status.IsActive)
         {
             WarnOfName(Status.OriginalNetworkName);
-            _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
+            JoinHome();
         }
 
         Watch(hub);
         _report.Change(MeshStatusChange.Connecting, $"connecting to {WebSocketSignalingConnector.Describe(hub)}", Status with { SignalingUrl = hub, IsActive = true, Connected = false });
         Sender.Tell(new Done());
+    }
+
+    private void JoinHome()
+    {
+        _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
+        _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
     }
 
     private void WarnOfName(NetworkName network)
@@ -317,6 +335,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (_leaving)
             return;
         _leaving = true;
+        _dispatch.Close();
         _fallback.Tell(new FallbackProtocol.Unwatch());
         _signaling.Tell(new SignalingProtocol.Disconnect());
     }
@@ -387,6 +406,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         NetworkName before = Status.NetworkName;
         foreach (NetworkProtocol.ICommand command in switched.Then)
             _networks.Tell(command);
+        // Messages that are accepted from here on must reach the home router behind these commands.
+        _dispatch.Synchronize(Status.OriginalNetworkName);
         if (before != switched.Network)
             TellAll(_subscriptions.Move(before, switched.Network));
         _report.On(switched);
@@ -419,6 +440,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             _fallback.Tell(heard);
         if (heard.Message.Kind != SignalKind.NetworkCounts)
             _networks.Tell(new NetworkProtocol.TakeSignal(heard.Message));
+    }
+
+    /// <summary>State that survives a restart of the mesh actor. Each part is used by one actor at a time: this one or a child.</summary>
+    private sealed class RetainedState
+    {
+        public RecordSubscriptions Subscriptions { get; } = new();
+
+        public HubMemory Hub { get; } = new();
+
+        public NetworkMemories Networks { get; } = new();
+
+        public BridgedMessages? Bridged { get; set; }
     }
 
     /// <summary>Comes after the last word of the parts that ended with a fault.</summary>

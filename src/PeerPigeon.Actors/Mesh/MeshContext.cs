@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Actor;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
@@ -21,29 +22,11 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>The hubs that it may use, the preferred one first. It also goes to one that is not among them, if it is told to.</summary>
     public ImmutableArray<Uri> Hubs { get; init; } = [];
 
-    /// <summary>What outlives the actor of the hub connection.</summary>
-    internal HubMemory Hub { get; } = new();
+    /// <summary>The <see cref="StorageActor"/> of the mesh; null for actors that run without a mesh actor.</summary>
+    internal IActorRef? Storage { get; init; }
 
-    /// <summary>With which keys messages to others are encrypted.</summary>
-    internal RecipientKeys Recipients { get; } = new();
-
-    /// <summary>The same for legacy peers.</summary>
-    internal RecipientKeys BrowserRecipients { get; } = new();
-
-    /// <summary>What outlives the actors of its networks.</summary>
-    internal NetworkMemories Memories { get; } = new();
-
-    /// <summary>The public keys behind ids, for documents that only some can read.</summary>
-    internal RecipientKeys PublicKeys { get; } = new();
-
-    /// <summary>Peers that proved their id in the handshake of a link.</summary>
-    internal ProvenPeers ProvenLinks { get; } = new();
-
-    /// <summary>Who has the documents of the home network.</summary>
-    internal StorageAddress Storage { get; } = new();
-
-    /// <summary>Tells the home network; null where no mesh actor says.</summary>
-    internal Func<NetworkName>? Home { get; init; }
+    /// <summary>Whether the actors with this context serve "global" as the fallback of another home network.</summary>
+    internal bool IsFallbackNetwork { get; init; }
 
     /// <summary>Whether an actor above has failed.</summary>
     internal FaultMark Fault { get; init; } = new();
@@ -66,9 +49,6 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>What the peer's own clock shows, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
-
-    /// <summary>Whether the peer has shown the key behind its id, in any network. Nothing is then accepted in its name without that key.</summary>
-    internal bool IsKeyKnown(PeerIdentity peer) => ProvenLinks.Contains(peer) || PublicKeys.Find(peer) is not null;
 
     /// <summary>For an actor and those below it.</summary>
     internal MeshContext Guarded() => this with { Fault = new(Fault) };

@@ -35,6 +35,9 @@ public sealed record MeshPorts
     /// <summary>Where documents are kept; in memory unless the mesh has a state directory.</summary>
     public IDocumentStorage Documents { get; init; } = new MemoryDocumentStorage();
 
+    /// <summary>Where the keys of other peers are kept.</summary>
+    internal PeerKeyStore PeerKeys { get; } = new();
+
     /// <summary>Applies the STUN servers and the relay of the hub to WebRTC links; null in simulations.</summary>
     internal NatTraversal? Traversal { get; init; }
 

@@ -33,7 +33,7 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
         JObject keys = [];
         foreach (PeerId reader in readers.Append(mesh.Self).Select(id => id.ToLowerCase()).Distinct())
         {
-            string? recipient = reader.SameBytes(mesh.Self) ? cipher.KeyAt(now).PublicKey : mesh.Recipients.Use(reader);
+            string? recipient = reader.SameBytes(mesh.Self) ? cipher.KeyAt(now).PublicKey : mesh.Ports.PeerKeys.Encryption.Use(reader);
             if (recipient is null || cipher.Seal(recipient, Info(mesh.Self, reader), key, Encoding.UTF8.GetBytes(label), now) is not { } shared)
                 throw new MeshException(
                     MeshErrors.NotEncrypted, $"peer {reader} has announced no key, so the record cannot be encrypted for it; try again when it is here");

@@ -8,11 +8,12 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Exchanges keys with legacy peers, so that <c>sendEncryptedMessage</c> works between a tab and this peer. They do so with neighbours alone.
 /// </summary>
-/// <param name="mesh">Knows the keys of others.</param>
+/// <param name="mesh">Has the keys of this peer.</param>
+/// <param name="legacyKeys">The keys of the legacy peers.</param>
 /// <param name="frames">Makes the answer.</param>
 /// <param name="neighbours">Who is answered.</param>
 /// <param name="clock">The time.</param>
-internal sealed class BrowserKeys(MeshContext mesh, OwnFrames frames, Neighbours neighbours, IActorClock clock)
+internal sealed class BrowserKeys(MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock)
 {
     // Each message costs up to three operations on the curve, and whoever sends it need not be known.
     private const int OpenedPerSecond = 200;
@@ -30,18 +31,18 @@ internal sealed class BrowserKeys(MeshContext mesh, OwnFrames frames, Neighbours
             || !frame.Content.TryGetMember("publicKey", out RawJson pair) || !pair.TryGetMember("epub", out RawJson value)
             || !value.TryGetString(out string? key) || !BrowserCipher.IsKey(key))
             return;
-        mesh.BrowserRecipients.Learn(via, key);
+        legacyKeys.Learn(via, key);
         if (frame.Subtype == Subtypes.KeyExchange && tab.KeyAnswers.TryTake(clock.Now))
             tab.Send(new(frames.Make(Subtypes.KeyExchangeResponse, Answer(_cipher), to: via).Utf8));
     }
 
     /// <summary>Whether the peer is a legacy neighbour that has told a key.</summary>
-    public bool HasKey(PeerId peer) => neighbours.Find(peer) is { IsNative: false } && mesh.BrowserRecipients.Find(peer) is not null;
+    public bool HasKey(PeerId peer) => neighbours.Find(peer) is { IsNative: false } && legacyKeys.Find(peer) is not null;
 
     /// <summary>The content as the legacy peer can read it, and nobody who relays it.</summary>
     /// <returns>Null: it has told no key, or may yet turn out to be a native peer, whose key this is not.</returns>
     public RawJson? Seal(PeerId to, RawJson content) =>
-        HasKey(to) && neighbours.Find(to)!.IsGreeted(clock.Now) && mesh.BrowserRecipients.Use(to) is { } key
+        HasKey(to) && neighbours.Find(to)!.IsGreeted(clock.Now) && legacyKeys.Use(to) is { } key
         ? _cipher?.Seal(key, content, BrowserCipher.SigningKeyOf(mesh.Ports.Key!), mesh.Stamp(clock.Now))
         : null;
 

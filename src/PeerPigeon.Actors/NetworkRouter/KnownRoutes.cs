@@ -29,7 +29,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     public bool IsKeyed(PeerId peer) => _routes.IsProven(peer) || _routes.ClaimsKey(peer);
 
     /// <summary>Whether the peer signs whatever it says: without a signature it was said by somebody else.</summary>
-    public bool MustSign(PeerId peer) => _routes.IsProven(peer) || mesh.IsKeyKnown(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
+    public bool MustSign(PeerId peer) => _routes.IsProven(peer) || mesh.Ports.PeerKeys.IsProven(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
 
     /// <summary>A new frame came.</summary>
     public void Learn(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)

@@ -14,7 +14,7 @@ internal sealed class MessageSecrecy(MeshContext mesh, NetworkName network, Neig
     public bool IsPrivate => _members is not null;
 
     /// <summary>Whether the peer has announced a key, and signed that.</summary>
-    public bool HasKey(PeerId peer) => mesh.Recipients.Find(peer) is not null;
+    public bool HasKey(PeerId peer) => mesh.Ports.PeerKeys.Encryption.Find(peer) is not null;
 
     /// <summary>Whether the peer only takes encrypted messages from us.</summary>
     public bool IsWanted(PeerId to) =>
@@ -26,7 +26,7 @@ internal sealed class MessageSecrecy(MeshContext mesh, NetworkName network, Neig
 
     /// <summary>The content as it is sent.</summary>
     /// <returns>Null: the peer has not announced its key yet, or none that is one.</returns>
-    public RawJson? Seal(PeerId to, FrameId message, RawJson content) => mesh.Recipients.Use(to) is { } key
+    public RawJson? Seal(PeerId to, FrameId message, RawJson content) => mesh.Ports.PeerKeys.Encryption.Use(to) is { } key
         ? mesh.Ports.Cipher!.Seal(key, Info(mesh.Self, to), content.Utf8.Span, Bound(message), clock.Now)?.Encode()
         : null;
 

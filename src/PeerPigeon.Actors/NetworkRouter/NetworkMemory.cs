@@ -23,6 +23,9 @@ public sealed class NetworkMemory(RouterSettings settings, DateTimeOffset now)
     /// <summary>Until then a member may be here that does not know signatures which frames share.</summary>
     internal DateTimeOffset SignsAloneUntil { get; set; }
 
+    /// <summary>The encryption keys of legacy neighbours.</summary>
+    internal RecipientKeys LegacyKeys { get; } = new();
+
     /// <summary>The frame is not taken again.</summary>
     internal void Remember(FrameId frame, GossipCounters counts, DateTimeOffset at)
     {

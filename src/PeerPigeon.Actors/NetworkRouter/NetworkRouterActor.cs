@@ -66,7 +66,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, random, _clock, Context.Parent);
         _routed = new(mesh, _neighbours, _routes, _frames, _clock, Context.Parent);
-        _browsers = new(mesh, _frames, _neighbours, _clock);
+        _browsers = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
         _secrecy = new(mesh, network, _neighbours, _browsers, _clock);
         _direct = new(mesh, _neighbours, _routes, _frames, _routed, _gossip, _answers, _secrecy, _clock);
         _received = new(mesh.Counters.Routing, _memory, _secrecy, _routed, application, _clock);

@@ -126,7 +126,7 @@ internal sealed class HubSignals(
 
         OfferHints hints = OfferHints.Read(offer);
         // The handshake would fail for want of a proof. This way a peer that has lost its key learns why.
-        if (hints.IsNative && mesh.IsKeyKnown(peer) && peers.DeclaresNoKey(peer))
+        if (hints.IsNative && mesh.Ports.PeerKeys.IsProven(peer) && peers.DeclaresNoKey(peer))
         {
             Send(peer, SignalKind.Answer, new LinkRefusal(MeshErrors.KeyMissing, []).ToAnswer(offer));
             return;

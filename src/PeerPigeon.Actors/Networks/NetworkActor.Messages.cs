@@ -59,6 +59,15 @@ public static class NetworkProtocol
     /// <summary>Hand this to the network's DHT, keeping the sender.</summary>
     public sealed record ToDht(NetworkName Network, DhtProtocol.ICommand Command) : ICommand;
 
+    /// <summary>Names the home network. The mesh sends it before it joins any network.</summary>
+    internal sealed record SetHome(NetworkName Home) : ICommand;
+
+    /// <summary>Asks for a network's router and DHT. Answered with <see cref="Located"/> if the mesh is in that network.</summary>
+    internal sealed record Locate(NetworkName Network) : ICommand;
+
+    /// <summary>Reply to <see cref="Locate"/>. Every command that was sent before the request has reached the router or the DHT.</summary>
+    internal sealed record Located(Locate Request, IActorRef Router, IActorRef Dht);
+
     /// <summary>Send bytes to a neighbour; answered with <see cref="RemotePeerProtocol.BinaryTaken"/>.</summary>
     public sealed record SendBinaryTo(NetworkName Network, PeerId To, ReadOnlyMemory<byte> Bytes) : ICommand;
 

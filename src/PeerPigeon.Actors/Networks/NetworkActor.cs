@@ -88,6 +88,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case MembersProtocol.MembersChanged m: OnMembers(m.Members); _streams.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
             case ToDht m: _dht.Forward(m.Command); break;
+            case Locate m: Sender.Tell(new Located(m, _router, _dht)); break;
             case SendBinaryTo m: ForwardTo(
                 m.To, new RemotePeerProtocol.SendBinary(m.Bytes), new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
             case OpenStreamTo m when !_topology.IsLinked(m.To): _streams.Forward(new TransferProtocol.OpenToMember(m.To, m.Stream)); break;
@@ -187,7 +188,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _topology.Opened(opened.Peer);
         RemotePeer remote = _peers.GetOrAdd(opened.Peer);
         if (opened.Link.IsProven)
-            _mesh.ProvenLinks.Add(opened.Peer);
+            _mesh.Ports.PeerKeys.AddProvenOnLink(opened.Peer);
         _links.Open(remote, opened, Context.System.Scheduler.Now);
         CloseImpostors();
         _graylist.OnLinked(opened.Peer);
@@ -203,7 +204,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         foreach (PeerId peer in _topology.State.Links.Keys)
         {
-            if (_links.Table.Find(peer) is { Link.IsProven: false } link && _mesh.IsKeyKnown(peer))
+            if (_links.Table.Find(peer) is { Link.IsProven: false } link && _mesh.Ports.PeerKeys.IsProven(peer))
                 link.Actor.Tell(new RemotePeerProtocol.CloseLink(MeshErrors.KeyMissing, Notify: true));
         }
     }

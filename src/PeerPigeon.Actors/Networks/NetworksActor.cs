@@ -21,15 +21,20 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     private readonly SortedDictionary<NetworkName, Leaving> _leaving = [];
     private readonly SortedDictionary<NetworkName, DateTimeOffset> _faults = [];
     private readonly StandingOrders _orders = new();
+    private readonly NetworkMemories _memories;
+    private NetworkName? _home;
     private IActorRef? _leaver;
     private MissHub _hub = new(IsGone: false);
 
     /// <summary>Starts in no network.</summary>
-    public NetworksActor(MeshContext mesh, IActorRef signaling)
+    public NetworksActor(MeshContext mesh, IActorRef signaling) : this(mesh, signaling, new())
+    {
+    }
+
+    private NetworksActor(MeshContext mesh, IActorRef signaling, NetworkMemories memories)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        _mesh = mesh;
-        _signaling = signaling;
+        (_mesh, _signaling, _memories) = (mesh, signaling, memories);
     }
 
     /// <inheritdoc />
@@ -40,16 +45,14 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         switch (message)
         {
             case TakeSignal m: OnSignal(m); break;
-            case ToRouter m: Forward(
-                m.Network, m,
-                new NetworkRouterProtocol.PublishFailed(MeshErrors.NotConnected, $"the mesh is not in network '{m.Network}'; connect first")); break;
-            case ToDht m: Forward(
-                m.Network, m, new MeshProtocol.Refused(MeshErrors.NotConnected, $"the mesh is not in network '{m.Network}'; connect first")); break;
+            case ToRouter m: Forward(m.Network, m, new NetworkRouterProtocol.PublishFailed(MeshErrors.NotConnected, NotJoined(m.Network))); break;
+            case ToDht m: Forward(m.Network, m, new MeshProtocol.Refused(MeshErrors.NotConnected, NotJoined(m.Network))); break;
+            case Locate m: Find(m.Network)?.Forward(m); break;
+            case SetHome m: _home = m.Home; break;
             case SendBinaryTo m: Forward(m.Network, m, new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
             case OpenStreamTo m: Forward(m.Network, m, NetworkActor.NoLinkTo(m.To)); break;
             case MissHub m: OnMissHub(m); break;
-            case MeetNewcomers m: Forward(
-                m.Network, m, new MeshProtocol.Refused(MeshErrors.NotConnected, $"the mesh is not in network '{m.Network}'; connect first")); break;
+            case MeetNewcomers m: Forward(m.Network, m, new MeshProtocol.Refused(MeshErrors.NotConnected, NotJoined(m.Network))); break;
             case JoinNetwork m: OnJoin(m); break;
             case Rejoin m: OnRejoin(m.Network); break;
             case RestNetwork m: Find(m.Network)?.Tell(m); break;
@@ -64,7 +67,10 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>The recipe for one.</summary>
-    public static Props Props(MeshContext mesh, IActorRef signaling) => ActorFactory<NetworksActor>.Props(() => new NetworksActor(mesh, signaling));
+    public static Props Props(MeshContext mesh, IActorRef signaling) => Props(mesh, signaling, new());
+
+    internal static Props Props(MeshContext mesh, IActorRef signaling, NetworkMemories memories) =>
+        ActorFactory<NetworksActor>.Props(() => new NetworksActor(mesh, signaling, memories));
 
     /// <inheritdoc />
     /// <remarks>A network whose actor fails ends, and is joined again, whatever it was doing.</remarks>
@@ -83,9 +89,10 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         else
         {
             // While an actor of a network is stopping, no other is made: nobody else has its memory.
-            NetworkMemory memory = _mesh.Memories.Of(join.Network, () => new(_mesh.Settings.Router, Context.System.Scheduler.Now));
+            NetworkMemory memory = _memories.Of(join.Network, () => new(_mesh.Settings.Router, Context.System.Scheduler.Now));
+            MeshContext mesh = _mesh with { IsFallbackNetwork = join.Network != (_home ?? join.Network) };
             _networks[join.Network] = network = Context.Watch(Context.ActorOf(
-                NetworkActor.Props(_mesh, join.Network, Context.Parent, _signaling, memory), Uri.EscapeDataString(join.Network.Value)));
+                NetworkActor.Props(mesh, join.Network, Context.Parent, _signaling, memory), Uri.EscapeDataString(join.Network.Value)));
             network.Tell(_hub);
             foreach (ICommand order in _orders.Of(join.Network))
                 network.Tell(order);
@@ -181,6 +188,8 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
         else
             Sender.Tell(otherwise);
     }
+
+    private static string NotJoined(NetworkName network) => $"the mesh is not in network '{network}'; connect first";
 
     private IActorRef? Find(NetworkName network) => _networks.GetValueOrDefault(network);
 

@@ -150,7 +150,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         NetworkCipher? members = mesh.Ports.Networks?.Find(remote.Network);
         return new(
             mesh.Self, remote.Id, remote.Network, mesh.Ports.Key,
-            RequireProof: members is not null || capabilities.Contains(Capabilities.Signatures) || mesh.IsKeyKnown(remote.Id), component)
+            RequireProof: members is not null || capabilities.Contains(Capabilities.Signatures) || mesh.Ports.PeerKeys.IsProven(remote.Id), component)
         {
             Members = members,
             Traversal = mesh.Ports.Traversal,

@@ -1,13 +1,13 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What a mesh has to know of its last hub connection although the actor that had it is gone.</summary>
+/// <summary>The state of the hub connection that survives a restart of the <see cref="SignalingActor"/> or of its parent.</summary>
 internal sealed class HubMemory
 {
     private int _connections;
 
-    /// <summary>Until then a legacy hub may still deal with the end of that connection.</summary>
+    /// <summary>Until this time, a legacy hub may still be cleaning up after the previous connection.</summary>
     public DateTimeOffset SettledAt { get; set; }
 
-    /// <summary>Numbers a connection: what an old one still says must not pass for word of the new one.</summary>
+    /// <summary>Numbers the next connection, so that late events of an earlier one can be ignored.</summary>
     public int NextConnection() => ++_connections;
 }

@@ -43,7 +43,7 @@ public sealed partial class SignalingActor
         _hubs!.Prefer(probe.Index);
         _pauses.Left();
         _wanted.Value = _wanted.Value! with { Hub = _hubs.Current };
-        _attempt = _mesh.Hub.NextConnection();
+        _attempt = _memory.NextConnection();
         OnOpened(new(_attempt, connection));
     }
 

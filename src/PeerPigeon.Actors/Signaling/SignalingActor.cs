@@ -25,6 +25,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Random _random;
     private readonly HubPauses _pauses;
+    private readonly HubMemory _memory;
     private readonly StrongBox<Connect?> _wanted;
     private int _attempt;
     private bool _isLossTold;
@@ -35,13 +36,13 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private bool _isMoving;
 
     /// <summary>Starts disconnected.</summary>
-    public SignalingActor(MeshContext mesh) : this(mesh, new(null))
+    public SignalingActor(MeshContext mesh) : this(mesh, new(), new(null))
     {
     }
 
-    private SignalingActor(MeshContext mesh, StrongBox<Connect?> wanted)
+    private SignalingActor(MeshContext mesh, HubMemory memory, StrongBox<Connect?> wanted)
     {
-        (_mesh, _wanted) = (mesh, wanted);
+        (_mesh, _memory, _wanted) = (mesh, memory, wanted);
         _random = mesh.Ports.NewRandom();
         _pauses = new(mesh.Settings.Signaling.Reconnect, _random);
     }
@@ -52,10 +53,12 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
     /// <summary>The recipe for one.</summary>
-    public static Props Props(MeshContext mesh)
+    public static Props Props(MeshContext mesh) => Props(mesh, new());
+
+    internal static Props Props(MeshContext mesh, HubMemory memory)
     {
         StrongBox<Connect?> wanted = new(null);     // outlives a fault: the next incarnation goes there
-        return ActorFactory<SignalingActor>.Props(() => new SignalingActor(mesh, wanted));
+        return ActorFactory<SignalingActor>.Props(() => new SignalingActor(mesh, memory, wanted));
     }
 
     /// <inheritdoc />
@@ -174,14 +177,14 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _hubs = new(connect.Hub, _mesh.Hubs);
         _pauses.Reset();
         _isLossTold = false;
-        if (_mesh.Hub.SettledAt <= Now)
+        if (_memory.SettledAt <= Now)
         {
             Open(connect);
             return;
         }
 
         Become(Backoff);
-        Timers.StartTimerAt("again", TryAgain.Instance, _mesh.Hub.SettledAt, Now);
+        Timers.StartTimerAt("again", TryAgain.Instance, _memory.SettledAt, Now);
     }
 
     private void Open(Connect wanted)
@@ -192,7 +195,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private void OpenQuietly(Connect wanted)
     {
-        int attempt = _attempt = _mesh.Hub.NextConnection();
+        int attempt = _attempt = _memory.NextConnection();
         _connecting?.Dispose();
         _connecting = new();
         _mesh.Ports.Signaling.ConnectAsync(wanted.Hub, _mesh.Self, _connecting.Token).PipeTo(
@@ -309,7 +312,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void AwaitSettled()
     {
         Timers.Cancel("close");
-        _mesh.Hub.SettledAt = Now + _mesh.Settings.Signaling.SettleAfterClose;
+        _memory.SettledAt = Now + _mesh.Settings.Signaling.SettleAfterClose;
         Timers.StartSingleTimer("settle", Settled.Instance, _mesh.Settings.Signaling.SettleAfterClose);
     }
 
@@ -344,7 +347,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private void EndSession()
     {
         if (_session is { Hub: null })
-            _mesh.Hub.SettledAt = Now + _mesh.Settings.Signaling.SettleAfterClose;
+            _memory.SettledAt = Now + _mesh.Settings.Signaling.SettleAfterClose;
         _session = null;
     }
 
@@ -354,7 +357,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _isMoving = false;
         Timers.Cancel("announce");
         Timers.Cancel("better");
-        TimeSpan settling = _mesh.Hub.SettledAt - Now;
+        TimeSpan settling = _memory.SettledAt - Now;
         pause = pause < settling ? settling : pause;
         Become(Backoff);
         Timers.StartSingleTimer("again", TryAgain.Instance, pause);

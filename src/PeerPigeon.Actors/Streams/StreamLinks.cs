@@ -26,8 +26,6 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
     /// <summary>The members of the network.</summary>
     public ImmutableArray<MemberFact> Members { get; set; } = [];
 
-    private bool IsHome => (mesh.Home?.Invoke() ?? network) == network;
-
     public void Open(TransferProtocol.OpenToMember open, IActorRef asker)
     {
         StreamLink? link = Find(open.To, isOurs: true);
@@ -119,7 +117,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
     {
         if (link is not null)
             return link.Waiting.Count < MaxWaiting ? null : OutgoingStreams.Busy(_settings, open.To);
-        string? obstacle = !IsHome ? "in the fallback network streams reach only neighbours"
+        string? obstacle = mesh.IsFallbackNetwork ? "in the fallback network streams reach only neighbours"
             : FindMember(open.To) is not { } member ? $"it is not a known member of '{network}'"
             : open.Stream.Transfer is null || !member.Capabilities.Contains(Capabilities.Streams) ? "its version takes streams only from neighbours"
             : mesh.Ports.Key is null ? "members open a link for a stream only to a peer with a key; do not set a peer id"
@@ -136,7 +134,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         StreamLink? link = Find(from, isOurs: false);
         MemberFact? member = FindMember(from);
         ILinkTransport? transport = mesh.Ports.Links.FirstOrDefault(kind => kind.Handles(offer));
-        string? refusal = !IsHome || member is not { IsProven: true } || !member.Capabilities.Contains(Capabilities.Streams)
+        string? refusal = mesh.IsFallbackNetwork || member is not { IsProven: true } || !member.Capabilities.Contains(Capabilities.Streams)
                 ? "it does not know this peer as a proven member of its home network"
             : transport is null ? "no kind of link in common"
             : link is null && !HasRoom(isOurs: false) ? $"it has {_settings.Links} links for streams already (stream.links)"

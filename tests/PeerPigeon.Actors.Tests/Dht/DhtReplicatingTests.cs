@@ -76,7 +76,7 @@ public sealed class DhtReplicatingTests : IDisposable
     {
         _bench.Know(_members);
 
-        _bench.Actors.Tell(_bench.Dht, new DhtShardProtocol.ReadDone(Record: null, _ => throw new InvalidOperationException("planted")));
+        _bench.Actors.Tell(_bench.Dht, new ActorClock.Due(() => throw new InvalidOperationException("planted")));
         _bench.Actors.Tell(_bench.Dht, DhtBench.Changed(incarnation: 1, _members));
 
         IReadOnlyList<(PeerId To, RecordMessage Message)> told = _bench.Requests();

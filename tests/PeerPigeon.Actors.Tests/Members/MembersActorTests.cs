@@ -148,7 +148,7 @@ public sealed class MembersActorTests : IDisposable
         string? KeyAfter(string announced, double age, bool isSigned = true)
         {
             _bench.Hear(_bench.Frame(key, Alive() with { EncryptionKey = announced }, isSigned, age: age), _near);
-            return _bench.Actors.Mesh.Recipients.Find(key.Id);
+            return _bench.Actors.Mesh.Ports.PeerKeys.Encryption.Find(key.Id);
         }
 
         Assert.Null(KeyAfter("forged", age: 9000, isSigned: false));

@@ -149,7 +149,7 @@ public sealed class MessageSecrecyTests : IDisposable
 
     private void Announce()
     {
-        _bench.Actors.Mesh.Recipients.Learn(_key.Id, _cipher.KeyAt(_bench.Actors.Time.Now).PublicKey);
+        _bench.Actors.Mesh.Ports.PeerKeys.Encryption.Learn(_key.Id, _cipher.KeyAt(_bench.Actors.Time.Now).PublicKey);
         _bench.Tell(new LearnRoute(_key.Id, _key.Id, 1, 1));
     }
 

@@ -163,7 +163,7 @@ internal sealed class DocumentWrites(
 
     private string PublicKeyOf(PeerId peer)
     {
-        string? key = mesh.PublicKeys.Find(peer)
+        string? key = mesh.Ports.PeerKeys.Identity.Find(peer)
             ?? book.Table.All.Where(head => head.Writer.SameBytes(peer)).Select(book.Cache.Find)
                 .FirstOrDefault(found => found?.Proof.Level == ProofLevel.Verified)?.Entry.Signature?.Key;
         return key is not null && mesh.Ports.Verifier.TryGetId(key, out PeerId id) && id.SameBytes(peer) ? key : throw new MeshException(
