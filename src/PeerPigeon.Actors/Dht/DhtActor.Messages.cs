@@ -5,11 +5,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the DHT of one network is told, and what it answers.</summary>
+/// <summary>The messages that the DHT actor of a network receives, and its replies.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DhtProtocol
 {
-    /// <summary>From the application; answered as each says, or with <see cref="MeshProtocol.Refused"/>.</summary>
+    /// <summary>
+    /// A command from the application. Each command documents its reply; a failure is answered with <see cref="MeshProtocol.Refused"/>.
+    /// </summary>
     public interface ICommand;
 
     /// <summary>Write a value; answered with <see cref="PutDone"/>.</summary>
@@ -21,43 +23,43 @@ public static class DhtProtocol
     /// <summary>Delete a value; answered with <see cref="PutDone"/>.</summary>
     public sealed record Delete(string Name, DhtGetOptions Options) : ICommand;
 
-    /// <summary>Tell of a key's changes from now on; answered with <see cref="MeshProtocol.Done"/>.</summary>
-    /// <param name="Watch">Names the subscription.</param>
+    /// <summary>Subscribes to changes of a key; answered with <see cref="MeshProtocol.Done"/>.</summary>
+    /// <param name="Watch">The id of the subscription.</param>
     /// <param name="Name">The key.</param>
-    /// <param name="Options">How the key is spelled.</param>
-    /// <param name="Changed">Gets the new value; null: it was deleted. Called on the actor's thread.</param>
+    /// <param name="Options">The options that determine the full key.</param>
+    /// <param name="Changed">Receives the new value, or null if the record was deleted. Called on the actor's thread.</param>
     public sealed record Subscribe(long Watch, string Name, DhtGetOptions Options, Action<DhtChange> Changed) : ICommand;
 
     /// <summary>End a subscription. It is not answered.</summary>
     public sealed record Unsubscribe(long Watch) : ICommand;
 
-    /// <summary>Tell linked legacy peers of what is under a key now. It is not answered.</summary>
+    /// <summary>Sends the current record of a key to all linked legacy peers. There is no reply.</summary>
     internal sealed record TellTabs(DhtRecord Record) : ICommand;
 
-    /// <summary>A record is with its holders.</summary>
+    /// <summary>Reply to a write or delete: the record has reached its holders.</summary>
     public sealed record PutDone(DhtKey Key, int Owners)
     {
-        /// <summary>Why no member took it; null if one did.</summary>
+        /// <summary>The reason why no member stored the record; null if one did.</summary>
         public string? Shortfall { get; init; }
     }
 
-    /// <summary>What a look-up found: nothing, or a record that is no tombstone.</summary>
+    /// <summary>Reply to <see cref="Get"/>: the record, or null if there is none or only a tombstone.</summary>
     public sealed record Got(DhtKey Key, ProvenRecord? Record);
 
-    /// <summary>No longer sent: after a fault the DHT is told of the links without asking.</summary>
+    /// <summary>No longer sent: a restarted DHT actor receives the links without requesting them.</summary>
     public sealed record Begun;
 
-    /// <summary>A native neighbour is linked, and understands this.</summary>
+    /// <summary>A link to a native peer with these capabilities is open.</summary>
     public sealed record NeighbourLinked(PeerId Peer, ImmutableArray<string> Capabilities);
 
-    /// <summary>A neighbour is linked that has not shown that it is a native peer, and so passes for a legacy one.</summary>
-    /// <param name="Peer">Who.</param>
-    /// <param name="Link">Its actor; takes <see cref="RemotePeerProtocol.SendFrame"/>.</param>
+    /// <summary>A link is open to a peer that has not identified itself as native, and is therefore treated as a legacy peer.</summary>
+    /// <param name="Peer">The neighbour.</param>
+    /// <param name="Link">The link's actor, which accepts <see cref="RemotePeerProtocol.SendFrame"/>.</param>
     public sealed record TabLinked(PeerId Peer, IActorRef Link);
 
     /// <summary>A neighbour is no longer linked.</summary>
     public sealed record NeighbourGone(PeerId Peer);
 
-    /// <summary>A legacy neighbour said something about records; its link is the sender.</summary>
+    /// <summary>A DHT message from a legacy neighbour. The sender is the link's actor.</summary>
     public sealed record NeighbourSaid(PeerId Peer, DhtMessage Message);
 }

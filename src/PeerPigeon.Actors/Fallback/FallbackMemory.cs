@@ -1,9 +1,11 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What the supervisor of fallback was told, and cannot find out again: it outlives a fault, unlike what was decided from it.</summary>
+/// <summary>
+/// The inputs of the <see cref="FallbackSupervisorActor"/> that it cannot recover by itself. They survive its restart; its decisions do not.
+/// </summary>
 internal sealed class FallbackMemory
 {
-    /// <summary>The home that is watched; null: none is.</summary>
+    /// <summary>The command that named the monitored home network; null if none is monitored.</summary>
     public FallbackProtocol.Watch? Watched { get; set; }
 
     /// <summary>The latest snapshot of the home network.</summary>
@@ -12,13 +14,13 @@ internal sealed class FallbackMemory
     /// <summary>The latest snapshot of the global network.</summary>
     public LinkTable GlobalLinks { get; set; } = LinkTable.Empty;
 
-    /// <summary>Whether the mesh was told last that the global network is the active one.</summary>
+    /// <summary>Whether the last switch sent to the mesh made the global network active.</summary>
     public bool IsInGlobal { get; set; }
 
-    /// <summary>The number of the last order to allow or forbid fallback: whoever gave it waits until it is carried out.</summary>
+    /// <summary>The number of the last command to allow or forbid fallback. Its sender waits for the confirmation.</summary>
     public long LastOrder { get; set; }
 
-    /// <summary>Another home is watched, or the same after a pause.</summary>
+    /// <summary>Clears the state when monitoring starts, for a new home network or after a disconnect.</summary>
     public void Begin()
     {
         HomeLinks = GlobalLinks = LinkTable.Empty;

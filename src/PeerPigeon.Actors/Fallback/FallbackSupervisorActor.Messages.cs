@@ -4,55 +4,55 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What the fallback supervisor of a mesh is told, and what it tells the mesh. It also hears what the hub and the networks tell the mesh.
+/// The commands and events of the <see cref="FallbackSupervisorActor"/>. The mesh also passes hub and network events on to that actor.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FallbackProtocol
 {
-    /// <summary>Asks for a change.</summary>
+    /// <summary>A command to the fallback supervisor.</summary>
     public interface ICommand;
 
-    /// <summary>A fact.</summary>
+    /// <summary>An event that the fallback supervisor sends to the mesh.</summary>
     public interface IEvent;
 
     /// <summary>
-    /// The mesh was told to connect: go to this hub and watch home. Again with the same home, it is another hub, or the old one anew.
+    /// Connects to a hub and starts monitoring the home network. Repeated with the same home, it only changes or reconnects the hub.
     /// </summary>
-    /// <param name="Hub">Where to connect.</param>
+    /// <param name="Hub">The hub's URL.</param>
     /// <param name="Home">The home network.</param>
     /// <param name="Unlisted">Whether hubs leave the home network out of their lists.</param>
-    /// <param name="Allowed">Whether it may fall back.</param>
+    /// <param name="Allowed">Whether fallback is allowed.</param>
     public sealed record Watch(Uri Hub, NetworkName Home, bool Unlisted, bool Allowed) : ICommand;
 
-    /// <summary>The mesh was told to disconnect: decide nothing any more.</summary>
+    /// <summary>Stops monitoring, because the mesh is disconnecting.</summary>
     public sealed record Unwatch : ICommand;
 
-    /// <summary>Allow or forbid fallback; answered with <see cref="Allowed"/> after everything that follows from it.</summary>
+    /// <summary>Allows or forbids fallback; answered with <see cref="Allowed"/> after all resulting commands have been sent.</summary>
     public sealed record Allow(bool IsAllowed) : ICommand
     {
-        /// <summary>Comes back with the answer.</summary>
+        /// <summary>A sequence number that is returned in the reply.</summary>
         internal long Number { get; init; }
     }
 
-    /// <summary>What follows from <see cref="Allow"/> is done.</summary>
+    /// <summary>Reply to <see cref="Allow"/>: all resulting commands have been sent.</summary>
     public sealed record Allowed : IEvent
     {
-        /// <summary>That of the order.</summary>
+        /// <summary>The sequence number of the command.</summary>
         internal long Number { get; init; }
     }
 
-    /// <summary>Where the peer stands.</summary>
-    /// <param name="Status">For people.</param>
-    /// <param name="HubCount">Peers of home as the hub counts them; null where it does not.</param>
+    /// <summary>The current fallback status of the peer.</summary>
+    /// <param name="Status">The status that the application sees.</param>
+    /// <param name="HubCount">The hub's count of peers in the home network; null if the hub does not count.</param>
     public sealed record Assessed(FallbackStatus Status, int? HubCount) : IEvent;
 
-    /// <summary>The active network changes, in this step.</summary>
+    /// <summary>Makes the mesh change its active network.</summary>
     /// <param name="Network">The network that is active from now on.</param>
-    /// <param name="Reason">In words.</param>
-    /// <param name="Assessed">Where the peer stands then.</param>
-    /// <param name="Then">For the networks, at that moment: what is published later comes after it, what was before comes before.</param>
+    /// <param name="Reason">A human-readable reason.</param>
+    /// <param name="Assessed">The fallback status after the switch.</param>
+    /// <param name="Then">Commands for the networks. They are ordered after all earlier publications and before all later ones.</param>
     public sealed record Switched(NetworkName Network, string Reason, Assessed Assessed, ImmutableArray<NetworkProtocol.ICommand> Then) : IEvent;
 
-    /// <summary>No longer sent: a supervisor that begins anew knows what it was told.</summary>
+    /// <summary>No longer sent: a restarted supervisor retains its inputs.</summary>
     public sealed record SupervisorForgot : IEvent;
 }

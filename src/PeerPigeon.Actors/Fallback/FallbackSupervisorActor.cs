@@ -8,10 +8,10 @@ using static PeerPigeon.Actors.FallbackProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Keeps one mesh at home, or in the global network: it gathers what is known of home, asks <see cref="FallbackPolicy"/>, and has carried out
-/// what that says (docs/architecture.md, "A fallback, from decision to switch").
+/// Switches a mesh between its home network and the global network. It collects facts about home, evaluates <see cref="FallbackPolicy"/> and performs
+/// the resulting effects (docs/architecture.md, "A fallback, from decision to switch").
 /// </summary>
-/// <remarks>Only it has routers escalate and return. It has no actors below it.</remarks>
+/// <remarks>No other actor makes routers escalate or return home. It has no children.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 {
@@ -25,12 +25,12 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private HomeFacts _facts;
-    private FallbackState? _state;      // null: nothing is watched
+    private FallbackState? _state;      // null while no network is monitored
     private Assessed? _told;
     private DateTimeOffset? _due;
 
-    /// <summary>Starts watching nothing.</summary>
-    /// <param name="mesh">Who we are.</param>
+    /// <summary>Creates the actor, which monitors no network yet.</summary>
+    /// <param name="mesh">The identity and settings of the local peer.</param>
     /// <param name="networks">The networks of the mesh.</param>
     /// <param name="signaling">Its hub connection.</param>
     /// <param name="globalRouter">Where the home router escalates to.</param>
@@ -77,7 +77,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private NetworkName Home => _memory.Watched?.Home ?? NetworkName.Global;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, IActorRef networks, IActorRef signaling, IActorRef globalRouter)
     {
         FallbackMemory memory = new();
@@ -85,7 +85,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     }
 
     /// <inheritdoc />
-    /// <remarks>What was decided is forgotten: the peer is home again, and leaves again if there is reason to.</remarks>
+    /// <remarks>A restart discards earlier decisions: the peer returns home, and falls back again if the policy requires it.</remarks>
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
@@ -102,7 +102,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             Judge();
         }
 
-        Context.Parent.Tell(new Allowed { Number = _memory.LastOrder });     // the order may be what failed
+        Context.Parent.Tell(new Allowed { Number = _memory.LastOrder });     // the Allow command may have caused the failure
     }
 
     private void OnWatch(Watch watch)
@@ -221,7 +221,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private void LeaveGlobal(bool atOnce) => _networks.Tell(new NetworkProtocol.LeaveNetwork(NetworkName.Global, atOnce, _globalRouter));
 
-    // The home router notifies the global router, behind the last message that it escalated. That one then leaves "global".
+    // The home router notifies the global router after its last escalated message. The global router then leaves "global".
     private void ReturnHome(string reason, Assessed assessed, params ReadOnlySpan<NetworkProtocol.ICommand> first) => Switch(
         Home, $"back home in '{Home}': {reason}", assessed, [.. first, new NetworkProtocol.ToRouter(Home, new NetworkRouterProtocol.ReturnHome())]);
 

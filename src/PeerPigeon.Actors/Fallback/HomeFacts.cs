@@ -3,7 +3,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the hub and the networks let us know of one home network.</summary>
+/// <summary>
+/// Feeds hub events and link changes into the <see cref="HomeCensus"/> of one home network, and derives the input of the fallback policy.
+/// </summary>
 internal sealed class HomeFacts
 {
     private readonly MeshContext _mesh;
@@ -13,8 +15,8 @@ internal sealed class HomeFacts
     private readonly FallbackRules _rules;
     private bool _isAtMember;
 
-    /// <summary>Knows the neighbours, and nobody else.</summary>
-    /// <param name="mesh">Who we are.</param>
+    /// <summary>Starts with the currently linked neighbours as the only known peers.</summary>
+    /// <param name="mesh">The identity and settings of the local peer.</param>
     /// <param name="home">The network.</param>
     /// <param name="memory">Has the open links.</param>
     /// <param name="now">The time.</param>
@@ -27,11 +29,11 @@ internal sealed class HomeFacts
             _census.Linked(peer, now);
     }
 
-    /// <summary>Peers of home as the hub counts them; null where it does not, or knows newcomers alone.</summary>
+    /// <summary>The hub's count of peers in the home network; null if the hub does not count, or knows only newcomers.</summary>
     public int? HubCount => _isAtMember ? null : _census.HubCount;
 
     /// <inheritdoc cref="HomeCensus.Count(DateTimeOffset, out DateTimeOffset?)" />
-    /// <remarks>A member's hub knows newcomers and that member alone. So it can show that home has somebody, and not that it is empty.</remarks>
+    /// <remarks>A member's hub knows only that member and newcomers. It can show that home has peers, but not that it is empty.</remarks>
     public HomeCensus.Numbers Count(DateTimeOffset now, out DateTimeOffset? nextChange)
     {
         HomeCensus.Numbers numbers = _census.Count(now, out nextChange);
@@ -41,8 +43,8 @@ internal sealed class HomeFacts
     /// <inheritdoc cref="HomeCensus.CountUnreachable" />
     public int CountUnreachable(DateTimeOffset now) => _census.CountUnreachable(now);
 
-    /// <summary>What the policy has to know.</summary>
-    /// <remarks>Whoever is away and has links at home can return, also while no hub says how many there are.</remarks>
+    /// <summary>Builds the input of the fallback policy.</summary>
+    /// <remarks>A peer in fallback that has enough links at home can return even while no hub reports a count.</remarks>
     public FallbackHealth Health(HomeCensus.Numbers numbers, bool isAllowed) => new(
         numbers.IsKnown || (_memory.IsInGlobal && _memory.HomeLinks.Count >= _rules.ReturnThreshold), numbers.Home, numbers.Return,
         isAllowed && !_home.IsGlobal, _memory.HomeLinks.Count > 0, _memory.GlobalLinks.Count > 0);
@@ -57,7 +59,7 @@ internal sealed class HomeFacts
 
     public void OnHubLost(DateTimeOffset now) => _census.SignalingLost(now);
 
-    /// <summary>The hub, or a peer through it, says something.</summary>
+    /// <summary>Handles a signal from the hub, or from a peer through the hub.</summary>
     /// <returns>Whether it concerns home.</returns>
     public bool On(SignalMessage message, DateTimeOffset now)
     {
@@ -76,7 +78,7 @@ internal sealed class HomeFacts
 
     /// <summary>The links of a network changed.</summary>
     /// <param name="links">The new snapshot.</param>
-    /// <param name="isAway">Whether the hub has us in the global network: then it is we who left.</param>
+    /// <param name="isAway">Whether our hub session is in the global network. In that case this peer left home, not the neighbour.</param>
     /// <param name="now">The time.</param>
     public void On(LinkTable links, bool isAway, DateTimeOffset now)
     {
@@ -89,7 +91,7 @@ internal sealed class HomeFacts
                 if (change is LinkChange.Closed)
                     _census.Unlinked(change.Entry.Peer, now);
                 if (change is LinkChange.Closed { Closure.Reason: LinkReasons.LeftNetwork } && !isAway)
-                    _census.Gone(change.Entry.Peer);      // it said so
+                    _census.Gone(change.Entry.Peer);      // the peer announced that it left
             }
 
             _memory.HomeLinks = links;
@@ -121,7 +123,7 @@ internal sealed class HomeFacts
         }
     }
 
-    // A peer of our home that fell back like ourselves can be told by its announcement, where the hub does not count.
+    // If the hub does not count, the sighting in an announcement identifies a peer of our home network that also fell back.
     private void OnFoundInGlobal(SignalMessage message, DateTimeOffset now)
     {
         if (PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _)

@@ -3,32 +3,34 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Members that may be gone: their link was lost, or they do not answer. After a while we say so; whoever lives refutes it.</summary>
+/// <summary>
+/// Tracks members whose link was lost or that do not respond, and floods a suspicion when their deadline passes. A live member refutes it.
+/// </summary>
 internal sealed class LostMembers(MeshContext mesh, MemberList members, Random random, IActorRef router, IActorClock clock)
 {
     private readonly TimeSpan _patience = mesh.Settings.Members.Rules.LinkPatience;
     private readonly SortedDictionary<PeerId, DateTimeOffset> _suspectAt = [];
 
-    /// <summary>When somebody is to be suspected next; null: nobody is.</summary>
+    /// <summary>When the next suspicion is due; null if none is pending.</summary>
     public DateTimeOffset? NextDeadline => _suspectAt.Count == 0 ? null : _suspectAt.Values.Min();
 
-    /// <summary>Its link was lost. It may come back.</summary>
+    /// <summary>Schedules a suspicion after a grace period, in which the lost link may reopen.</summary>
     public void AddLost(PeerId peer) => _suspectAt[peer] = clock.Now + (_patience * (1 + random.NextDouble()));
 
-    /// <summary>It does not answer.</summary>
+    /// <summary>Schedules an immediate suspicion of a member that does not respond.</summary>
     public void AddSilent(PeerId peer)
     {
         if (members.View.Knows(peer))
             _suspectAt.TryAdd(peer, clock.Now);
     }
 
-    /// <summary>It has a link.</summary>
+    /// <summary>Cancels the pending suspicion, because the peer is linked again.</summary>
     public void Remove(PeerId peer) => _suspectAt.Remove(peer);
 
     public void Clear() => _suspectAt.Clear();
 
-    /// <summary>Suspects whom it is time for.</summary>
-    /// <param name="isHeard">Whether there is anybody to tell.</param>
+    /// <summary>Suspects the members whose deadline has passed.</summary>
+    /// <param name="isHeard">Whether there are neighbours to flood the suspicion to.</param>
     public void Check(bool isHeard)
     {
         DateTimeOffset now = clock.Now;

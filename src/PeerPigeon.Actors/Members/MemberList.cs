@@ -5,7 +5,7 @@ using static PeerPigeon.Actors.MembersProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who is known to be in one network, and who is told when that changes.</summary>
+/// <summary>Holds the <see cref="MemberView"/> of one network, and notifies listeners when it changes.</summary>
 internal sealed class MemberList(MeshContext mesh, NetworkName network, Random random, IActorClock clock)
 {
     private readonly MembersSettings _settings = mesh.Settings.Members;
@@ -19,18 +19,18 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     /// <summary>How many members the network has.</summary>
     public int Estimate => View.Estimate(clock.Now);
 
-    /// <summary>Forgets everybody, but not who listens.</summary>
+    /// <summary>Removes all members, but keeps the listeners.</summary>
     public void Clear()
     {
         View = new(mesh.Self, _settings.Rules, random);
         _toldVersion = -1;
     }
 
-    /// <summary>Tells the listener whenever something changes.</summary>
+    /// <summary>Adds a listener for future changes.</summary>
     public void Add(IActorRef listener) => _listeners.Add(listener);
 
-    /// <summary>Tells the listener now, and whenever something changes.</summary>
-    /// <returns>Whether it is a new one.</returns>
+    /// <summary>Adds a listener and sends it the current members.</summary>
+    /// <returns>Whether the listener is new.</returns>
     public bool Subscribe(IActorRef listener)
     {
         bool isNew = !_listeners.Contains(listener);
@@ -46,7 +46,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
 
     public void RemoveGone(PeerId peer) => _gone.Remove(peer);
 
-    /// <summary>Something may have changed. Changes come in bursts, and those of one burst are told together.</summary>
+    /// <summary>Schedules a notification if the view has changed. The delay coalesces a burst of changes.</summary>
     public void TellSoon()
     {
         if (View.Version != _toldVersion && !clock.IsRunning("tell"))

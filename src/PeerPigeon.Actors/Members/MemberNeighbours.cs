@@ -6,7 +6,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The neighbours that understand what is said about members. They tell each other how much they know, and hand on what the other lacks.
+/// Membership anti-entropy with the neighbours that support it: each side sends a digest of the members it knows, and the other replies with the
+/// missing announcements.
 /// </summary>
 internal sealed class MemberNeighbours
 {
@@ -34,10 +35,10 @@ internal sealed class MemberNeighbours
 
     public bool Contains(PeerId peer) => _links.ContainsKey(peer);
 
-    /// <summary>How many signatures may be checked for this neighbour; null: it is none.</summary>
+    /// <summary>The signature verification budget of a neighbour; null if the peer is not a neighbour.</summary>
     public RateLimit? BudgetOf(PeerId peer) => _links.GetValueOrDefault(peer)?.Budget;
 
-    /// <summary>Tells some neighbour now and then.</summary>
+    /// <summary>Starts sending a digest to a random neighbour periodically.</summary>
     public void Begin() => _clock.Once("sync", _settings.SyncInterval * (0.5 + _random.NextDouble()), () =>
     {
         TellSomebody();
@@ -51,14 +52,14 @@ internal sealed class MemberNeighbours
         _clock.Once("gathered", _settings.Gather, TellNew);
     }
 
-    /// <returns>False: it was none.</returns>
+    /// <returns>False if the peer was not a neighbour.</returns>
     public bool Remove(PeerId peer)
     {
         _new.Remove(peer);
         return _links.Remove(peer);
     }
 
-    /// <summary>A neighbour tells what it knows: it gets what it lacks.</summary>
+    /// <summary>Answers a neighbour's digest with the announcements that it lacks.</summary>
     public void HandOn(PeerId peer, LinkControl.KnownMembers told)
     {
         DateTimeOffset now = _clock.Now;

@@ -6,7 +6,8 @@ using static PeerPigeon.Actors.MembersProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What others say of members. Nothing is believed before its signature is checked, and nothing is checked that would tell nothing.
+/// Validates incoming membership notices (alive, suspect, gone) and applies them to the member list. A signature is verified before its notice is
+/// trusted, and only if the notice has new information.
 /// </summary>
 internal sealed class MemberNotices(
     MeshContext mesh, MemberList members, OwnPresence own, MemberNeighbours neighbours, MembersAlarm alarm,
@@ -15,18 +16,18 @@ internal sealed class MemberNotices(
     private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly HeardMembers _heard = new(mesh.Settings.Members.Rules.Heard, clock.Now);
     private readonly SuspicionLimits _suspicions = new(mesh.Settings.Members.SuspicionsPerMinute);
-    // For all that are no neighbours here.
+    // The verification budget shared by all senders that are not membership neighbours.
     private readonly RateLimit _others = new(mesh.Settings.Members.VerificationsPerSecond, mesh.Settings.Members.VerificationBurst);
 
-    /// <summary>A notice that was flooded.</summary>
+    /// <summary>Handles a flooded notice.</summary>
     public void Hear(NetworkRouterProtocol.Heard heard)
     {
-        // Who relayed what is wrong in it did so unseen; only its signature was for the relay to look at.
+        // The forwarding peer is not penalized for invalid content: it only had to check the signature.
         if (!TryHear(new(heard.Frame, heard.Via, heard.Standing == FrameStanding.Verified, Left: null)))
             mesh.Counters.Drop(DropReason.InvalidContent);
     }
 
-    /// <summary>An announcement that a neighbour hands on, as its origin signed it.</summary>
+    /// <summary>Handles an announcement that a neighbour passed on, with its origin's signature.</summary>
     public void Hear(HandedAnnouncement handed, PeerId via, NetworkName here)
     {
         if (!(DataFrameCodec.TryDecode(handed.Frame.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
@@ -37,7 +38,7 @@ internal sealed class MemberNotices(
         }
     }
 
-    /// <returns>Whether it is a notice at all.</returns>
+    /// <returns>False if the frame is not a valid notice.</returns>
     private bool TryHear(Notice heard)
     {
         if (heard.Frame.Utf8.Length > _settings.MaxBytes || !MemberNotice.TryRead(heard.Frame.Content, out MemberNotice? notice, out _))
@@ -148,7 +149,7 @@ internal sealed class MemberNotices(
         members.TellSoon();
     }
 
-    // Only our own signature raises our incarnation. A suspecter's word could raise it until it cannot be exceeded.
+    // Only a notice with our own signature raises our incarnation. Otherwise a suspecter could raise it until it cannot be exceeded.
     private void Refute(MemberNotice.Suspect suspect)
     {
         own.Refute(suspect);
@@ -162,7 +163,9 @@ internal sealed class MemberNotices(
         }
     }
 
-    /// <summary>Whether the key behind its origin's id signed the frame; null: it is forged, or may not be checked now.</summary>
+    /// <summary>
+    /// Verifies the origin's signature. Returns false if the frame is unsigned, and null if it is forged or the budget is exhausted.
+    /// </summary>
     private bool? Check(Notice heard)
     {
         if (heard.IsVerified)
@@ -187,9 +190,10 @@ internal sealed class MemberNotices(
         network.Tell(new ScoringProtocol.Misbehaved(via, kind));
     }
 
-    /// <param name="Frame">As its origin signed it.</param>
-    /// <param name="Via">Who brought it.</param>
+    /// <summary>A received notice and how it arrived.</summary>
+    /// <param name="Frame">The frame as its origin signed it.</param>
+    /// <param name="Via">The neighbour that delivered it.</param>
     /// <param name="IsVerified">Whether the signature was checked before.</param>
-    /// <param name="Left">What is left of the lease, where a neighbour handed it on; null: all.</param>
+    /// <param name="Left">The remaining lease if a neighbour passed the announcement on; null for the full lease.</param>
     private readonly record struct Notice(GossipFrame Frame, PeerId Via, bool IsVerified, TimeSpan? Left);
 }

@@ -5,59 +5,60 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the membership of one network is told, and what it tells.</summary>
+/// <summary>The messages that the <see cref="MembersActor"/> receives and sends.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembersProtocol
 {
-    /// <summary>Tell <paramref name="Listener"/> of the members: at once, and whenever they change.</summary>
+    /// <summary>Sends the member list to <paramref name="Listener"/> now and after every change.</summary>
     public sealed record Subscribe(IActorRef Listener);
 
-    /// <summary>A link with a native peer that understands what is said about members.</summary>
+    /// <summary>A link opened to a native peer that supports the membership protocol.</summary>
     /// <param name="Peer">The peer.</param>
-    /// <param name="Link">Its actor; takes <see cref="RemotePeerProtocol.Say"/>.</param>
+    /// <param name="Link">The link's actor, which accepts <see cref="RemotePeerProtocol.Say"/>.</param>
     public sealed record LinkUp(PeerId Peer, IActorRef Link);
 
-    /// <summary>Such a link ended.</summary>
+    /// <summary>A link that was reported by <see cref="LinkUp"/> closed.</summary>
     /// <param name="Peer">The peer.</param>
-    /// <param name="IsDoubtful">Whether the peer may be gone: nobody chose to end the link, or the peer said that it leaves.</param>
-    /// <param name="IsLost">Whether nobody chose to end it.</param>
+    /// <param name="IsDoubtful">Whether the peer may be gone: the link was lost, or the peer announced that it is leaving.</param>
+    /// <param name="IsLost">Whether the link closed without either side choosing to close it.</param>
     public sealed record LinkDown(PeerId Peer, bool IsDoubtful, bool IsLost);
 
-    /// <summary>A neighbour told how much it knows, or handed announcements on.</summary>
+    /// <summary>A membership digest or a batch of announcements from a neighbour.</summary>
     public sealed record Told(PeerId Peer, LinkControl Control);
 
-    /// <summary>Our part of the network has another leader: it may have met another part.</summary>
+    /// <summary>The leader of our component changed, so the component may have merged with another.</summary>
     public sealed record MayHaveMerged;
 
-    /// <summary>A member does not answer whoever needs it. It is suspected; if it lives, it says so.</summary>
+    /// <summary>Reports a member that does not respond. It becomes suspected, and refutes that if it is alive.</summary>
     public sealed record Doubt(PeerId Peer);
 
-    /// <summary>Say that we leave; answered with <see cref="Departed"/> when that is with the router.</summary>
+    /// <summary>Announces that this peer is leaving; answered with <see cref="Departed"/>.</summary>
     public sealed record Depart;
 
-    /// <summary>It is said.</summary>
+    /// <summary>Reply to <see cref="Depart"/>: the leave notice, if any, has been sent to the router.</summary>
     public sealed record Departed;
 
     /// <summary>Cancels <see cref="Depart"/>: the network resumed before its links were closed.</summary>
     internal sealed record Resume;
 
-    /// <summary>Told to the network's actor: find out whether this neighbour still answers.</summary>
+    /// <summary>Asks the network actor to probe whether this neighbour still responds.</summary>
     public sealed record ProbeWanted(PeerId Peer);
 
-    /// <summary>No longer sent: after a fault the membership is told of the links without asking.</summary>
+    /// <summary>No longer sent: a restarted members actor receives the links without requesting them.</summary>
     public sealed record MembersForgot;
 
-    /// <summary>Who is known to be here, ourselves left out: the nearest on each side of the ring, and a random sample.</summary>
-    /// <param name="Members">By position.</param>
-    /// <param name="Estimate">
-    /// How many members the network has, ourselves included: counted where all are known, else estimated from how dense the ring is.
-    /// </param>
+    /// <summary>The known members, excluding this peer: the nearest on each side of the ring, and a random sample.</summary>
+    /// <param name="Members">The members, ordered by ring position.</param>
+    /// <param name="Estimate">The size of the network, including this peer: exact if all members are known, otherwise estimated from the ring's
+    /// density.</param>
     public sealed record MembersChanged(ImmutableArray<MemberFact> Members, int Estimate)
     {
-        /// <summary>Of which network.</summary>
+        /// <summary>The network.</summary>
         public NetworkName Network { get; init; }
 
-        /// <summary>Who was among the members when this was told last, and left or is held for gone; not who only made room for others.</summary>
+        /// <summary>
+        /// Members of the previous notification that left or are presumed gone. Excludes those that were only evicted from the view.
+        /// </summary>
         public ImmutableArray<PeerId> Gone { get; init; } = [];
     }
 }

@@ -6,13 +6,12 @@ using static PeerPigeon.Actors.MembersProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Who is in one network: says that we are here, believes others who say so and sign it, and notices who is gone
+/// Runs the membership protocol of one network: announces this peer, accepts the signed announcements of others, and detects members that are gone
 /// (docs/algorithms.md, "Members").
 /// </summary>
 /// <remarks>
-/// What is known is <see cref="MemberView"/>'s, when to speak is <see cref="AnnouncePlan"/>'s. Notices are flooded by the router; neighbours
-/// also hand announcements on to each other, each as its origin signed it. Nothing is believed that is not verified, and one neighbour can
-/// make us verify no more than its budget.
+/// <see cref="MemberView"/> holds the members, and <see cref="AnnouncePlan"/> decides when to announce. The router floods notices; neighbours also
+/// exchange announcements, each with its origin's signature. Only verified notices are trusted, and each neighbour has a verification budget.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MembersActor : UntypedActor, IWithTimers
@@ -29,11 +28,11 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly MemberNotices _notices;
     private LinkTable _links = LinkTable.Empty;
 
-    /// <summary>Starts alone and silent.</summary>
-    /// <param name="mesh">Who we are.</param>
+    /// <summary>Creates the actor, which announces nothing until the first link opens.</summary>
+    /// <param name="mesh">The identity and settings of the local peer.</param>
     /// <param name="network">The network.</param>
-    /// <param name="router">Floods what is said and serves what is heard.</param>
-    /// <param name="application">The mesh: hears of the members.</param>
+    /// <param name="router">Floods outgoing notices and delivers incoming ones.</param>
+    /// <param name="application">The mesh actor, which is notified of member changes.</param>
     public MembersActor(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application)
     {
         ArgumentNullException.ThrowIfNull(mesh);
@@ -75,7 +74,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
     private int PatienceFactor => _health.Factor(_neighbours.Count, _clock.Now);
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application) =>
         ActorFactory<MembersActor>.Props(() => new MembersActor(mesh, network, router, application));
 
@@ -135,7 +134,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members.TellSoon();
     }
 
-    // Whoever left knows nobody any more; whoever only lost its links waits for them, and for leases to end.
+    // A peer that left forgets all members. A peer that only lost its links keeps them until their leases expire.
     private void BeAlone()
     {
         _own.Pause();

@@ -1,14 +1,14 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Wakes the membership when something is due: an announcement, a suspicion, the end of a lease.</summary>
+/// <summary>
+/// The timer of the <see cref="MembersActor"/>. It fires at the earliest deadline: an announcement, a suspicion or the expiry of a lease.
+/// </summary>
 internal sealed class MembersAlarm(
     MemberList members, OwnPresence own, LostMembers lost, Func<int> patienceFactor, Action wake, IActorClock clock)
 {
     private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
 
-    /// <summary>
-    /// Something may be due earlier than before. Leases only grow, so most of what is heard needs no other alarm than the one that is set.
-    /// </summary>
+    /// <summary>Reschedules the timer if a deadline moved earlier. Leases only grow, so most notices leave the timer unchanged.</summary>
     public void Arm()
     {
         DateTimeOffset next = Earlier(

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What we say of ourselves: that we are here, still here, or leave.</summary>
+/// <summary>Sends this peer's own membership notices (alive and gone), and tracks its incarnation and sequence numbers.</summary>
 internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberList members, OwnHealth health, IActorRef router, IActorClock clock)
 {
     private const int NewcomersSay = 2;
@@ -14,28 +14,28 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
     private RawJson _frame;
     private DateTimeOffset _until;
 
-    /// <summary>Whether we have not come yet, or left.</summary>
+    /// <summary>Whether this peer has not joined yet, or has left.</summary>
     public bool IsAway { get; private set; } = true;
 
-    /// <summary>When to announce ourselves next; null: not at all.</summary>
+    /// <summary>When the next announcement is due; null if none is scheduled.</summary>
     public DateTimeOffset? NextDeadline => plan.Due;
 
-    /// <summary>What neighbours are told that we know of ourselves; null: we have said nothing.</summary>
+    /// <summary>This peer's own entry in a digest; null if it has no announcement.</summary>
     public KnownMember? Known => _frame.IsAbsent ? null : new(mesh.Self, _incarnation, _sequence);
 
-    /// <summary>We have a link.</summary>
+    /// <summary>Starts announcing, because a link opened.</summary>
     public void Arrive()
     {
         if (plan.Due is not null)
             return;
-        // Our clock when we come, and more than any earlier run of ours that somebody remembers.
+        // The incarnation is the current time, but always greater than any earlier incarnation that we know of.
         if (IsAway)
             Begin(mesh.Stamp(clock.Now));
         IsAway = false;
         plan.Start(clock.Now);
     }
 
-    /// <summary>Announces us, if it is time.</summary>
+    /// <summary>Floods an announcement if one is due.</summary>
     public void Check()
     {
         DateTimeOffset now = clock.Now;
@@ -50,15 +50,15 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
         router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson(), Echo: true));
     }
 
-    /// <summary>The announcement as it went out; neighbours may hand it on.</summary>
+    /// <summary>Stores the announcement as it was sent, so that it can be passed to neighbours that lack it.</summary>
     public void Announced(GossipFrame frame) => _frame = frame.ToJson();
 
-    /// <summary>Our announcement, for a neighbour that has told what it knows; null: it knows it, or the announcement has ended.</summary>
+    /// <summary>Our announcement if a neighbour's digest lacks it; null if the neighbour has it or it has expired.</summary>
     public HandedAnnouncement? LackedBy(LinkControl.KnownMembers told) =>
         !_frame.IsAbsent && _until > clock.Now && !told.Known.Any(IsUs) ? new(_frame, (long)(_until - clock.Now).TotalMilliseconds) : null;
 
-    /// <summary>We leave.</summary>
-    /// <param name="isHeard">Whether there is anybody to tell.</param>
+    /// <summary>Floods a leave notice and stops announcing.</summary>
+    /// <param name="isHeard">Whether there are neighbours to send the notice to.</param>
     public void Depart(bool isHeard)
     {
         if (isHeard && _sequence > 0 && !IsAway)
@@ -68,14 +68,15 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
         plan.Stop();
     }
 
-    /// <summary>There is nobody to announce us to.</summary>
+    /// <summary>Stops announcing, because no neighbour is left.</summary>
     public void Pause() => plan.Stop();
 
-    /// <summary>Our part of the network may have met another one, which does not know us.</summary>
+    /// <summary>Our component may have merged with another one, whose members do not know this peer.</summary>
     public void MayHaveMerged() => plan.MayHaveMerged(members.Estimate, clock.Now);
 
     /// <summary>
-    /// A member was heard for the first time. If it has announced itself before, it comes from another part of the network, and may not know us.
+    /// Handles the first announcement received from a member. If it has announced itself before, it comes from another component and may not know
+    /// this peer.
     /// </summary>
     /// <param name="announcements">How often it has announced itself.</param>
     /// <param name="estimate">How many members the network had without it.</param>
@@ -85,11 +86,13 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
             plan.HeardStranger(estimate, clock.Now);
     }
 
-    /// <summary>Whether an announcement in our name is of an earlier run.</summary>
+    /// <summary>Whether an announcement with our id has an earlier incarnation.</summary>
     public bool IsFormerRun(MemberNotice.Alive alive) => alive.Incarnation < _incarnation;
 
-    /// <summary>Somebody remembers a run of ours with another clock: this one must be greater, or nobody believes that we are here.</summary>
-    /// <returns>Whether something has to be said.</returns>
+    /// <summary>
+    /// Raises our incarnation above that of an earlier run whose clock was ahead. Otherwise other peers would ignore our announcements.
+    /// </summary>
+    /// <returns>Whether a new announcement is needed.</returns>
     public bool Outbid(MemberNotice.Alive alive)
     {
         if (IsAway || (alive.Incarnation == _incarnation && alive.Sequence <= _sequence))
@@ -99,7 +102,9 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
         return true;
     }
 
-    /// <summary>Somebody suspects us. It may have missed our word, or know an earlier run of ours whose clock was ahead.</summary>
+    /// <summary>
+    /// Refutes a suspicion of this peer. The suspecter may have missed an announcement, or know an earlier run whose clock was ahead.
+    /// </summary>
     public void Refute(MemberNotice.Suspect suspicion)
     {
         DateTimeOffset now = clock.Now;

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>How many suspicions that one member utters are believed in a minute.</summary>
+/// <summary>Limits how many suspicions per minute are accepted from each member.</summary>
 internal sealed class SuspicionLimits(int perMinute)
 {
     private const int Remembered = 256;

@@ -2,15 +2,15 @@ using Akka.Event;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Calls the application's handlers. What it does there is its own affair: neither a fault nor a wait there costs it the mesh.</summary>
-/// <param name="mesh">Counts what is left out.</param>
-/// <param name="handlers">Where they run.</param>
-/// <param name="log">Gets what they throw.</param>
+/// <summary>Invokes the application's event handlers, so that a handler that throws or blocks does not affect the mesh.</summary>
+/// <param name="mesh">Counts dropped events.</param>
+/// <param name="handlers">The queue on which handlers run.</param>
+/// <param name="log">Receives the exceptions of handlers.</param>
 internal sealed class ApplicationHandlers(MeshContext mesh, IHandlers handlers, ILoggingAdapter log)
 {
     private bool _leavesOut;
 
-    /// <summary>Tells what the mesh says of itself. No window bounds that, so some of it is left out while too much waits.</summary>
+    /// <summary>Queues a status event. No receive window bounds these events, so they are dropped while the queue is full.</summary>
     public void Tell(Action raise)
     {
         if (handlers.TryRun(() => Guard(raise, MeshLog.HandlerThrew)))
@@ -25,7 +25,7 @@ internal sealed class ApplicationHandlers(MeshContext mesh, IHandlers handlers, 
         _leavesOut = true;
     }
 
-    /// <summary>Calls a subscriber in turn with the other handlers.</summary>
+    /// <summary>Wraps a record subscriber so that it runs on the same queue as the other handlers.</summary>
     public Action<DhtChange> InTurn(Action<DhtChange> changed) => new ChangeTeller(
         handlers, change => Guard(() => changed(change), MeshLog.SubscriberThrew), () => mesh.Counters.Drop(DropReason.EventLeftOut)).Tell;
 

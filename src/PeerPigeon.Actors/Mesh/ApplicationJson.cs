@@ -3,14 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Values of the application, on their way out.</summary>
+/// <summary>Serializes the application's outgoing values to JSON.</summary>
 internal static class ApplicationJson
 {
-    /// <summary>
-    /// Writes a value in the caller's thread: what the application may change meanwhile
-    /// is read once, and what cannot be written concerns nobody else.
-    /// </summary>
-    /// <exception cref="MeshException">The value has no JSON.</exception>
+    /// <summary>Serializes a value on the caller's thread, so that later changes to it have no effect and an error reaches only the caller.</summary>
+    /// <exception cref="MeshException">The value cannot be represented as JSON.</exception>
     public static RawJson Write(JToken content)
     {
         try

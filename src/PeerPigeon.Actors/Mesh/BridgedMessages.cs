@@ -3,16 +3,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What bridges bring: which of it is delivered, once (docs/networks.md, "What a member accepts").</summary>
+/// <summary>Decides which bridged messages are delivered, and drops duplicates (docs/networks.md, "What a member accepts").</summary>
 internal sealed class BridgedMessages(MeshContext mesh, DateTimeOffset now)
 {
     private readonly BridgeAdmission _admission = mesh.Settings.Bridge.Admission(mesh.Self, now);
 
-    /// <summary>Whether a message is delivered, as far as bridges go. One that is not is counted.</summary>
+    /// <summary>Whether the bridge rules allow a message to be delivered. A rejected message is counted as a drop.</summary>
     /// <param name="frame">The frame that carries it.</param>
     /// <param name="isVerified">Whether its signature is valid.</param>
     /// <param name="at">The time.</param>
-    /// <param name="trail">Its way; null: no bridge brought it.</param>
+    /// <param name="trail">The message's path over bridges; null if it was not bridged.</param>
     public bool Admit(GossipFrame frame, bool isVerified, DateTimeOffset at, out BridgeTrail? trail)
     {
         trail = null;
@@ -31,7 +31,7 @@ internal sealed class BridgedMessages(MeshContext mesh, DateTimeOffset now)
         return false;
     }
 
-    /// <summary>The way of a message, for the application.</summary>
+    /// <summary>Converts a bridge trail to its public form.</summary>
     public static MeshBridged? Describe(BridgeTrail? trail) =>
         trail is null ? null : new(trail.Origin, trail.Network, trail.Message.ToString(), trail.Proven, trail.Bridges);
 }

@@ -7,25 +7,26 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What others say, on its way to the application.</summary>
-/// <remarks>A frame is given back when the application has seen the message: so one that is
-/// slow slows its neighbours down.</remarks>
+/// <summary>Delivers incoming messages, binary data and streams to the application.</summary>
+/// <remarks>
+/// A frame is released only after the application has handled its message, so a slow application applies backpressure to its neighbours.
+/// </remarks>
 /// <param name="mesh">Checks signatures, and counts.</param>
-/// <param name="view">Where messages come out.</param>
-/// <param name="bridged">Admits what bridges bring.</param>
+/// <param name="view">Raises the events.</param>
+/// <param name="bridged">Filters bridged messages.</param>
 /// <param name="log">Receives the exceptions of the application's handlers.</param>
 internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessages bridged, ILoggingAdapter log)
 {
-    /// <summary>A message arrived.</summary>
+    /// <summary>Checks a message's signature and delivers it.</summary>
     /// <param name="deliver">The frame that carries it.</param>
-    /// <param name="router">Learns the way to its origin, if the signature is valid.</param>
+    /// <param name="router">Learns the route to the origin, if the signature is valid.</param>
     /// <param name="now">The time.</param>
     public void Deliver(NetworkRouterProtocol.Deliver deliver, IActorRef router, DateTimeOffset now)
     {
         GossipFrame frame = deliver.Frame;
         FrameStanding standing = deliver.Standing == FrameStanding.Unchecked ? mesh.Ports.Verifier.Judge(frame) : deliver.Standing;
         bool verified = standing == FrameStanding.Verified;
-        // What was routed may have come by a detour; what was flooded has not.
+        // Only a flooded frame confirms a route: a routed one may have taken a detour.
         if (verified && frame.To is null)
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
         if (standing == FrameStanding.Forged)

@@ -1,18 +1,18 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What is known of a frame's signature.</summary>
+/// <summary>The verification status of a frame's signature.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum FrameStanding
 {
-    /// <summary>It has one that was not looked at.</summary>
+    /// <summary>The frame has a signature that has not been verified yet.</summary>
     Unchecked,
 
-    /// <summary>It has none of our form, as every frame of 1.1.3, or one that a relay of 1.1.3 may have broken in good faith.</summary>
+    /// <summary>The frame has no native signature, like every 1.1.3 frame, or has one that a legacy peer may have broken by forwarding it.</summary>
     NotSigned,
 
-    /// <summary>It comes from whom it names.</summary>
+    /// <summary>The signature is valid and belongs to the frame's origin.</summary>
     Verified,
 
-    /// <summary>It claims a signature that fails. It is neither delivered nor relayed.</summary>
+    /// <summary>The signature is invalid. The frame is neither delivered nor forwarded.</summary>
     Forged,
 }

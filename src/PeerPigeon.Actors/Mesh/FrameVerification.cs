@@ -5,13 +5,13 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Whether a frame comes from whom it names.</summary>
+/// <summary>Verifies that a gossip frame was signed by its origin.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class FrameVerification
 {
     private const int SignatureBytes = 64;
 
-    /// <summary>Whether the frame is signed by the key whose hash its origin's id is. Costs a curve operation.</summary>
+    /// <summary>Whether the frame is signed by the key from which its origin's id is derived. Costs an elliptic-curve operation.</summary>
     public static bool IsVerified(this ISignatureVerifier verifier, GossipFrame frame)
     {
         ArgumentNullException.ThrowIfNull(verifier);
@@ -19,7 +19,7 @@ public static class FrameVerification
         return frame.Signature is { } signature && frame.HasCommittedNumbers && IsBy(verifier, frame, signature);
     }
 
-    /// <summary>What the frame's signature is worth. Costs a curve operation if it has one.</summary>
+    /// <summary>Determines the frame's signature status. Costs an elliptic-curve operation if the frame is signed.</summary>
     /// <remarks>
     /// A legacy peer breaks the signature of content that has no canonical form, and an older peer relays rounded numbers unawares.
     /// Such frames count as unsigned, not as forged.

@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The groups of PeerPigeon 1.1.3 to which the application belongs. Safe for use from any thread.</summary>
+/// <summary>The keys of the PeerPigeon 1.1.3 groups that the application belongs to. Thread-safe.</summary>
 internal sealed class GroupKeys
 {
     private readonly ConcurrentDictionary<string, GroupKey> _keys = new(StringComparer.Ordinal);
@@ -15,8 +15,8 @@ internal sealed class GroupKeys
 
     public bool TryFind(string groupId, [NotNullWhen(true)] out GroupKey? key) => _keys.TryGetValue(groupId, out key);
 
-    /// <summary>Reads what was said to a group.</summary>
-    /// <returns>False: it is not for one of ours.</returns>
+    /// <summary>Decrypts a group message.</summary>
+    /// <returns>False if none of these keys decrypts it.</returns>
     public bool TryOpen(RawJson content, out RawJson message)
     {
         message = default;

@@ -5,17 +5,17 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Records of a private network: whoever holds one learns neither its name nor its value.</summary>
+/// <summary>Encrypts the DHT records of a private network, so that a holder learns neither their names nor their values.</summary>
 /// <remarks>
-/// The name is hidden behind an HMAC; owners stay, since everybody who holds a record checks them. The value is encrypted together with the name,
-/// and opens under that name alone.
+/// The name is replaced by its HMAC. The owner stays visible, because every holder checks it. The encrypted value is bound to the name, and cannot be
+/// decrypted under another.
 /// </remarks>
-/// <param name="cipher">The network's.</param>
-/// <param name="network">Its name, as people know it.</param>
+/// <param name="cipher">The network's cipher.</param>
+/// <param name="network">The network's display name.</param>
 internal sealed class HiddenRecords(NetworkCipher cipher, NetworkName network)
 {
-    /// <summary>The key under which others know the record.</summary>
-    /// <exception cref="MeshException">The key is none.</exception>
+    /// <summary>Returns the hashed key under which other peers store the record.</summary>
+    /// <exception cref="MeshException">The key is invalid.</exception>
     public string Hide(string key)
     {
         if (!DhtKey.TryName(network, key, out DhtKey? read, out string? error))
@@ -23,16 +23,16 @@ internal sealed class HiddenRecords(NetworkCipher cipher, NetworkName network)
         return Prefix(read.Name, read.Label) + Hidden(read.Label);
     }
 
-    /// <summary>The key in full, as people know it.</summary>
-    /// <param name="hidden">What <see cref="Hide"/> gave, perhaps with an owner by now.</param>
+    /// <summary>Returns the full clear-text key.</summary>
+    /// <param name="hidden">The result of <see cref="Hide"/>, possibly with an owner prefix added.</param>
     /// <param name="key">The key that was asked for.</param>
     public string Show(string hidden, string key) => Prefix(hidden, LabelOf(hidden)) + LabelOf(key);
 
-    /// <summary>A value as others hold it.</summary>
+    /// <summary>Encrypts a value.</summary>
     public RawJson Seal(string hidden, RawJson value) => cipher.Seal(value, Bound(LabelOf(hidden)));
 
-    /// <summary>A value that was found.</summary>
-    /// <returns>False: no member wrote it, or with a key that this peer does not have.</returns>
+    /// <summary>Decrypts a value that a lookup returned.</summary>
+    /// <returns>False if no member wrote it, or it was encrypted with a key that this peer does not have.</returns>
     public bool TryOpen(DhtValue found, string key, [NotNullWhen(true)] out DhtValue? opened)
     {
         opened = cipher.TryOpen(RawJson.From(found.Value), Bound(LabelOf(found.Key)), out RawJson value)

@@ -5,47 +5,47 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the actor of a mesh is told: the only address that the public API talks to.</summary>
+/// <summary>The commands and replies of the <see cref="MeshActor"/>, the only actor that the public API sends to.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshProtocol
 {
-    /// <summary>Asks for a change; answered with <see cref="Done"/>, what the router answers, or <see cref="Refused"/>.</summary>
+    /// <summary>A command to the mesh; answered with <see cref="Done"/>, the router's reply, or <see cref="Refused"/>.</summary>
     public interface ICommand;
 
-    /// <summary>Go to this hub, or to the configured one, and stay.</summary>
+    /// <summary>Connects to this hub, or to the configured one, and stays connected.</summary>
     public sealed record ConnectMesh(Uri? Hub) : ICommand;
 
-    /// <summary>Say goodbye and close everything.</summary>
+    /// <summary>Leaves all networks and closes all connections.</summary>
     public sealed record DisconnectMesh : ICommand;
 
-    /// <summary>Take another home network.</summary>
+    /// <summary>Changes the home network.</summary>
     public sealed record ChangeNetwork(NetworkName Network) : ICommand
     {
-        /// <summary>The number of the change (<see cref="MeshChanges"/>); 0: nobody reads it meanwhile.</summary>
+        /// <summary>The number of the pending change (<see cref="MeshChanges"/>); 0 if none was recorded.</summary>
         internal long Number { get; init; }
     }
 
-    /// <summary>Allow or forbid the fall to the global network.</summary>
+    /// <summary>Allows or forbids fallback to the global network.</summary>
     public sealed record AllowFallback(bool Allow) : ICommand
     {
-        /// <summary>The number of the change (<see cref="MeshChanges"/>); 0: nobody reads it meanwhile.</summary>
+        /// <summary>The number of the pending change (<see cref="MeshChanges"/>); 0 if none was recorded.</summary>
         internal long Number { get; init; }
     }
 
     /// <summary>Broadcast text.</summary>
     public sealed record SendBroadcast(string Content, SendOptions Options) : ICommand;
 
-    /// <summary>Tell on what a bridge heard in another network; told by a bridge alone.</summary>
-    /// <param name="To">The home network for which it is meant; if the mesh has another by now, it is refused.</param>
-    /// <param name="Subtype">What kind of gossip.</param>
-    /// <param name="Content">As it was said.</param>
-    /// <param name="Trail">Where it comes from.</param>
+    /// <summary>Republishes a message that a bridge received in another network. Only bridges send this.</summary>
+    /// <param name="To">The target home network. The command is refused if the mesh has changed its home since.</param>
+    /// <param name="Subtype">The gossip subtype.</param>
+    /// <param name="Content">The original content.</param>
+    /// <param name="Trail">The message's origin and the bridges that it passed.</param>
     public sealed record TellOn(NetworkName To, string Subtype, RawJson Content, BridgeTrail Trail) : ICommand;
 
     /// <summary>Send a value to one peer.</summary>
     public sealed record SendDirect(PeerId To, JToken Content, SendOptions Options) : ICommand;
 
-    /// <summary>Send a value, written already, to one peer.</summary>
+    /// <summary>Sends an already serialized value to one peer.</summary>
     internal sealed record SendJson(PeerId To, RawJson Content, SendOptions Options) : ICommand;
 
     /// <summary>Send bytes to a neighbour.</summary>
@@ -58,28 +58,28 @@ public static class MeshProtocol
         internal NetworkName? Network { get; init; }
     }
 
-    /// <summary>Do this with records, in the active network.</summary>
-    /// <param name="Command">What.</param>
+    /// <summary>Runs a DHT command in the active network.</summary>
+    /// <param name="Command">The command.</param>
     /// <param name="HomeOnly">Whether the active network must be home.</param>
     public sealed record UseDht(DhtProtocol.ICommand Command, bool HomeOnly) : ICommand;
 
-    /// <summary>Do this with documents.</summary>
+    /// <summary>Runs a document storage command.</summary>
     internal sealed record UseStorage(StorageProtocol.ICommand Command) : ICommand;
 
-    /// <summary>Meet newcomers of the home network at this hub, beside the one that the mesh is connected to.</summary>
+    /// <summary>Accepts newcomers to the home network through this hub connection, in addition to the mesh's own.</summary>
     internal sealed record MeetNewcomers(ISignalingConnection Hub) : ICommand;
 
-    /// <summary>Ask the hub for its list; answered with <see cref="NetworksListed"/>.</summary>
+    /// <summary>Requests the hub's list of networks; answered with <see cref="NetworksListed"/>.</summary>
     public sealed record ListNetworks : ICommand;
 
-    /// <summary>What the hub lists.</summary>
+    /// <summary>Reply to <see cref="ListNetworks"/>: the networks that the hub lists.</summary>
     public sealed record NetworksListed(ImmutableArray<NetworkListing> Networks);
 
-    /// <summary>The command is carried out.</summary>
+    /// <summary>Reply: the command succeeded.</summary>
     public sealed record Done;
 
-    /// <summary>The command cannot be carried out.</summary>
+    /// <summary>Reply: the command failed.</summary>
     /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
-    /// <param name="Message">Thing, value, bound, remedy.</param>
+    /// <param name="Message">A description that names the subject, the value, the limit and the remedy.</param>
     public sealed record Refused(string Code, string Message);
 }
