@@ -7,7 +7,9 @@ using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One local peer: identity, options, status; the parent of everything that it is made of (docs/architecture.md).</summary>
+/// <summary>
+/// The root actor of one local peer. It handles the API's commands, owns the status, and supervises the peer's other actors (docs/architecture.md).
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 {
@@ -32,12 +34,12 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private bool _leaving;
     private bool _isRestarting;
     private bool _beginsAnew;
-    private long _verdicts;     // asked for: whether the global network may be used
-    private long _judged;       // the latest that came
+    private long _verdicts;     // number of the last Allow sent to the fallback supervisor
+    private long _judged;       // number of the last Allow that it confirmed
 
     /// <summary>Starts disconnected.</summary>
-    /// <param name="mesh">Who it is.</param>
-    /// <param name="view">Where its status and its events come out.</param>
+    /// <param name="mesh">The identity and settings of the local peer.</param>
+    /// <param name="view">Exposes the status and raises the events.</param>
     /// <param name="unlisted">Whether hubs leave its home network out of their lists.</param>
     public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new())
     {
@@ -127,7 +129,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private bool IsConnected => Status.IsActive && !_leaving;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, bool unlisted)
     {
         RetainedState retained = new();
@@ -135,7 +137,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     }
 
     /// <inheritdoc />
-    /// <remarks>Without its networks the mesh begins anew itself. The other parts do so alone, and know what they were told.</remarks>
+    /// <remarks>A failure of the networks actor restarts the whole mesh. Other children restart on their own and retain their inputs.</remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         error => Sender.Equals(_networks) ? Directive.Escalate : Akka.Actor.SupervisorStrategy.DefaultDecider.Decide(error));
 
@@ -145,13 +147,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     protected override void PreRestart(Exception reason, object message)
     {
         _isRestarting = true;
-        OnAllLeft();      // a disconnection under way is complete: everything below ends now
+        OnAllLeft();      // completes a pending disconnect, since all children stop now
         base.PreRestart(reason, message);
     }
 
     /// <inheritdoc />
-    /// <remarks>What the parts before these said last is still to come, and speaks of
-    /// links that are gone. Orders wait until that is through.</remarks>
+    /// <remarks>
+    /// The mailbox may still hold events from the previous children, about links that are gone. Commands are stashed until those are processed.
+    /// </remarks>
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
@@ -182,7 +185,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         Watch(hub);
     }
 
-    // While it is not known whether the global network may be used, nothing is said in either.
+    // Sends are stashed until the supervisor confirms whether the global network may be used.
     private bool MustWait(ICommand command) =>
         _beginsAnew || (_judged < _verdicts && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
 
@@ -218,7 +221,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         Publish(new NetworkRouterProtocol.PublishBroadcast(Subtypes.Encrypted, content, command.Options));
     }
 
-    // Messages go through the home network's router, always; it alone knows whether traffic is escalated.
+    // Messages always go through the home router, because only it knows whether traffic is escalated.
     private void Publish(NetworkRouterProtocol.IPublication publication) =>
         _dispatch.Send(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication), Sender);
 
@@ -255,7 +258,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         NetworkName network = Status.NetworkName, home = Status.OriginalNetworkName;
         if (use.Command is DhtProtocol.Unsubscribe ended)
-            TellAll(_subscriptions.End(ended, network, home));      // also while disconnected, or it would be back with the next connection
+            TellAll(_subscriptions.End(ended, network, home));      // also while disconnected, or the next connection would restore the subscription
         else if (!IsConnected)
             Sender.Tell(new Refused(MeshErrors.NotConnected, "the mesh is disconnected; connect first"));
         else if (use.HomeOnly && network != home)
@@ -324,7 +327,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private void Watch(Uri hub)
     {
-        // What waits in the global network follows the peer home at any moment.
+        // Messages queued in the global network may be carried home at any moment.
         _globalRouter.Tell(new GlobalRouterProtocol.SetHome(Status.OriginalNetworkName));
         _fallback.Tell(new FallbackProtocol.Watch(hub, Status.OriginalNetworkName, _unlisted, Status.AllowGlobalFallback));
     }
@@ -387,7 +390,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             Status with { AllowGlobalFallback = command.Allow });
         _view.Settle(command.Number);
 
-        // What is published from here on waits for the verdict: nothing more may go out in the global network if it is forbidden.
+        // Later sends wait for the confirmation, so that nothing more goes out in the global network once it is forbidden.
         _fallback.Tell(new FallbackProtocol.Allow(command.Allow) { Number = ++_verdicts });
         Sender.Tell(new Done());
     }
@@ -454,7 +457,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         public BridgedMessages? Bridged { get; set; }
     }
 
-    /// <summary>Comes after the last word of the parts that ended with a fault.</summary>
+    /// <summary>Sent to self after a restart. It arrives after the last messages of the previous children.</summary>
     private sealed class BeginAnew
     {
         public static readonly BeginAnew Instance = new();

@@ -3,8 +3,11 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Calls to the actor of a mesh: each waits until the actor runs, and ends with its answer, or with a <see cref="MeshException"/>.</summary>
-/// <param name="view">Says whether the mesh ends.</param>
+/// <summary>
+/// Sends API calls to the <see cref="MeshActor"/>. Each call waits for the actor to start, and returns its reply or throws a
+/// <see cref="MeshException"/>.
+/// </summary>
+/// <param name="view">Signals the shutdown of the mesh.</param>
 internal sealed class MeshCalls(MeshView view)
 {
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,12 +18,12 @@ internal sealed class MeshCalls(MeshView view)
 
     public Task<IActorRef> Actor => _actor.Task;
 
-    /// <summary>Whether those who await a broadcast go on without blocking now. Null: nobody promises it.</summary>
+    /// <summary>Whether code that awaits a broadcast currently continues without blocking; null if the host does not promise that.</summary>
     public Func<bool>? AreSendersQuick { get; set; }
 
-    /// <summary>The actor runs.</summary>
+    /// <summary>Sets the started actor and sends it the buffered commands.</summary>
     /// <param name="actor">The mesh's actor.</param>
-    /// <param name="mostInFlight">Publications under way at once (<c>peerpigeon.publications.in-flight</c>).</param>
+    /// <param name="mostInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
     public void Attach(IActorRef actor, int mostInFlight)
     {
         _mostInFlight = mostInFlight;
@@ -33,10 +36,10 @@ internal sealed class MeshCalls(MeshView view)
         }
     }
 
-    /// <summary>Every call from now on fails with this.</summary>
+    /// <summary>Makes all calls fail with this exception, because the actor did not start.</summary>
     public void Fail(Exception reason) => _actor.TrySetException(reason);
 
-    /// <summary>Tells the actor without waiting for an answer. Settings made before it runs come before whatever is asked of it then.</summary>
+    /// <summary>Sends a command without waiting for a reply. Commands sent before the actor starts are buffered, and precede all requests.</summary>
     public void Tell(MeshProtocol.ICommand command)
     {
         if (!_actor.Task.IsCompleted)
@@ -55,7 +58,7 @@ internal sealed class MeshCalls(MeshView view)
             _actor.Task.Result.Tell(command, ActorRefs.NoSender);
     }
 
-    /// <summary>Asks for something of which only so much may be under way at once.</summary>
+    /// <summary>Sends a request that counts against the in-flight limit.</summary>
     public async Task<T> PublishAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         await _actor.Task.WaitAsync(cancellationToken);
@@ -76,7 +79,7 @@ internal sealed class MeshCalls(MeshView view)
         }
     }
 
-    /// <summary>Asks, and waits for the answer.</summary>
+    /// <summary>Sends a request and waits for the reply.</summary>
     public async Task<T> AskAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         IActorRef actor = await _actor.Task.WaitAsync(cancellationToken);
@@ -90,10 +93,10 @@ internal sealed class MeshCalls(MeshView view)
         };
     }
 
-    /// <summary>What becomes of a call that the mesh did not live to answer.</summary>
+    /// <summary>The exception for a call that was still unanswered when the mesh shut down.</summary>
     public static MeshException HasEnded() => new(MeshErrors.NotConnected, "the mesh has ended: its host has stopped, or is stopping");
 
-    // An actor that has ended answers nobody, and a host that stops waits for whoever waits here.
+    // A stopped actor never replies, and a stopping host waits for these callers, so shutdown must cancel the wait.
     private async Task<object> AskUntilEndedAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         bool forCompany = command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson;
@@ -112,7 +115,7 @@ internal sealed class MeshCalls(MeshView view)
         }
     }
 
-    // PendingAnswer needs real threads, and no simulation sets AreSendersQuick. Whoever awaits a record may block, so the pool resumes it.
+    // PendingAnswer needs real threads, and no simulation sets AreSendersQuick. Code that awaits a record may block, so the pool resumes it.
     private Task<object> SendAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken stop) => (command, AreSendersQuick) switch
     {
         (MeshProtocol.SendBroadcast, { } areQuick) => PendingAnswer.AskAsync(actor, command, LocalRunQueue.Shared, areQuick, stop),

@@ -3,11 +3,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What the application has set and the mesh's actor has not taken up yet: whoever asks right after the call is told of it already.
+/// Settings that the application has changed and the mesh actor has not applied yet. They are overlaid on the status, so a caller reads its own
+/// writes.
 /// </summary>
 /// <param name="Number">Counts the changes.</param>
-/// <param name="Network">The new home, with the number of its change; null: nothing is under way.</param>
-/// <param name="AllowsFallback">The same for the choice about the global network.</param>
+/// <param name="Network">The new home network and the number of its change; null if none is pending.</param>
+/// <param name="AllowsFallback">The new fallback setting and the number of its change; null if none is pending.</param>
 internal sealed record MeshChanges(long Number, (long Number, NetworkName Name)? Network, (long Number, bool Allow)? AllowsFallback)
 {
     public static MeshChanges None { get; } = new(0, Network: null, AllowsFallback: null);

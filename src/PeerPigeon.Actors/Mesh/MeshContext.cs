@@ -5,21 +5,21 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who a mesh is, and what it is made of; the same for all of its actors.</summary>
+/// <summary>The identity, dependencies, settings and counters that all actors of a mesh share.</summary>
 /// <param name="Self">The id of this peer.</param>
-/// <param name="Ports">What lies outside.</param>
-/// <param name="Settings">How its actors behave.</param>
-/// <param name="Counters">What it counts.</param>
+/// <param name="Ports">The external dependencies.</param>
+/// <param name="Settings">The settings of the actors.</param>
+/// <param name="Counters">The metrics counters.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Settings, MeshCounters Counters)
 {
-    /// <summary>Ids that this peer had before; nobody who has one of them is counted as somebody else.</summary>
+    /// <summary>Ids that this peer used before. They are not counted as other peers.</summary>
     public ImmutableSortedSet<PeerId> FormerIds { get; init; } = [];
 
     /// <summary>The secret that members of the home network share, for sightings; null: the network's name stands in for it.</summary>
     public string? NetworkSecret { get; init; }
 
-    /// <summary>The hubs that it may use, the preferred one first. It also goes to one that is not among them, if it is told to.</summary>
+    /// <summary>The configured hubs, in order of preference. An explicit connect may name a hub that is not listed.</summary>
     public ImmutableArray<Uri> Hubs { get; init; } = [];
 
     /// <summary>The <see cref="StorageActor"/> of the mesh; null for actors that run without a mesh actor.</summary>
@@ -28,13 +28,13 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     /// <summary>Whether the actors with this context serve "global" as the fallback of another home network.</summary>
     internal bool IsFallbackNetwork { get; init; }
 
-    /// <summary>Whether an actor above has failed.</summary>
+    /// <summary>Set when a supervising actor has failed.</summary>
     internal FaultMark Fault { get; init; } = new();
 
-    /// <summary>What this build calls itself in announcements.</summary>
+    /// <summary>The agent string that this build sends in announcements.</summary>
     public static string Agent { get; } = $"peerpigeon-actors/{typeof(MeshContext).Assembly.GetName().Version!.ToString(3)}";
 
-    /// <summary>What this mesh announces that it understands.</summary>
+    /// <summary>The capabilities that this mesh announces.</summary>
     public ImmutableArray<string> Capabilities { get; } =
     [
         Protocol.Capabilities.Topology, Protocol.Capabilities.Probe, Protocol.Capabilities.Counts, Protocol.Capabilities.LazyGossip,
@@ -46,17 +46,17 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         .. Ports.Links.Select(link => LinkCapability(link.Kind)),
     ];
 
-    /// <summary>What the peer's own clock shows, in milliseconds since the Unix epoch.</summary>
+    /// <summary>The peer's wall-clock time, in milliseconds since the Unix epoch.</summary>
     /// <param name="now">The clock of the actor system.</param>
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
 
-    /// <summary>For an actor and those below it.</summary>
+    /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>
     internal MeshContext Guarded() => this with { Fault = new(Fault) };
 
-    /// <summary>The capability by which a peer says that it has a kind of link.</summary>
+    /// <summary>The capability that advertises a link kind.</summary>
     public static string LinkCapability(string kind) => $"{kind}/1";
 
-    /// <summary>The kind of link for a peer: the first of ours that it says it has. A legacy peer says nothing and has WebRTC.</summary>
+    /// <summary>Selects the first of our transports that the peer advertises. A legacy peer advertises nothing and uses WebRTC.</summary>
     /// <returns>Null where there is none in common.</returns>
     public ILinkTransport? LinkFor(ImmutableArray<string> capabilities) => capabilities.IsEmpty
         ? Ports.Links.FirstOrDefault(link => link.Kind == WebRtcLinkTransport.KindName)
@@ -68,6 +68,6 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
         .Skip(1)
         .FirstOrDefault(link => capabilities.Contains(LinkCapability(link.Kind))) ?? LinkFor(capabilities);
 
-    /// <summary>The id alone: a record shows all that it has, also in logs, and the secret stays out of them.</summary>
+    /// <summary>Returns only the id. The generated method would print every property, and leak the secret into logs.</summary>
     public override string ToString() => $"mesh {Self}";
 }

@@ -4,29 +4,29 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Everything outside the actors that one mesh touches. In production sockets and a CSPRNG; in simulation all from one seed.</summary>
+/// <summary>The external dependencies of a mesh: sockets and a CSPRNG in production, and fakes derived from one seed in a simulation.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshPorts
 {
-    /// <summary>The way to a hub.</summary>
+    /// <summary>Opens hub connections.</summary>
     public required ISignalingConnector Signaling { get; init; }
 
     /// <summary>The kinds of links, the preferred one first.</summary>
     public required ImmutableArray<ILinkTransport> Links { get; init; }
 
-    /// <summary>The key behind the peer's id; null when the id was given and proves nothing.</summary>
+    /// <summary>The key from which the peer's id is derived; null if the id was configured and cannot be proved.</summary>
     public IPeerKey? Key { get; init; }
 
     /// <summary>Encrypts direct messages, and opens those for this peer; null: they are sent and read in clear.</summary>
     public MessageCipher? Cipher { get; init; }
 
-    /// <summary>The networks of the mesh's key; null: it has none, and its networks are open to everybody who knows their names.</summary>
+    /// <summary>The ciphers derived from the network key; null if there is no key, and any peer that knows a network's name can join it.</summary>
     public NetworkCiphers? Networks { get; init; }
 
     /// <summary>Checks the signatures of others.</summary>
     public required ISignatureVerifier Verifier { get; init; }
 
-    /// <summary>The peer's own clock: stamped on what it says, deciding nothing. Null: the clock of the actor system.</summary>
+    /// <summary>The wall clock, used only for timestamps in outgoing messages. If null, the actor system's clock is used.</summary>
     public Func<DateTimeOffset>? WallClock { get; init; }
 
     /// <summary>Where the records of the DHT are kept; in memory unless the mesh has a state directory.</summary>
@@ -41,6 +41,6 @@ public sealed record MeshPorts
     /// <summary>Applies the STUN servers and the relay of the hub to WebRTC links; null in simulations.</summary>
     internal NatTraversal? Traversal { get; init; }
 
-    /// <summary>Chance for one mesh; each of its actors gets a source of its own from it.</summary>
+    /// <summary>Creates a random number generator. Each actor of the mesh gets its own.</summary>
     public required Func<Random> NewRandom { get; init; }
 }

@@ -7,11 +7,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What a mesh says of itself: its status, its neighbours and the members. Each change is shown at once, and told to the application.
+/// Maintains the status, links and members of a mesh. It publishes each change to the <see cref="MeshView"/> at once, and queues an event for the
+/// application.
 /// </summary>
-/// <param name="view">Where it comes out.</param>
-/// <param name="handlers">Call the application.</param>
-/// <param name="log">For what somebody has to do something about.</param>
+/// <param name="view">Receives the state.</param>
+/// <param name="handlers">Invokes the application's handlers.</param>
+/// <param name="log">Receives problems that need an operator's attention.</param>
 internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, ILoggingAdapter log)
 {
     private ImmutableSortedDictionary<NetworkName, NetworkProtocol.PeersCounted> _counted =
@@ -21,10 +22,10 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
 
     public MeshStatus Status { get; private set; } = view.Status;
 
-    /// <summary>The mesh takes another status.</summary>
+    /// <summary>Publishes a new status.</summary>
     /// <param name="change">What kind of change.</param>
-    /// <param name="message">In words.</param>
-    /// <param name="next">The status; what is counted here is filled in.</param>
+    /// <param name="message">A human-readable description.</param>
+    /// <param name="next">The new status. This method fills in the peer counts.</param>
     /// <param name="errorCode">One of <see cref="MeshErrors"/>, if something is wrong.</param>
     public void Change(MeshStatusChange change, string message, MeshStatus next, string? errorCode = null)
     {
@@ -80,7 +81,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         }
     }
 
-    // Applications print what they are told, and a token may stand in the URL.
+    // Applications print these messages, and the URL may contain a token.
     private static string Shown(Uri hub) => WebSocketSignalingConnector.Describe(hub);
 
     public void On(FallbackProtocol.Assessed assessed) =>
@@ -92,7 +93,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         IsInFallbackMode = switched.Network != Status.OriginalNetworkName,
     });
 
-    /// <summary>Members have seen the key behind this peer's id, and take what is said without it for another's.</summary>
+    /// <summary>Reports that members know this peer's key and reject its unsigned messages.</summary>
     public void MissKey()
     {
         if (_isKeyMissed)
@@ -127,7 +128,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             Change(MeshStatusChange.Peers, $"peers known in '{counted.Network}': {counted.Discovered}", Status);
     }
 
-    /// <summary>Shows the list, and reports each peer that is new on it.</summary>
+    /// <summary>Publishes the list of unreachable peers, and reports each new entry as an error.</summary>
     public void On(NetworkProtocol.PeersUnreachable told)
     {
         ImmutableArray<UnreachablePeer> before = _unreachable;
@@ -145,7 +146,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             Change(MeshStatusChange.Peers, $"unreachable peers in '{told.Network}': {told.Peers.Length}", Status);
     }
 
-    /// <summary>A network is gone, with what was known of it.</summary>
+    /// <summary>Clears the state of a network that has stopped.</summary>
     public void Forget(NetworkName network, string reason)
     {
         _counted = _counted.Remove(network);
@@ -155,7 +156,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         Unlink(network, reason);
     }
 
-    /// <summary>No network is left.</summary>
+    /// <summary>Reports the links of all networks as closed.</summary>
     public void UnlinkAll(string reason)
     {
         _unreachable = [];
@@ -168,7 +169,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     {
         ImmutableArray<MemberFact> before = view.MembersOf(changed.Network)?.Members ?? [];
         view.ShowMembers(changed);
-        // Both are in the order of the ring.
+        // Both lists are sorted by ring position.
         var place = 0;
         foreach (MemberFact member in changed.Members)
         {

@@ -2,14 +2,14 @@ using Akka.Actor;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Every mesh of an actor system, under <c>/user/pigeon/{peerId}</c>.</summary>
+/// <summary>Starts and supervises every mesh of an actor system, under <c>/user/pigeon/{peerId}</c>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshSupervisor : UntypedActor
 {
     /// <inheritdoc />
     protected override void PreStart() => Context.ActorOf(LostCallsActor.Props(), "lost-calls");
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props() => ActorFactory<MeshSupervisor>.Props(() => new MeshSupervisor());
 
     /// <inheritdoc />
@@ -24,7 +24,7 @@ public sealed class MeshSupervisor : UntypedActor
     private void OnStart(StartMesh start)
     {
         string name = start.Mesh.Self.ToString();
-        start.View.Readers ??= new(start.Mesh, Context.System.Scheduler);      // calls may come before the actor has begun
+        start.View.Readers ??= new(start.Mesh, Context.System.Scheduler);      // calls may arrive before the actor has started
         Sender.Tell(
             Context.Child(name).IsNobody()
                 ? new MeshStarted(Context.ActorOf(MeshActor.Props(start.Mesh, start.View, start.Unlisted), name))
@@ -34,6 +34,6 @@ public sealed class MeshSupervisor : UntypedActor
     /// <summary>Start a mesh; answered with <see cref="MeshStarted"/> or <see cref="MeshProtocol.Refused"/>.</summary>
     public sealed record StartMesh(MeshContext Mesh, MeshView View, bool Unlisted);
 
-    /// <summary>The mesh runs.</summary>
+    /// <summary>Reply to <see cref="StartMesh"/>, with the mesh's actor.</summary>
     public sealed record MeshStarted(IActorRef Mesh);
 }

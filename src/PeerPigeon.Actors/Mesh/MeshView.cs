@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a mesh shows to the outside: the actor writes, anybody reads; and the place where its events come out.</summary>
+/// <summary>The externally visible state and events of a mesh. The mesh actor writes the state, and any thread may read it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshView
 {
@@ -16,10 +16,10 @@ public sealed class MeshView
     private MeshChanges _changes = MeshChanges.None;
     private ImmutableSortedDictionary<NetworkName, SeenMembers> _members = ImmutableSortedDictionary<NetworkName, SeenMembers>.Empty;
 
-    /// <summary>A mesh that has not started.</summary>
+    /// <summary>Creates the view of a mesh that has not started yet.</summary>
     public MeshView(MeshStatus status) => _status = status;
 
-    /// <summary>Status changes, as facts of the mesh.</summary>
+    /// <summary>Raised when the status changes.</summary>
     public event Action<MeshStatusChanged>? StatusChanged;
 
     /// <summary>Messages for the application.</summary>
@@ -46,16 +46,16 @@ public sealed class MeshView
     /// <summary>Broadcasts that did not arrive.</summary>
     internal event Action<MessagesMissed>? MessagesMissed;
 
-    /// <summary>Status changes, for parts of the mesh: at once, whatever handlers of the application are at.</summary>
+    /// <summary>Status changes for internal consumers. Raised inline, without waiting for the application's handlers.</summary>
     internal event Action<MeshStatusChanged>? StatusNoted;
 
-    /// <summary>Links that opened, in the same way.</summary>
+    /// <summary>Opened links for internal consumers. Raised inline.</summary>
     internal event Action<PeerLinked>? LinkNoted;
 
-    /// <summary>What was delivered, for bridges: the frame, what it says, whether it is verified, and its way if a bridge brought it.</summary>
+    /// <summary>Delivered messages, for bridges: the frame, its content, whether it is verified, and its trail if it was bridged.</summary>
     internal event Action<GossipFrame, RawJson, bool, BridgeTrail?>? Delivered;
 
-    /// <summary>The status as of the last change, and with what the application has set since.</summary>
+    /// <summary>The latest status, including the application's pending changes.</summary>
     public MeshStatus Status => Volatile.Read(ref _changes).Apply(Volatile.Read(ref _status));
 
     /// <summary>The open links.</summary>
@@ -81,10 +81,10 @@ public sealed class MeshView
     /// <summary>The latest snapshot of each network that has links, by name.</summary>
     internal ImmutableArray<LinkTable> Links => _links;
 
-    /// <summary>Those who read messages one after another.</summary>
+    /// <summary>The feeds of the active <c>ReadMessagesAsync</c> calls.</summary>
     internal ImmutableArray<MessageFeed> Feeds => _feeds;
 
-    /// <summary>How far the mesh is from its end.</summary>
+    /// <summary>The shutdown state of the mesh.</summary>
     internal MeshEnding Ending { get; } = new();
 
     /// <summary>The tokens that were given in the URLs of hubs.</summary>
@@ -93,7 +93,7 @@ public sealed class MeshView
     /// <summary>Where the events are raised.</summary>
     internal IHandlers Handlers { get; init; } = HandlersAtOnce.Instance;
 
-    /// <summary>The application set something, and the actor has not heard of it yet.</summary>
+    /// <summary>Records a change that the actor has not applied yet.</summary>
     /// <returns>The number of the change.</returns>
     internal long Begin(Func<MeshChanges, MeshChanges> change)
     {
@@ -105,7 +105,7 @@ public sealed class MeshView
         }
     }
 
-    /// <summary>The actor has heard of it: its own status holds from here on.</summary>
+    /// <summary>Removes a pending change after the actor has handled it.</summary>
     internal void Settle(long number) => Begin(before => before.Without(number));
 
     internal void Add(MessageFeed feed) => ImmutableInterlocked.Update(ref _feeds, static (feeds, feed) => feeds.Add(feed), feed);
@@ -120,29 +120,29 @@ public sealed class MeshView
     /// <summary>Whether this peer has the documents that its home network has.</summary>
     internal volatile CatchUpState DocumentCatchUp;
 
-    /// <summary>Says that the store of documents is nearly full; null: it is not.</summary>
+    /// <summary>A warning that the document store is nearly full; null if it is not.</summary>
     internal volatile string? DocumentShortage;
 
-    /// <summary>Who hears of changes of documents.</summary>
+    /// <summary>The subscribers to document changes.</summary>
     internal DocumentFeeds DocumentFeeds { get; } = new();
 
     /// <summary>Groups of PeerPigeon 1.1.3.</summary>
     internal GroupKeys Groups { get; } = new();
 
-    /// <summary>Encrypts records for some peers alone; null until the mesh runs.</summary>
+    /// <summary>Encrypts records for selected readers; null until the mesh runs.</summary>
     internal RecordReaders? Readers { get; set; }
 
     /// <summary>What outgoing streams need; set when the mesh runs.</summary>
     internal TaskCompletionSource<StreamContext> Streams { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The network's name as people know it, where a peer named it.</summary>
+    /// <summary>Restores the home network's display name on a name received from a peer.</summary>
     internal NetworkName NameOf(NetworkName said)
     {
         NetworkName home = Status.OriginalNetworkName;
         return said == home ? home : said;
     }
 
-    /// <summary>What was told last of a network's members; null: nothing.</summary>
+    /// <summary>The latest member list of a network; null if there is none.</summary>
     internal MembersProtocol.MembersChanged? MembersOf(NetworkName network) => Volatile.Read(ref _members).GetValueOrDefault(network)?.Told;
 
     internal static MeshMember Describe(MemberFact member, NetworkName network) =>
@@ -175,7 +175,7 @@ public sealed class MeshView
 
     internal void Raise(MeshBinary binary) => BinaryReceived?.Invoke(binary);
 
-    /// <summary>Whether anybody takes streams.</summary>
+    /// <summary>Whether the application has a handler for incoming streams.</summary>
     internal bool HasStreamReader => StreamReceived is not null;
 
     internal void Raise(MeshStream stream) => StreamReceived?.Invoke(stream);
@@ -199,7 +199,7 @@ public sealed class MeshView
         RttMs = link.RoundTrip is { } roundTrip ? Math.Round(roundTrip.TotalMilliseconds, 2) : null,
     };
 
-    // They change far more often than anybody looks.
+    // Converts the member list lazily, because it changes far more often than it is read.
     private sealed class SeenMembers(MembersProtocol.MembersChanged told)
     {
         public MembersProtocol.MembersChanged Told => told;

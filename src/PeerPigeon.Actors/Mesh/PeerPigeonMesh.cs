@@ -7,7 +7,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The public face of a <see cref="MeshActor"/>: turns calls into messages, answers into results, and facts into events.</summary>
+/// <summary>
+/// Implements the public API on top of a <see cref="MeshActor"/>: turns calls into messages and replies into results, and raises the events.
+/// </summary>
 /// <remarks>Calls made before the actor system has started wait for it.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
@@ -24,8 +26,8 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     private bool _isActive;
     private EventHandler<MeshStream>? _streamReceived;
 
-    /// <summary>A mesh whose actor is not there yet.</summary>
-    /// <param name="view">Where the actor shows its state.</param>
+    /// <summary>Creates a mesh whose actor has not started yet.</summary>
+    /// <param name="view">The view to which the actor publishes its state.</param>
     public PeerPigeonMesh(MeshView view) : this(view, keeper: null)
     {
     }
@@ -50,7 +52,8 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     }
 
     /// <summary>
-    /// Whenever this is true, handlers of this mesh's events return at once, and so does what awaits a broadcast. They need no thread of their own.
+    /// While <paramref name="areQuick"/> returns true, event handlers and code that awaits a broadcast promise not to block, so they need no thread
+    /// of their own.
     /// </summary>
     internal void PromiseQuickHandlers(Func<bool> areQuick)
     {
@@ -121,35 +124,35 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
     internal MeshView View => _view;
 
-    /// <summary>What the state directory remembers; nothing without one.</summary>
+    /// <summary>The preferences saved in the state directory; empty if there is none.</summary>
     internal PeerPreferences Preferences => _keeper?.Preferences ?? PeerPreferences.Empty;
 
-    /// <summary>Whether the application said whether the mesh may fall back.</summary>
+    /// <summary>Whether the application has explicitly allowed or forbidden fallback.</summary>
     internal bool IsFallbackChosen { get; set; }
 
     internal Task<IActorRef> Actor => _calls.Actor;
 
-    /// <summary>Why records could not be written the last time; null: they could, or are kept in memory alone.</summary>
+    /// <summary>The error of the last record write; null if it succeeded or records are kept only in memory.</summary>
     internal Func<string?> StorageFault { get; set; } = static () => null;
 
-    /// <summary>Says that the file of the documents, or its disk, is nearly full; null: neither is.</summary>
+    /// <summary>A warning that the document file or its disk is nearly full; null if neither is.</summary>
     internal Func<string?> DiskShortage { get; set; } = static () => null;
 
-    /// <summary>Says that documents will soon find no room; null: they will not.</summary>
+    /// <summary>A warning that document storage is running out of space; null if it is not.</summary>
     internal string? StorageShortage => _view.DocumentShortage ?? DiskShortage();
 
     /// <summary>The URLs of the STUN servers that the mesh's WebRTC links use now: the configured ones, and those that its hub named.</summary>
     internal Func<IEnumerable<string>> StunServers { get; set; } = static () => [];
 
-    /// <summary>Hands over the actor, once it runs.</summary>
+    /// <summary>Sets the mesh's actor once it has started.</summary>
     /// <param name="actor">The mesh's actor.</param>
-    /// <param name="mostInFlight">Publications under way at once (<c>peerpigeon.publications.in-flight</c>).</param>
+    /// <param name="mostInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
     public void Attach(IActorRef actor, int mostInFlight) => _calls.Attach(actor, mostInFlight);
 
-    /// <summary>Every call from now on fails with this.</summary>
+    /// <summary>Makes all calls fail with this exception, because the actor did not start.</summary>
     public void Fail(Exception reason) => _calls.Fail(reason);
 
-    /// <summary>Meets newcomers of the home network at this hub too.</summary>
+    /// <summary>Also accepts newcomers to the home network through this hub connection.</summary>
     internal Task MeetNewcomersAsync(ISignalingConnection hub, CancellationToken stop) =>
         _calls.AskAsync<MeshProtocol.Done>(new MeshProtocol.MeetNewcomers(hub), stop);
 
@@ -220,7 +223,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         cancellationToken.ThrowIfCancellationRequested();
         await LeaveAsync().WaitAsync(cancellationToken);
         if (!isHandling)
-            await _view.Handlers.SettleAsync(Settling);      // whoever disconnects has heard of all that came before
+            await _view.Handlers.SettleAsync(Settling);      // earlier events are raised before the call returns
         if (_keeper is not null)
             await _keeper.FlushAsync();
     }
@@ -319,7 +322,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     /// <summary>The hub's URL with the token that <see cref="MeshStatus.SignalingUrl"/> leaves out.</summary>
     internal Uri? HubUrlWithToken => _view.Status.SignalingUrl is { } hub ? _view.HubTokens.Restore(hub) : null;
 
-    // Whoever gives up waiting for the answer does not change what comes of the order.
+    // Takes no token: a caller that cancels its wait does not change the outcome of the command.
     private async Task ConnectToAsync(Uri? hub)
     {
         try
@@ -342,7 +345,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         }
         catch (MeshException) when (_view.Ending.Ended.IsCancellationRequested)
         {
-            // Whoever has ended is disconnected.
+            // A mesh that has shut down is already disconnected.
         }
         finally
         {
@@ -367,7 +370,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         }
     }
 
-    // Links go on when handlers return: whoever waited in one for a link to keep up could wait for ever.
+    // Links resume only when handlers return, so a handler that waited for a slow link could deadlock.
     private SendOptions Here(SendOptions? options) =>
         _view.Handlers.IsHandling ? (options ?? SendOptions.Default) with { IsUrgent = true } : options ?? SendOptions.Default;
 

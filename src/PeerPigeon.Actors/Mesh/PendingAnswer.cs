@@ -5,12 +5,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The sender of one call to an actor, for a caller that seldom blocks. The thread that answers resumes it, after all its other work.
+/// A lightweight replacement for <c>Ask</c>, for callers that rarely block. The replying thread resumes the caller after finishing its other work.
 /// </summary>
 /// <remarks>Akka.NET's <c>Ask</c> wakes the thread pool twice for an answer, and before the links have written what the call was about.</remarks>
 internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
 {
-    // Without RunContinuationsAsynchronously: only a work item of its own completes it, never an actor or whoever cancels.
+    // RunContinuationsAsynchronously is not needed: only this work item completes the task, never an actor or a cancelling thread.
     private readonly TaskCompletionSource<object> _answer = new();
     private readonly LocalRunQueue _queue;
     private readonly Func<bool> _isQuick;
@@ -20,17 +20,17 @@ internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
     private PendingAnswer(IActorRefProvider provider, LocalRunQueue queue, Func<bool> isQuick) =>
         (Provider, _queue, _isQuick) = (provider, queue, isQuick);
 
-    /// <summary>Made when somebody needs it, such as a line of the log.</summary>
+    /// <summary>Created on demand, for example for a log line.</summary>
     public override ActorPath Path => LazyInitializer.EnsureInitialized(ref _path, Provider.TempPath);
 
     public override IActorRefProvider Provider { get; }
 
-    /// <summary>Tells the actor, and waits for its first answer.</summary>
+    /// <summary>Sends a message to the actor and waits for the first reply.</summary>
     /// <param name="actor">An actor of this process.</param>
-    /// <param name="message">What it is told.</param>
-    /// <param name="queue">Where the caller goes on.</param>
-    /// <param name="isQuick">Asked when the answer comes: whether the caller would not block now. If it might, the pool resumes it.</param>
-    /// <param name="cancellationToken">Ends the wait. The actor is told all the same.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="queue">The queue on which the caller resumes.</param>
+    /// <param name="isQuick">Called when the reply arrives. If it returns false, the caller might block and resumes on the thread pool.</param>
+    /// <param name="cancellationToken">Cancels the wait. The message is sent regardless.</param>
     public static async Task<object> AskAsync(
         IActorRef actor, object message, LocalRunQueue queue, Func<bool> isQuick, CancellationToken cancellationToken)
     {

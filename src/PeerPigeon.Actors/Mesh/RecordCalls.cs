@@ -5,9 +5,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The records of a mesh: each call as a command for its actor.</summary>
-/// <param name="calls">Carry the commands.</param>
-/// <param name="view">Knows what is held here.</param>
+/// <summary>Implements <see cref="IMeshDht"/>: turns each call into a command for the mesh actor, and encrypts and decrypts records.</summary>
+/// <param name="calls">Sends the commands.</param>
+/// <param name="view">The state of the mesh.</param>
 internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
 {
     private long _watches;
@@ -67,7 +67,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         Action<DhtChange> told = changed;
         changed = change =>
         {
-            // The home may be another by now, of the same key.
+            // The home network may have changed since, to another one with the same key.
             if (TryOpen(change, key, Hidden(options.InGlobal), out DhtChange? read))
                 told(read);
         };
@@ -81,7 +81,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         }
         catch
         {
-            await subscription.DisposeAsync();      // the mesh may remember it, and nobody else could end it
+            await subscription.DisposeAsync();      // the mesh may have registered it, and the caller has no handle to end it
             throw;
         }
 
@@ -102,7 +102,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         return hidden?.Seal(name, json) ?? json;
     }
 
-    // A frozen record may be written again with the same value. Encrypted anew it would be another.
+    // A frozen record may be rewritten with the same value. Encrypting it again would change the bytes, so the stored ciphertext is reused.
     private async Task<RawJson?> KeptAsync(HiddenRecords hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
     {
         DhtGetOptions where = options.Space == RecordSpace.Frozen ? new() { Owner = view.Status.PeerId, Frozen = true } : DhtGetOptions.Default;
@@ -122,7 +122,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         }
         catch (MeshException)
         {
-            read = null;      // it is for others
+            read = null;      // it is encrypted for other peers
         }
 
         return read is not null;
@@ -140,7 +140,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
 
     private static string LabelOf(string name) => DhtKey.TryName(NetworkName.Global, name, out DhtKey? key, out _) ? key.Label : name;
 
-    // In "global" nothing is hidden, and nothing is said there unasked.
+    // Records in "global" are not encrypted, so that network is used only on request.
     private HiddenRecords? Hidden(bool inGlobal) => inGlobal && view.Status.IsInFallbackMode
         ? null
         : view.Status.OriginalNetworkName is var home && view.Networks?.Find(home) is { } cipher

@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Records that only some peers can read: the value is encrypted once, and its key for each of them (HPKE).</summary>
+/// <summary>Encrypts records for selected readers: the value is encrypted once, and its key is wrapped for each reader with HPKE.</summary>
 /// <remarks><c>{"readers":{ID:{"sealed":…},…},"value":…}</c>. The value has a key of its own, so that its nonce is never used twice.</remarks>
 /// <param name="mesh">Knows the keys of others.</param>
 /// <param name="scheduler">The time.</param>
@@ -17,11 +17,11 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
 
     private readonly Random _random = mesh.Ports.NewRandom();
 
-    /// <summary>The value as it is stored.</summary>
+    /// <summary>Encrypts a value into its stored form.</summary>
     /// <param name="label">The record's name without owner.</param>
-    /// <param name="value">What is to be read.</param>
-    /// <param name="readers">By whom, beside this peer.</param>
-    /// <exception cref="MeshException">Somebody has told no key.</exception>
+    /// <param name="value">The clear-text value.</param>
+    /// <param name="readers">The readers, in addition to this peer.</param>
+    /// <exception cref="MeshException">This peer or a reader has no known encryption key.</exception>
     public RawJson Seal(string label, RawJson value, IEnumerable<PeerId> readers)
     {
         if (mesh.Ports.Cipher is not { } cipher)
@@ -45,10 +45,10 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
         return RawJson.From(new JObject { ["readers"] = keys, ["value"] = Base64Url.EncodeToString(encrypted) });
     }
 
-    /// <summary>A value as it is read.</summary>
+    /// <summary>Decrypts a stored value, or returns it unchanged if it is not encrypted.</summary>
     /// <param name="found">What is stored.</param>
     /// <param name="label">The record's name without owner.</param>
-    /// <exception cref="MeshException">It is for others.</exception>
+    /// <exception cref="MeshException">This peer cannot decrypt the value.</exception>
     public DhtValue Open(DhtValue found, string label)
     {
         // The writer is always among the readers. What only looks like this form is a value like any other.

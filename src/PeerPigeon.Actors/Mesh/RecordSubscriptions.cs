@@ -3,31 +3,31 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// The application's subscriptions to records. One goes along when another network becomes active, or
-/// stays with home; whichever DHT begins knows none, and is told.
+/// The application's record subscriptions. Each follows the active network, unless it is home-only. They are replayed to a DHT actor that starts or
+/// restarts.
 /// </summary>
 internal sealed class RecordSubscriptions
 {
     private readonly SortedDictionary<long, Subscription> _all = [];
 
-    /// <summary>Remembers one.</summary>
+    /// <summary>Adds a subscription.</summary>
     /// <param name="subscribe">What is watched.</param>
     /// <param name="homeOnly">Whether it stays with home.</param>
-    /// <param name="most">Keys watched at once (<c>peerpigeon.dht.watches</c>).</param>
+    /// <param name="most">The maximum number of subscriptions (<c>peerpigeon.dht.watches</c>).</param>
     /// <returns>False: there are too many.</returns>
     public bool TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, int most) =>
         _all.Count < most && _all.TryAdd(subscribe.Watch, new(subscribe, homeOnly));
 
-    /// <summary>Forgets one.</summary>
-    /// <returns>For the networks where it may be.</returns>
+    /// <summary>Removes a subscription.</summary>
+    /// <returns>Commands for the networks that may hold it.</returns>
     public NetworkProtocol.ToDht[] End(DhtProtocol.Unsubscribe ended, NetworkName active, NetworkName home)
     {
         _all.Remove(ended.Watch);
         return active == home ? [new(active, ended)] : [new(active, ended), new(home, ended)];
     }
 
-    /// <summary>Another network becomes active.</summary>
-    /// <returns>For the two networks.</returns>
+    /// <summary>Moves the subscriptions to the new active network.</summary>
+    /// <returns>Commands for the two networks.</returns>
     public IEnumerable<NetworkProtocol.ToDht> Move(NetworkName from, NetworkName to)
     {
         foreach ((DhtProtocol.Subscribe subscribe, bool homeOnly) in _all.Values)
@@ -39,8 +39,8 @@ internal sealed class RecordSubscriptions
         }
     }
 
-    /// <summary>The DHT of a network begins, or begins anew.</summary>
-    /// <returns>What it has to be told.</returns>
+    /// <summary>Replays the subscriptions to a DHT actor that started or restarted.</summary>
+    /// <returns>Commands for that network.</returns>
     public IEnumerable<NetworkProtocol.ToDht> For(NetworkName begun, NetworkName active, NetworkName home)
     {
         foreach ((DhtProtocol.Subscribe subscribe, bool homeOnly) in _all.Values)

@@ -3,13 +3,13 @@ using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the application, or a bridge, cannot say.</summary>
+/// <summary>Validates the send commands of the application and of bridges.</summary>
 internal static class SendRefusals
 {
-    /// <summary>Why it goes to nobody; null: it can be sent.</summary>
-    /// <param name="command">What is to be said.</param>
-    /// <param name="status">Where the mesh is.</param>
-    /// <param name="isConnected">Whether it is connected, and stays.</param>
+    /// <summary>Returns the reason why a command cannot be sent, or null if it can.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="status">The status of the mesh.</param>
+    /// <param name="isConnected">Whether the mesh is connected and not disconnecting.</param>
     public static Refused? Of(ICommand command, MeshStatus status, bool isConnected) => command switch
     {
         SendBroadcast m when string.IsNullOrWhiteSpace(m.Content) =>

@@ -7,9 +7,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What merges, as the application uses it: each call as a command for the actor of the documents.</summary>
-/// <param name="storage">Carries them.</param>
-/// <param name="kind">What it is.</param>
+/// <summary>The base class of the shared map, set and counter. It turns each call into a command for the storage actor.</summary>
+/// <param name="storage">Sends the commands.</param>
+/// <param name="kind">The kind of shared value.</param>
 /// <param name="name">Its name.</param>
 internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, string name) : ISharedValue<T>
 {
@@ -22,20 +22,22 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
 
     public IAsyncEnumerable<T> SubscribeAsync(CancellationToken cancellationToken = default)
     {
-        // From the call on, not from the first element on.
+        // Subscribe now, not when enumeration starts.
         SharedFeed feed = new(kind, name);
         storage.Feeds.Add(feed);
         return ReadAsync(feed, cancellationToken);
     }
 
-    /// <summary>What reads the value for one subscription, given the places of the items that have changed; null: any may have.</summary>
+    /// <summary>
+    /// Creates the function that reads the value for one subscription. It takes the places of the changed items, or null if any may have changed.
+    /// </summary>
     protected virtual Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> Follow() => (_, stop) => GetAsync(stop);
 
     protected async Task<ImmutableArray<StorageProtocol.Item>> ItemsAsync(IReadOnlyCollection<ulong>? places, CancellationToken stop) =>
         (await AskAsync<StorageProtocol.Items>(new StorageProtocol.GetItems(kind, name, places), stop)).All;
 
-    /// <summary>Reads only the items that have changed, after all of them the first time.</summary>
-    /// <param name="apply">Makes the value of the one before, the items that went and those that came.</param>
+    /// <summary>Creates a reader that loads all items on its first call, and only the changed items afterwards.</summary>
+    /// <param name="apply">Computes the new value from the previous one, the removed items and the added items.</param>
     /// <param name="empty">The value without items.</param>
     protected Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<T>> FollowItems(
         Func<T, IReadOnlyList<StorageProtocol.Item>, IReadOnlyList<StorageProtocol.Item>, T> apply, T empty)
@@ -147,7 +149,7 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
             []);
     }
 
-    // An element's item is its hash, so that the order of an object's members does not matter.
+    // An element's item name is its canonical hash, so that the order of an object's fields does not matter.
     private async Task<string> ItemOfAsync(RawJson value, CancellationToken stop)
     {
         if (!CanonicalJson.TryHash(value, out string? hash, out Rejection rejection))

@@ -5,9 +5,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The documents of a mesh: each call as a command for its actor.</summary>
-/// <param name="calls">Carry the commands.</param>
-/// <param name="view">Knows where home is.</param>
+/// <summary>Implements <see cref="IMeshStorage"/>: turns each call into a command for the storage actor.</summary>
+/// <param name="calls">Sends the commands.</param>
+/// <param name="view">Provides the home network and the storage status.</param>
 internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorage
 {
     public NetworkName NetworkName => view.Status.OriginalNetworkName;
@@ -37,7 +37,7 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
 
     public async Task<ReencryptionResult> ReencryptAsync(CancellationToken cancellationToken = default)
     {
-        const int AtOnce = 32;      // so many share a commit
+        const int AtOnce = 32;      // this many rewrites share one commit
         var rewritten = 0;
         List<StaleEntry> left = [];
         for (var branch = 0; branch < DocumentStore.Width; branch++)
@@ -45,7 +45,7 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
             StorageProtocol.Stale stale = await AskAsync<StorageProtocol.Stale>(new StorageProtocol.FindStale(branch), cancellationToken);
             foreach (StorageProtocol.Rewrite[] chunk in stale.All.Select(one => one.Call).OfType<StorageProtocol.Rewrite>().Chunk(AtOnce))
                 rewritten += (await Task.WhenAll(chunk.Select(call => AskAsync<StorageProtocol.Done>(call, cancellationToken)))).Length;
-            // Looked for again: a member that still has the earlier key may have written meanwhile.
+            // Check again: a member that still has the earlier key may have written meanwhile.
             if (!stale.All.IsEmpty)
                 stale = await AskAsync<StorageProtocol.Stale>(new StorageProtocol.FindStale(branch), cancellationToken);
             left.AddRange(stale.All.Select(one => one.Entry));
@@ -77,7 +77,7 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
             return new(before, IsConflict: false);
         try
         {
-            // A document that is there stays in its space.
+            // An existing document stays in its space.
             StoreOptions guarded = before is null
                 ? (options ?? StoreOptions.Default) with { IfVersion = "" }
                 : new() { IfVersion = before.Version, TimeToLive = options?.TimeToLive };
@@ -119,13 +119,13 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
     public IAsyncEnumerable<DocumentChange> SubscribeAsync(string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        // From the call on, not from the first element on: whoever writes in between would be missed.
+        // Subscribe now, not when enumeration starts, or writes in between would be missed.
         DocumentFeed feed = new(prefix);
         Feeds.Add(feed);
         return ReadAsync(feed, cancellationToken);
     }
 
-    /// <summary>Who hears of changes.</summary>
+    /// <summary>The subscribers to document changes.</summary>
     internal DocumentFeeds Feeds => view.DocumentFeeds;
 
     private async IAsyncEnumerable<DocumentChange> ReadAsync(DocumentFeed feed, [EnumeratorCancellation] CancellationToken stop)

@@ -2,9 +2,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Streams that the application sends.</summary>
-/// <param name="calls">Open them.</param>
-/// <param name="view">Says whether the mesh ends.</param>
+/// <summary>Opens and sends the application's outgoing streams.</summary>
+/// <param name="calls">Sends the commands that open a stream.</param>
+/// <param name="view">Signals the shutdown of the mesh.</param>
 internal sealed class StreamCalls(MeshCalls calls, MeshView view)
 {
     public async Task<SentStream> SendAsync(

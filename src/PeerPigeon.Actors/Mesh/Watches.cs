@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Subscriptions that begin with the present state. Each has subscribed before it reads that, so it misses nothing in between.</summary>
+/// <summary>
+/// Subscriptions that first yield the current state and then the changes. They subscribe before reading the state, so no change is missed.
+/// </summary>
 internal static class Watches
 {
     private const int PageSize = 500;
@@ -34,7 +36,7 @@ internal static class Watches
             yield return change;
     }
 
-    // Null: it has changed since it was listed, and the subscription tells of that.
+    // Returns null if the document is gone since it was listed; the subscription reports that change.
     private static async Task<DocumentChange?> ReadAsync(IMeshStorage storage, DocumentInfo listed, CancellationToken stop)
     {
         try
