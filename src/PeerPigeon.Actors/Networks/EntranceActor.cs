@@ -5,19 +5,19 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Where newcomers find this peer: it is a client of a hub of its own process, beside the hub that it is connected to. What they say to make a link
-/// goes to the network, and what that answers goes back here.
+/// Connects this peer to the in-process hub at which newcomers bootstrap, in addition to its regular hub. It forwards signals between that hub and
+/// the network actor.
 /// </summary>
-/// <remarks>It ends with its connection, or with the network; who opened the connection sees to another.</remarks>
+/// <remarks>It stops with its connection or with the network. The code that opened the connection is responsible for reconnecting.</remarks>
 internal sealed class EntranceActor(MeshContext mesh, NetworkName network, ISignalingConnection hub) : GuardedActor
 {
-    // It has no address, and nobody connects to it again.
+    // A placeholder: the in-process hub has no address, and this actor never reconnects.
     private static readonly Uri OwnHub = new("memory:newcomers");
 
     private readonly HubSession _session = new(mesh, hub, mesh.Ports.NewRandom());
     private bool _isClosed;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, ISignalingConnection hub) =>
         ActorFactory<EntranceActor>.Props(() => new EntranceActor(mesh, network, hub));
 

@@ -6,17 +6,17 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What neighbours have earned, and what follows: no gossip is taken from them (graylisted),
-/// or their link ends and they are refused for a while (banned).
+/// Scores the neighbours and applies the penalties: a graylisted neighbour's gossip is ignored, and a banned one is disconnected and refused for a
+/// while.
 /// </summary>
 internal sealed class Graylist(
     MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, IActorRef router, ILoggingAdapter log, IActorClock clock)
 {
     private readonly PeerScores _scores = new(mesh.Settings.Scoring.Rules);
     private readonly SortedSet<PeerId> _graylisted = [];
-    private readonly SortedSet<PeerId> _banned = [];      // whose link is being closed for it
+    private readonly SortedSet<PeerId> _banned = [];      // banned peers whose link is being closed
 
-    /// <summary>Whether nobody is graylisted; else <see cref="Forgive"/> has to be called now and then.</summary>
+    /// <summary>Whether no peer is graylisted. Otherwise <see cref="Forgive"/> must be called periodically.</summary>
     public bool IsEmpty => _graylisted.Count == 0;
 
     public void Credit(ScoringProtocol.DeservedWell told) => _scores.Credit(told.Peer, told.Frames, clock.Now);
@@ -42,7 +42,7 @@ internal sealed class Graylist(
         return false;
     }
 
-    /// <summary>Points fade: who has been graylisted for long enough is heard again.</summary>
+    /// <summary>Removes the peers whose penalty has decayed from the graylist.</summary>
     public void Forgive()
     {
         if (IsEmpty)
@@ -54,14 +54,14 @@ internal sealed class Graylist(
         }
     }
 
-    /// <summary>A link opened. Nobody begins anew by coming back.</summary>
+    /// <summary>Graylists the peer again if its score requires it, so that reconnecting does not reset a penalty.</summary>
     public void OnLinked(PeerId peer)
     {
         if (_scores.Of(peer, clock.Now) == Standing.Silenced && _graylisted.Add(peer))
             router.Tell(new ScoringProtocol.Silence(peer, IsSilenced: true));
     }
 
-    /// <summary>The link ended. What the peer has earned stays.</summary>
+    /// <summary>Handles a closed link. The peer keeps its score.</summary>
     public void OnUnlinked(PeerId peer)
     {
         _graylisted.Remove(peer);

@@ -7,7 +7,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What other peers of one network say through the hub, or the hub says of them.</summary>
+/// <summary>
+/// Handles the signaling of one network: peer discovery, offers, answers and ICE candidates, whether a hub or the members carry them.
+/// </summary>
 internal sealed class HubSignals(
     MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, LinkDecisions decisions, IActorRef signaling,
     IActorRef self, IActorRef streams, ILoggingAdapter log)
@@ -16,19 +18,19 @@ internal sealed class HubSignals(
     private readonly SignalWays _ways = new(signaling, members: self);
     private bool _hasToldOfOldKey;
 
-    /// <summary>The hub is another one, or gone.</summary>
-    /// <param name="isMember">Whether it is a member's, and reaches only those whom it names.</param>
+    /// <summary>Handles a change or loss of the hub.</summary>
+    /// <param name="isMember">Whether it is a member's hub, which reaches only the peers that it introduces.</param>
     public void OnHub(bool isMember) => _ways.OnHub(isMember);
 
-    /// <summary>A hub brought this. What is said to its sender goes the same way.</summary>
-    /// <param name="message">What.</param>
-    /// <param name="by">Who has the connection to that hub; null: it is the hub of the mesh.</param>
+    /// <summary>Handles a signal from a hub. Replies to its sender take the same path.</summary>
+    /// <param name="message">The signal.</param>
+    /// <param name="by">The actor that owns the hub connection; null for the mesh's regular hub.</param>
     public void Take(SignalMessage message, IActorRef? by) => On(message, by ?? signaling);
 
     /// <summary>A link closed. Members may have carried its candidates while the hub was away, but may no longer reach the peer.</summary>
     public void OnLinkClosed(PeerId peer) => _ways.Forget(peer, self);
 
-    /// <summary>Members brought this.</summary>
+    /// <summary>Handles a signal that members forwarded.</summary>
     public void TakeFromMesh(SignalMessage message, PeerId from) => On(message with { From = from, Network = network, Target = mesh.Self }, self);
 
     private void On(SignalMessage message, IActorRef way)
@@ -75,7 +77,7 @@ internal sealed class HubSignals(
     }
 
     /// <summary>
-    /// A handshake failed. A legacy peer keeps its half of it for a minute and more, and ignores what it is offered until then, so it is told.
+    /// Notifies a legacy peer of a failed handshake. Otherwise it keeps its side for a minute or more, and ignores offers until then.
     /// </summary>
     public void TellFailed(PeerId peer, string reason)
     {
@@ -93,13 +95,13 @@ internal sealed class HubSignals(
         MeshLog.KeyOutdated.To(log, network);
     }
 
-    /// <summary>Tells another peer something on the way on which that spoke last, or was named.</summary>
+    /// <summary>Sends a signal on the path on which the peer was last seen.</summary>
     public void Send(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) => Pass(to, kind, _sealed.Seal(to, kind, data), throughMesh);
 
     private void Pass(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
         (throughMesh ? self : _ways.To(to)).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);
 
-    /// <summary>Somebody named a peer of the network.</summary>
+    /// <summary>Records a discovered peer and schedules a link decision.</summary>
     public void Meet(PeerId peer, ImmutableArray<string> capabilities)
     {
         if (peer.SameBytes(mesh.Self))
@@ -125,7 +127,7 @@ internal sealed class HubSignals(
         }
 
         OfferHints hints = OfferHints.Read(offer);
-        // The handshake would fail for want of a proof. This way a peer that has lost its key learns why.
+        // The handshake would fail without a proof. Refusing here tells a peer that has lost its key the reason.
         if (hints.IsNative && mesh.Ports.PeerKeys.IsProven(peer) && peers.DeclaresNoKey(peer))
         {
             Send(peer, SignalKind.Answer, new LinkRefusal(MeshErrors.KeyMissing, []).ToAnswer(offer));
@@ -147,7 +149,7 @@ internal sealed class HubSignals(
             peers.Retire(peer);
     }
 
-    /// <param name="peer">Who offered.</param>
+    /// <param name="peer">The peer that sent the offer.</param>
     /// <param name="refusal">Why it is refused.</param>
     /// <param name="offer">The offer, if a native peer made it.</param>
     private void Refuse(PeerId peer, TopologyEffect.Refuse refusal, RawJson? offer)
@@ -172,7 +174,7 @@ internal sealed class HubSignals(
 
     private void Reject(PeerId peer, RejectionData rejection) => Pass(peer, SignalKind.ConnectionRejected, rejection.ToJson());
 
-    // A full legacy peer says so where the hub passes it on; elsewhere the offer times out.
+    // A full legacy peer sends a rejection. If the hub does not forward it, the offer times out.
     private void OnRejected(PeerId peer, RawJson data)
     {
         if (!RejectionData.TryRead(data, out RejectionData? rejection, out _))
@@ -199,7 +201,7 @@ internal sealed class HubSignals(
         decisions.DecideSoon();
     }
 
-    // The link may stand although the hub connection fell; only the peer itself can tell.
+    // The link may outlive the peer's hub connection, so probe the peer itself.
     private void OnSessionEnded(PeerId peer)
     {
         if (topology.IsLinked(peer))

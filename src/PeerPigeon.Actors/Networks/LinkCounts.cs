@@ -4,18 +4,18 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Native neighbours know how many links we have, so that they hand over to those who need
-/// one. Of a burst of changes they hear the first and the last.
+/// Sends our link count to native neighbours, so that they can hand peers over to those that need links. In a burst of changes, only the first and
+/// last are sent.
 /// </summary>
 internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, TimeSpan interval, IActorClock clock)
 {
     private int _told = -1;
     private DateTimeOffset _toldAt;
 
-    /// <summary>When a changed count is to be told; null: it is told already.</summary>
+    /// <summary>When the changed count is due to be sent; null if it has been sent.</summary>
     public DateTimeOffset? NextDeadline => topology.LinksToTell is var links && links != _told ? DueFor(links) : null;
 
-    /// <summary>Tells every neighbour, if there is something new and it is time.</summary>
+    /// <summary>Sends the count to all native neighbours, if it has changed and is due.</summary>
     public void TellAll()
     {
         int links = topology.LinksToTell;
@@ -26,7 +26,7 @@ internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, Ti
             Tell(peer);
     }
 
-    /// <summary>Tells a new neighbour, unless all have just been told.</summary>
+    /// <summary>Sends the count to a new neighbour, unless it was just sent to all.</summary>
     public void TellNew(PeerId peer)
     {
         if (_toldAt != clock.Now)
@@ -39,6 +39,6 @@ internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, Ti
             peers.Find(peer)!.Actor.Tell(new RemotePeerProtocol.TellLinks(topology.LinksToTell));
     }
 
-    // Whoever has less than two links, or had, is in a hurry.
+    // A change is more urgent if the old or new count is below two.
     private DateTimeOffset DueFor(int links) => _toldAt + (interval * (Math.Min(links, _told) < 2 ? 1 : 4));
 }

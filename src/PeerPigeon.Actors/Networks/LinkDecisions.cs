@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>When one network decides on its links, and what is done then.</summary>
+/// <summary>Schedules the topology decisions of one network and performs their effects, such as offering or closing a link.</summary>
 internal sealed class LinkDecisions(
     MeshContext mesh, NetworkName network, NetworkTopology topology, RemotePeers peers, Graylist graylist, LinkCounts counts,
     FailedHandshakes failures, IActorRef router, IActorRef application, ILoggingAdapter log, IActorClock clock)
@@ -15,7 +15,9 @@ internal sealed class LinkDecisions(
     private NetworkProtocol.PeersCounted? _counted;
     private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
 
-    /// <summary>Decides at a time of chance within the first interval: peers that begin together do not go on together.</summary>
+    /// <summary>
+    /// Schedules the first decision at a random point of the first interval, so that peers that start together do not stay in step.
+    /// </summary>
     public void Begin(double chance) => Arm(clock.Now + (_times.Tick * chance));
 
     public void Decide()
@@ -27,16 +29,17 @@ internal sealed class LinkDecisions(
         Arm();
     }
 
-    /// <summary>Introductions come in bursts; choosing among all of them beats taking the first.</summary>
+    /// <summary>
+    /// Decides after a short delay. Introductions arrive in bursts, and choosing among all of them is better than taking the first.
+    /// </summary>
     public void DecideSoon()
     {
         if (!clock.IsRunning("soon"))
             clock.Once("soon", _times.Gather, Decide);
     }
 
-    /// <summary>Something was heard that may call for an earlier decision.</summary>
-    /// <remarks>Where nothing is under way, nothing has to be looked at until the leader speaks or falls
-    /// silent; whatever is heard before that is decided on then.</remarks>
+    /// <summary>Moves the timer forward if an event requires an earlier decision.</summary>
+    /// <remarks>An idle network needs no decision until the leader's next beacon or its timeout. Events before that are handled then.</remarks>
     public void Arm()
     {
         DateTimeOffset soonest = clock.Now + _times.Tick;

@@ -5,22 +5,22 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>New links while the hub is gone: members pass on what two peers say to make one, and are introduced by each other.</summary>
-/// <param name="mesh">Who we are.</param>
+/// <summary>Signaling without a hub: routes offers, answers and candidates through members, and picks link candidates from the member list.</summary>
+/// <param name="mesh">The identity and settings of the local peer.</param>
 /// <param name="topology">Knows whether links are missing.</param>
-/// <param name="signals">Takes what is said, and whom there is.</param>
-/// <param name="router">Finds the way.</param>
+/// <param name="signals">Handles received signals and discovered peers.</param>
+/// <param name="router">Routes signals to members.</param>
 /// <param name="random">Chooses among the members.</param>
 internal sealed class MeshSignals(
     MeshContext mesh, NetworkTopology topology, HubSignals signals, IActorRef router, Random random)
 {
-    // As many as a hub names at first.
+    // The number of peers that a hub introduces initially.
     private const int Introduced = 8;
 
     private ImmutableArray<MemberFact> _members = [];
     private bool _isNeeded;
 
-    /// <summary>The hub is gone, there again, or another one.</summary>
+    /// <summary>Handles the loss, return or change of the hub.</summary>
     public void OnHub(NetworkProtocol.MissHub hub)
     {
         _isNeeded = hub.IsGone || hub.IsMember;
@@ -28,14 +28,14 @@ internal sealed class MeshSignals(
         IntroduceMembers();
     }
 
-    /// <summary>These are the members now.</summary>
+    /// <summary>Updates the member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members)
     {
         _members = members;
         IntroduceMembers();
     }
 
-    /// <summary>Names members to link with, if links are missing and no hub names any.</summary>
+    /// <summary>Introduces random members as link candidates, if links are missing and no hub introduces peers.</summary>
     public void IntroduceMembers()
     {
         if (!_isNeeded || topology.State.Links.Count >= topology.Rules.MinPeers)
@@ -46,7 +46,7 @@ internal sealed class MeshSignals(
             signals.Meet(member.Id, member.Capabilities);
     }
 
-    /// <summary>No hub can take this signal.</summary>
+    /// <summary>Routes a signal that no hub can deliver through the members.</summary>
     public void Send(SignalingProtocol.SendSignal unsent)
     {
         byte[] signal = SignalCodec.Encode(SignalMessage.Create(unsent.Kind, unsent.Data));
@@ -57,7 +57,7 @@ internal sealed class MeshSignals(
             mesh.Counters.Drop(DropReason.SignalingUnavailable);
     }
 
-    /// <summary>A member says something that a hub would have brought. It is from whom it names.</summary>
+    /// <summary>Handles a signal that was routed through members. Its sender is already verified.</summary>
     public void Take(PeerId from, RawJson said)
     {
         if (SignalCodec.TryDecode(said.Utf8, ProtocolLimits.Default, out SignalMessage? message, out _)

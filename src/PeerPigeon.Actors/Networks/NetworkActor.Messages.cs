@@ -5,20 +5,20 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the actor of one network is told, and what it tells the mesh.</summary>
+/// <summary>The commands of the <see cref="NetworksActor"/> and <see cref="NetworkActor"/>, and the events that they send to the mesh.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class NetworkProtocol
 {
-    /// <summary>Asks for a change.</summary>
+    /// <summary>A command to a network.</summary>
     public interface ICommand;
 
-    /// <summary>A fact for the mesh.</summary>
+    /// <summary>An event for the mesh.</summary>
     public interface IEvent;
 
-    /// <summary>Be a member of this network and look for links. A network that was left starts anew, one that is suspended resumes.</summary>
+    /// <summary>Joins a network and looks for links. A network that was left is restarted, and a suspended one resumes.</summary>
     public sealed record JoinNetwork(NetworkName Network) : ICommand;
 
-    /// <summary>Be no member for now: close every link once it has sent what it took, and seek none; offers are still answered.</summary>
+    /// <summary>Suspends membership: closes every link once its queue is sent and makes no offers, but still answers offers.</summary>
     public sealed record RestNetwork(NetworkName Network) : ICommand;
 
     /// <summary>Leave: say goodbye on every link and close it.</summary>
@@ -27,36 +27,36 @@ public static class NetworkProtocol
     /// <param name="CarryTo">Gets the waiting publications that may follow the peer home; null: none may.</param>
     public sealed record LeaveNetwork(NetworkName Network, bool AtOnce = false, IActorRef? CarryTo = null) : ICommand;
 
-    /// <summary>Leave every network; answered with <see cref="AllLeft"/>.</summary>
+    /// <summary>Leaves every network; answered with <see cref="AllLeft"/>.</summary>
     public sealed record LeaveAll : ICommand;
 
-    /// <summary>No network is left.</summary>
+    /// <summary>Reply to <see cref="LeaveAll"/>: all networks have stopped.</summary>
     public sealed record AllLeft;
 
     /// <summary>A signalling message of this network arrived.</summary>
     public sealed record TakeSignal(SignalMessage Message) : ICommand
     {
-        /// <summary>Who brings it, and takes what is answered; null: the hub connection of the mesh.</summary>
+        /// <summary>The actor that received the signal and sends the replies; null for the mesh's regular hub connection.</summary>
         internal IActorRef? By { get; init; }
     }
 
-    /// <summary>The hub is gone, or there again: while it is gone, members do its work.</summary>
+    /// <summary>The hub was lost or is back. While it is gone, members carry the signaling.</summary>
     internal sealed record MissHub(bool IsGone) : ICommand
     {
-        /// <summary>Whether it is a member's, and knows newcomers alone: then members do its work for all others.</summary>
+        /// <summary>Whether it is a member's hub, which knows only newcomers. Members then carry the signaling for all other peers.</summary>
         public bool IsMember { get; init; }
     }
 
-    /// <summary>Meet newcomers at this hub too; answered with <see cref="MeshProtocol.Done"/>.</summary>
+    /// <summary>Also accepts newcomers through this hub connection; answered with <see cref="MeshProtocol.Done"/>.</summary>
     internal sealed record MeetNewcomers(NetworkName Network, ISignalingConnection Hub) : ICommand;
 
-    /// <summary>A member says something that a hub would have brought; its signature was checked.</summary>
+    /// <summary>A signal that was routed through members instead of a hub. Its signature has been verified.</summary>
     internal sealed record SaidInMesh(PeerId From, RawJson Said) : ICommand;
 
-    /// <summary>Hand this to the network's router, keeping the sender.</summary>
+    /// <summary>Forwards a command to the network's router, keeping the sender.</summary>
     public sealed record ToRouter(NetworkName Network, NetworkRouterProtocol.ICommand Command) : ICommand;
 
-    /// <summary>Hand this to the network's DHT, keeping the sender.</summary>
+    /// <summary>Forwards a command to the network's DHT, keeping the sender.</summary>
     public sealed record ToDht(NetworkName Network, DhtProtocol.ICommand Command) : ICommand;
 
     /// <summary>Names the home network. The mesh sends it before it joins any network.</summary>
@@ -74,10 +74,10 @@ public static class NetworkProtocol
     /// <summary>Begin a stream to a neighbour; answered by its actor.</summary>
     public sealed record OpenStreamTo(NetworkName Network, PeerId To, RemotePeerProtocol.OpenStream Stream) : ICommand;
 
-    /// <summary>The network ended, or began anew after a fault; what links it still had are gone.</summary>
+    /// <summary>The network's actor stopped, after leaving or after a fault. All its links are gone.</summary>
     public sealed record NetworkReset(NetworkName Network, string Reason) : IEvent;
 
-    /// <summary>The network's DHT began, or began anew: it knows of no subscription.</summary>
+    /// <summary>The network's DHT actor started or restarted, and has no subscriptions.</summary>
     public sealed record RecordsBegun(NetworkName Network) : IEvent;
 
     // The next three events are public output, so they carry the snapshot to the mesh instead of being replaced by it.
@@ -94,13 +94,13 @@ public static class NetworkProtocol
         internal LinkTable? Links { get; init; }
     }
 
-    /// <summary>A neighbour told what it is.</summary>
+    /// <summary>A neighbour sent its agent string.</summary>
     public sealed record PeerAgent(NetworkName Network, PeerId Peer, string Agent) : IEvent
     {
         internal LinkTable? Links { get; init; }
     }
 
-    /// <summary>A neighbour knows this peer by a key, and does not hear what it says without.</summary>
+    /// <summary>A neighbour knows this peer's key and rejects its unsigned messages.</summary>
     public sealed record KeyMissed : IEvent;
 
     /// <summary>How many peers this network knows and how many handshakes run.</summary>

@@ -7,10 +7,13 @@ using static PeerPigeon.Actors.NetworkProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The links of one network: whom it knows, whom it links with; the decisions are <see cref="Topology"/>'s.</summary>
+/// <summary>
+/// Manages the known peers and links of one network, and supervises its router, membership, DHT, stream and peer actors. <see cref="Topology"/>
+/// decides which links to open and close.
+/// </summary>
 /// <remarks>
-/// A suspended member answers offers and seeks nobody; one that leaves does the same on the way to the end. Either way each link is closed after it
-/// has sent what it took, and what was told to the router before has reached the links by then.
+/// While suspended or leaving, it answers offers but makes none. In both cases each link closes after sending its queue, which by then includes
+/// everything sent to the router earlier.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkActor : GuardedActor, IWithTimers
@@ -39,12 +42,12 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private bool _isLeaving;
     private IActorRef? _carryTo;
 
-    /// <summary>Starts knowing nobody.</summary>
-    /// <param name="mesh">Who we are.</param>
+    /// <summary>Creates the actor, with no known peers.</summary>
+    /// <param name="mesh">The identity and settings of the local peer.</param>
     /// <param name="network">The network.</param>
-    /// <param name="application">The mesh: gets the events and what is delivered.</param>
+    /// <param name="application">The mesh actor, which receives events and delivered messages.</param>
     /// <param name="signaling">The hub connection.</param>
-    /// <param name="memory">What was taken in this network before.</param>
+    /// <param name="memory">The router's state from earlier runs in this network.</param>
     public NetworkActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef signaling, NetworkMemory? memory)
     {
         ArgumentNullException.ThrowIfNull(mesh);
@@ -132,7 +135,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef application, IActorRef signaling, NetworkMemory? memory = null) =>
         ActorFactory<NetworkActor>.Props(() => new NetworkActor(mesh, network, application, signaling, memory));
 
@@ -146,9 +149,8 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     /// <inheritdoc />
     /// <remarks>
-    /// A remote peer's actor that fails is stopped: its link is closed and made anew. Without a sound router the network itself
-    /// ends, and is joined again. The members are asked again who they are, and the DHT begins anew: other members hold what it held.
-    /// Either finds the links in its mailbox when it does.
+    /// A failed remote peer actor is stopped, and its link is re-established. A failure of the router or the streams actor stops the network, which
+    /// is then rejoined. The members and DHT actors restart, with the current link table in their mailbox; other members hold the DHT's records.
     /// </remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => OnChildFailed(Sender));
 
@@ -309,7 +311,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _topology.IsPassive = _isLeaving;
         _router.Tell(new NetworkRouterProtocol.Wake());
         if (_topology.IsEmpty)
-            _topology.BeginAnew();      // whom it knew may be long gone; the hub introduces anew
+            _topology.BeginAnew();      // known peers may be long gone; the hub introduces peers again
         _decisions.DecideSoon();
     }
 
@@ -336,7 +338,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         }
     }
 
-    // Whoever resumed meanwhile is here again, and says so.
+    // If the network resumed in the meantime, announce this peer again.
     private void OnDeparted()
     {
         if (_topology.IsPassive)

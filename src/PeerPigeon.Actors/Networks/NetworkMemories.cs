@@ -2,15 +2,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What a mesh remembers of networks that it left, or whose actor failed. One actor at a time has the memory of a network.</summary>
+/// <summary>
+/// Retains the <see cref="NetworkMemory"/> of networks that the mesh left or whose actor failed. Only one actor at a time uses each.
+/// </summary>
 internal sealed class NetworkMemories
 {
-    /// <summary>Networks remembered; the one joined longest ago goes first.</summary>
+    /// <summary>The maximum number of networks. The least recently joined one is evicted first.</summary>
     private const int Most = 4;
 
     private readonly List<(NetworkName Network, NetworkMemory Memory)> _known = [];
 
-    /// <summary>That of a network that is being joined.</summary>
+    /// <summary>Gets or creates the memory of a network that is being joined.</summary>
     public NetworkMemory Of(NetworkName network, Func<NetworkMemory> create)
     {
         int at = _known.FindIndex(known => known.Network == network);

@@ -6,8 +6,8 @@ using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.I
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What one network knows of its peers and links. Every fact is handed to
-/// <see cref="Topology"/>; <see cref="LinkDecisions"/> carries out what follows.
+/// Holds the topology state of one network and passes each event to the pure functions of <see cref="Topology"/>. <see cref="LinkDecisions"/>
+/// performs the resulting effects.
 /// </summary>
 internal sealed class NetworkTopology
 {
@@ -17,7 +17,7 @@ internal sealed class NetworkTopology
     private readonly IActorClock _clock;
     private readonly PeerId _self;
 
-    /// <summary>Knows nobody.</summary>
+    /// <summary>Starts with no known peers.</summary>
     public NetworkTopology(PeerId self, TopologyRules rules, Random random, IActorClock clock)
     {
         (_self, _rules, _random, _clock) = (self, rules, random, clock);
@@ -27,18 +27,18 @@ internal sealed class NetworkTopology
 
     public TopologyState State { get; private set; }
 
-    /// <summary>Whether offers are answered, but nobody is offered to.</summary>
+    /// <summary>Whether this peer answers offers but makes none.</summary>
     public bool IsPassive { get; set; }
 
     public TopologyRules Rules => IsPassive ? _passiveRules : _rules;
 
-    /// <summary>Nobody is linked, and no handshake is under way.</summary>
+    /// <summary>Whether there are no links and no handshakes in progress.</summary>
     public bool IsEmpty => State.Links.IsEmpty && State.Attempts.IsEmpty;
 
-    /// <summary>How many links neighbours are told of.</summary>
+    /// <summary>The link count that is advertised to neighbours.</summary>
     public int LinksToTell => Topology.LinksToTell(State, Rules, _clock.Now);
 
-    /// <summary>When to decide again if nothing is heard.</summary>
+    /// <summary>When the next decision is due if no event arrives.</summary>
     public DateTimeOffset NextDeadline => Topology.NextDeadline(State, Rules, _clock.Now);
 
     /// <summary>Whether there is a link with the peer, or a handshake.</summary>
@@ -48,20 +48,20 @@ internal sealed class NetworkTopology
 
     public bool IsKnown(PeerId peer) => State.Known.ContainsKey(peer);
 
-    /// <summary>Whether our offer to the peer fell into its silence, and cannot succeed.</summary>
+    /// <summary>Whether our offer was sent while the peer could not receive it, and so cannot succeed.</summary>
     public bool OffersInVain(PeerId peer) => Topology.OffersInVain(State, peer);
 
-    /// <summary>Forgets everybody.</summary>
+    /// <summary>Forgets all peers.</summary>
     public void BeginAnew() => State = TopologyState.Start(_self, _clock.Now);
 
     public ImmutableArray<TopologyEffect> Decide() => Take(Topology.Decide(State, Rules, _random, _clock.Now));
 
-    /// <summary>Asks a peer that may belong to another component.</summary>
+    /// <summary>Offers a link to a peer that may belong to another component.</summary>
     public ImmutableArray<TopologyEffect> Merge(PeerId peer) => Take(Topology.Merge(State, peer, Rules, _clock.Now));
 
     public void Discovered(PeerId peer, PeerTraits traits) => State = Topology.Discovered(State, peer, traits, Rules, _clock.Now);
 
-    /// <returns>First what becomes of the offer.</returns>
+    /// <returns>The effects. The first one is the decision on the offer.</returns>
     public ImmutableArray<TopologyEffect> Offered(PeerId peer, OfferHints hints) =>
         Take(Topology.Offered(State, peer, hints.IsNative, hints.Need, hints.Component, Rules, _clock.Now));
 

@@ -5,14 +5,16 @@ using static PeerPigeon.Actors.NetworkProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The networks that a mesh is in, one child each.</summary>
+/// <summary>
+/// Starts, stops and supervises one <see cref="NetworkActor"/> for each network that the mesh is in, and forwards commands to them.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworksActor : GuardedActor, IWithTimers
 {
     /// <summary>A network whose actor fails twice within this time is not joined again at once.</summary>
     private static readonly TimeSpan FaultsApart = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long it waits then.</summary>
+    /// <summary>The delay before rejoining after a repeated failure.</summary>
     private static readonly TimeSpan RejoinAfter = TimeSpan.FromSeconds(1);
 
     private readonly MeshContext _mesh;
@@ -66,7 +68,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, IActorRef signaling) => Props(mesh, signaling, new());
 
     internal static Props Props(MeshContext mesh, IActorRef signaling, NetworkMemories memories) =>
@@ -76,7 +78,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     /// <remarks>A network whose actor fails ends, and is joined again, whatever it was doing.</remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
 
-    // The mesh begins anew with its networks.
+    // A failure of this actor restarts the whole mesh.
     private protected override void OnFault() => _mesh.Fault.Set();
 
     private void OnJoin(JoinNetwork join)
@@ -88,7 +90,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
             network.Tell(join);
         else
         {
-            // While an actor of a network is stopping, no other is made: nobody else has its memory.
+            // No new actor is created while the previous one is stopping, so the memory is never shared.
             NetworkMemory memory = _memories.Of(join.Network, () => new(_mesh.Settings.Router, Context.System.Scheduler.Now));
             MeshContext mesh = _mesh with { IsFallbackNetwork = join.Network != (_home ?? join.Network) };
             _networks[join.Network] = network = Context.Watch(Context.ActorOf(
@@ -117,7 +119,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
             Timers.StartSingleTimer(network, new Rejoin(network), RejoinAfter);
     }
 
-    // Whoever forgot us, or gave up on us meanwhile, hears of us again.
+    // Announce again, for peers that forgot this one or gave up on it in the meantime.
     private void OnRejoin(NetworkName network)
     {
         OnJoin(new(network));

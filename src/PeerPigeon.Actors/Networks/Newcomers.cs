@@ -4,14 +4,19 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Newcomers at the hub of this peer itself. It alone knows both them and the members, and sees to it that the two come together.</summary>
-/// <remarks>Of many that come at once some find each other before there is room here. So they are asked, one at a time, where they belong.</remarks>
+/// <summary>
+/// Tracks the newcomers at this peer's own hub and connects them to the network. Only this peer knows both the newcomers and the members.
+/// </summary>
+/// <remarks>
+/// Newcomers that arrive together may link only with each other while this peer is full. They are therefore probed, one at a time, for their
+/// component.
+/// </remarks>
 internal sealed class Newcomers(NetworkTopology topology, LinkDecisions decisions, IActorClock clock, Random random)
 {
     private readonly SortedSet<PeerId> _strangers = [];
     private ImmutableArray<MemberFact> _members = [];
 
-    /// <summary>The hub brought this.</summary>
+    /// <summary>Handles a signal from this peer's own hub.</summary>
     public void Take(SignalMessage message)
     {
         if (message.Kind == SignalKind.PeerDiscovered && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _))
@@ -23,10 +28,10 @@ internal sealed class Newcomers(NetworkTopology topology, LinkDecisions decision
             _strangers.Remove(gone.PeerId);
     }
 
-    /// <summary>These are the members now.</summary>
+    /// <summary>Updates the member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members) => _members = members;
 
-    /// <summary>The peer belongs to the members, although none of those that are known by name.</summary>
+    /// <summary>The peer is already in our component, although it is not in the partial member list.</summary>
     public void OnSameComponent(PeerId peer) => _strangers.Remove(peer);
 
     private void AskLater()
@@ -37,7 +42,7 @@ internal sealed class Newcomers(NetworkTopology topology, LinkDecisions decision
 
     private void Ask()
     {
-        _strangers.ExceptWith(_members.Select(member => member.Id));      // also members come, when their own hub is gone
+        _strangers.ExceptWith(_members.Select(member => member.Id));      // members also connect here when their own hub is gone
         if (_strangers.Count > 0 && !topology.IsPassive)
             decisions.Perform(topology.Merge(_strangers.ElementAt(random.Next(_strangers.Count))));
         decisions.Arm();

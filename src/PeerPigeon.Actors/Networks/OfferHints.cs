@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What an offer of a native peer says to the mesh, whatever the kind of link: members <c>need</c> and <c>component</c>.</summary>
+/// <summary>The topology hints in a native peer's offer, for any link kind: the JSON fields <c>need</c> and <c>component</c>.</summary>
 /// <param name="IsNative">Whether the offer has the form that only native peers send (a named attempt).</param>
 /// <param name="Need">Why the link is wanted.</param>
 /// <param name="Component">The leader of the offering peer's component.</param>

@@ -4,7 +4,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>A remote peer of one network, as the network's actor knows it.</summary>
+/// <summary>The network actor's entry for a remote peer: its actor, capabilities and agent string.</summary>
 internal sealed class RemotePeer(PeerId id, IActorRef actor)
 {
     public PeerId Id => id;
@@ -12,20 +12,20 @@ internal sealed class RemotePeer(PeerId id, IActorRef actor)
     /// <summary>Its <see cref="RemotePeerActor"/>.</summary>
     public IActorRef Actor => actor;
 
-    /// <summary>What it says that it understands, or what is said of it.</summary>
+    /// <summary>The capabilities from the peer's hello or from its introduction.</summary>
     public required ImmutableArray<string> Capabilities { get; set; }
 
-    /// <summary>What it calls itself; null: it has not said so.</summary>
+    /// <summary>The peer's agent string; null until its hello arrives.</summary>
     public string? Agent { get; set; }
 
     /// <summary>Whether it is a native peer.</summary>
     public bool IsNative => Capabilities.Contains(Protocol.Capabilities.Topology);
 
-    /// <summary>Whether who has these passes on neither who is here nor what goes to one member alone.</summary>
+    /// <summary>Whether a peer with these capabilities lacks support for membership or for routed frames.</summary>
     public static bool IsPartial(ImmutableArray<string> capabilities) =>
         !(capabilities.Contains(Protocol.Capabilities.Members) && capabilities.Contains(Protocol.Capabilities.Routing));
 
-    /// <summary>Finds out whether the neighbour still answers, if it understands the question.</summary>
+    /// <summary>Checks whether the neighbour still responds, if it supports probes.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
     public void Probe(bool hasLeftHub = false)
     {

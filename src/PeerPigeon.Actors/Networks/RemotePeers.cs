@@ -4,11 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The remote peers of one network that have an actor, and what each peer is said to understand.</summary>
-/// <param name="mostKnown">So many peers the topology knows at most.</param>
-/// <param name="leastOfNative">What every native peer with our kinds of links understands.</param>
-/// <param name="context">Makes the actors, which are its children.</param>
-/// <param name="recipe">How an actor is made.</param>
+/// <summary>
+/// Creates and tracks the <see cref="RemotePeerActor"/> of each remote peer in one network, and remembers the capabilities of introduced peers.
+/// </summary>
+/// <param name="mostKnown">The maximum number of peers that the topology knows.</param>
+/// <param name="leastOfNative">The capabilities that every native peer with our link kinds has.</param>
+/// <param name="context">The context in which the child actors are created.</param>
+/// <param name="recipe">Creates the props of a peer's actor.</param>
 /// <param name="links">The open links.</param>
 internal sealed class RemotePeers(
     int mostKnown, ImmutableArray<string> leastOfNative, IActorContext context, Func<PeerId, Props> recipe, LinkPublisher links)
@@ -20,10 +22,10 @@ internal sealed class RemotePeers(
     /// <summary>The peer, if it has an actor.</summary>
     public RemotePeer? Find(PeerId peer) => _peers.GetValueOrDefault(peer);
 
-    /// <summary>Whose actor it is; null: it stands for nobody any more.</summary>
+    /// <summary>Finds the peer that an actor represents; null if the actor was retired.</summary>
     public RemotePeer? FindByActor(IActorRef actor) => _peers.Values.FirstOrDefault(peer => peer.Actor.Equals(actor));
 
-    /// <summary>The peer; it gets an actor if it has none.</summary>
+    /// <summary>Gets the peer, and creates its actor if necessary.</summary>
     public RemotePeer GetOrAdd(PeerId peer)
     {
         if (_peers.TryGetValue(peer, out RemotePeer? remote))
@@ -32,10 +34,10 @@ internal sealed class RemotePeers(
         return _peers[peer] = new(peer, actor) { Capabilities = _introduced.GetValueOrDefault(peer, []) };
     }
 
-    /// <summary>Only the actor that stands for a peer now speaks for it.</summary>
+    /// <summary>Whether this is the peer's current actor, rather than a retired one.</summary>
     public bool IsCurrent(PeerId peer, IActorRef actor) => Find(peer) is { } remote && remote.Actor.Equals(actor);
 
-    /// <summary>Remembers what a peer is said to understand, for as long as the topology knows the peer.</summary>
+    /// <summary>Remembers a peer's introduced capabilities for as long as the topology knows the peer.</summary>
     public void Introduce(PeerId peer, ImmutableArray<string> capabilities, Func<PeerId, bool> isKnown)
     {
         if (_introduced.Count >= 2 * mostKnown)
@@ -46,7 +48,7 @@ internal sealed class RemotePeers(
 
         if (!capabilities.IsEmpty || !_introduced.ContainsKey(peer))
             _introduced[peer] = capabilities;
-        if (!capabilities.IsEmpty && Find(peer) is { Agent: null } remote)      // what it said itself on its link counts for more
+        if (!capabilities.IsEmpty && Find(peer) is { Agent: null } remote)      // the peer's own hello takes precedence
             remote.Capabilities = capabilities;
     }
 
@@ -55,17 +57,17 @@ internal sealed class RemotePeers(
         _introduced.GetValueOrDefault(peer, []) is { IsEmpty: false } declared && declared != leastOfNative
         && !declared.Contains(Capabilities.Signatures);
 
-    /// <summary>A native peer named others like it: those that the hub did not introduce can do at least as much as each of them.</summary>
+    /// <summary>
+    /// Records peers that a native peer suggested. Those that the hub did not introduce are assumed to have the native baseline capabilities.
+    /// </summary>
     public void IntroduceNamed(ImmutableArray<PeerId> named, Func<PeerId, bool> isKnown)
     {
         foreach (PeerId peer in named.Where(peer => _introduced.GetValueOrDefault(peer, []).IsEmpty))
             Introduce(peer, leastOfNative, isKnown);
     }
 
-    /// <summary>Ends the actor, after it has ended what it was told before, so that nobody waits in vain for an answer.</summary>
-    /// <remarks>
-    /// A link that was given up stands until its actor says that it has ended: the router, the records and the application have to hear of that.
-    /// </remarks>
+    /// <summary>Stops the peer's actor after it has processed its mailbox, so that every request gets a reply.</summary>
+    /// <remarks>An actor is kept until it reports its link as closed, because the router, the DHT and the application need that event.</remarks>
     public void Retire(PeerId peer)
     {
         if (!links.Table.Contains(peer) && _peers.Remove(peer, out RemotePeer? remote))

@@ -4,25 +4,25 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the actors of one network tell their network actor about neighbours, and what it decides. It alone keeps the scores.</summary>
+/// <summary>The peer scoring messages: reports about neighbours to the network actor, which owns the scores, and its decisions.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ScoringProtocol
 {
-    /// <summary>A neighbour misbehaved; told to the network actor by its router, its remote peers, or whoever else sees it.</summary>
-    /// <param name="Peer">The neighbour that brought it, not the origin that it names.</param>
-    /// <param name="Kind">How.</param>
-    /// <param name="Times">How often since it was told last.</param>
+    /// <summary>Reports a neighbour's misbehaviour. Sent by the router, a remote peer actor or any other actor that detects it.</summary>
+    /// <param name="Peer">The neighbour that delivered the frame, not the frame's origin.</param>
+    /// <param name="Kind">The kind of misbehaviour.</param>
+    /// <param name="Times">The number of occurrences since the last report.</param>
     public sealed record Misbehaved(PeerId Peer, Misbehaviour Kind, int Times = 1);
 
-    /// <summary>A neighbour brought so many frames first since it was told last.</summary>
+    /// <summary>Reports how many frames a neighbour was the first to deliver since the last report.</summary>
     public sealed record DeservedWell(PeerId Peer, int Frames);
 
-    /// <summary>New gossip came; told every few seconds in which some did.</summary>
-    /// <param name="Frames">New broadcasts of others since it was told last, beacons left out.</param>
-    /// <param name="Bearing">The neighbours that brought or told of one of them that was not their own.</param>
-    /// <param name="Own">How many of them a neighbour made itself.</param>
+    /// <summary>Reports new gossip. Sent every few seconds while gossip arrives.</summary>
+    /// <param name="Frames">The number of new broadcasts from other peers since the last report, excluding beacons.</param>
+    /// <param name="Bearing">The neighbours that forwarded or announced one of those broadcasts for another origin.</param>
+    /// <param name="Own">How many of those broadcasts each neighbour originated.</param>
     public sealed record Yield(int Frames, ImmutableSortedSet<PeerId> Bearing, ImmutableSortedDictionary<PeerId, int> Own);
 
-    /// <summary>Told to the router: take no gossip of this neighbour, and ask it for none; or do so again.</summary>
+    /// <summary>Makes the router start or stop graylisting a neighbour: it neither accepts nor requests that neighbour's gossip.</summary>
     public sealed record Silence(PeerId Peer, bool IsSilenced) : NetworkRouterProtocol.ICommand;
 }

@@ -3,12 +3,12 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Who passes on what is said to another peer, to make a link with it.</summary>
-/// <param name="hub">The hub connection: whoever nothing else is known of is there.</param>
-/// <param name="members">The members of the network.</param>
+/// <summary>Remembers which path carries signals to each peer: the regular hub, this peer's own hub, or the members.</summary>
+/// <param name="hub">The regular hub connection, which is the default path.</param>
+/// <param name="members">The actor that routes signals through members.</param>
 internal sealed class SignalWays(IActorRef hub, IActorRef members)
 {
-    // As many as a member takes newcomers, and more than make links through members at the same time.
+    // The number of newcomers that a member accepts, and more than the number of peers that signal through members at once.
     private const int Most = 512;
 
     private readonly Dictionary<PeerId, IActorRef> _ways = [];
@@ -16,8 +16,8 @@ internal sealed class SignalWays(IActorRef hub, IActorRef members)
 
     private IActorRef Others => _isHubMember ? members : hub;
 
-    /// <summary>The hub is another one, or gone.</summary>
-    /// <param name="isMember">Whether it is a member's, and reaches only those whom it names.</param>
+    /// <summary>Handles a change or loss of the hub.</summary>
+    /// <param name="isMember">Whether it is a member's hub, which reaches only the peers that it introduces.</param>
     public void OnHub(bool isMember)
     {
         _isHubMember = isMember;
@@ -25,7 +25,7 @@ internal sealed class SignalWays(IActorRef hub, IActorRef members)
             _ways.Remove(peer);
     }
 
-    /// <summary>The peer spoke on this way, or was named there.</summary>
+    /// <summary>Records the path on which the peer sent a signal or was introduced.</summary>
     public void Note(PeerId peer, IActorRef way)
     {
         _ways.Remove(peer);
@@ -36,13 +36,13 @@ internal sealed class SignalWays(IActorRef hub, IActorRef members)
         _ways.Add(peer, way);
     }
 
-    /// <summary>The peer is no longer on this way.</summary>
+    /// <summary>Records that the peer is no longer reachable on this path.</summary>
     public void Forget(PeerId peer, IActorRef way)
     {
         if (way.Equals(_ways.GetValueOrDefault(peer)))
             _ways.Remove(peer);
     }
 
-    /// <summary>On which way the peer hears of us.</summary>
+    /// <summary>The path for signals to the peer.</summary>
     public IActorRef To(PeerId peer) => _ways.GetValueOrDefault(peer, Others);
 }

@@ -4,15 +4,15 @@ using static PeerPigeon.Actors.NetworkProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What networks were told that holds until they are told otherwise. An actor that takes the
-/// place of a failed one is told the same, before anything else.
+/// Retains the commands that stay in effect for a network (escalation and suspension), to replay them first to the replacement of a failed network
+/// actor.
 /// </summary>
 internal sealed class StandingOrders
 {
     private readonly SortedDictionary<NetworkName, ToRouter> _escalations = [];
     private readonly SortedSet<NetworkName> _resting = [];
 
-    /// <summary>A network is told something.</summary>
+    /// <summary>Records the effect of a command.</summary>
     public void Note(ICommand command)
     {
         switch (command)
@@ -32,7 +32,7 @@ internal sealed class StandingOrders
         }
     }
 
-    /// <summary>What still holds for a network, in the order in which it has to be told.</summary>
+    /// <summary>The commands that are still in effect for a network, in replay order.</summary>
     public IEnumerable<ICommand> Of(NetworkName network)
     {
         if (_escalations.TryGetValue(network, out ToRouter? escalation))

@@ -2,15 +2,17 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Which of its hubs a mesh uses. When one goes, the next is tried at once; a pause comes when all have been tried.</summary>
+/// <summary>
+/// Selects which of the configured hubs to use. When one is lost, the next is tried at once; backoff starts after all have been tried.
+/// </summary>
 internal sealed class HubChoice
 {
-    private const int MostInVain = 6;      // 64 times as long
+    private const int MostInVain = 6;      // caps the probe delay at 64 times the interval
 
     private readonly ImmutableArray<Uri> _hubs;
     private int _current;
     private int _tried;
-    private int _inVain;      // moves to the better hub, one after another, that did not last
+    private int _inVain;      // consecutive moves to a better hub that did not last
     private bool _isPreferred;
 
     /// <param name="wanted">The hub to begin with.</param>
@@ -28,12 +30,12 @@ internal sealed class HubChoice
     /// <summary>The hubs before the current one, best first. Peers that connect now stop at the first of them that is up.</summary>
     public ImmutableArray<Uri> Better => _hubs[.._current];
 
-    /// <summary>When to look for the better hub: later each time that it took us and let us go at once.</summary>
+    /// <summary>The delay before probing for a better hub. It doubles each time such a hub accepts the connection and soon drops it.</summary>
     public TimeSpan LookAfter(TimeSpan every) => every * (1 << _inVain);
 
-    /// <summary>The current hub is lost.</summary>
-    /// <param name="wasSteady">Whether it had been there for a while.</param>
-    /// <returns>False: every hub has been lost or missed since one was there for a while, so a pause is due.</returns>
+    /// <summary>Selects the next hub after the current one was lost.</summary>
+    /// <param name="wasSteady">Whether the lost connection had been stable.</param>
+    /// <returns>False if every hub has failed since the last stable connection, so the caller must back off.</returns>
     public bool TryNext(bool wasSteady)
     {
         if (_isPreferred)

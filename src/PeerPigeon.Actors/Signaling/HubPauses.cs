@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>How long a lost hub is left alone: longer with each loss, until a connection has stood for a while.</summary>
+/// <summary>Computes the reconnect backoff for the hub. It grows with each failure, and resets after a stable connection.</summary>
 internal sealed class HubPauses(ReconnectPolicy policy, Random random)
 {
     private int _failures;
@@ -10,15 +10,15 @@ internal sealed class HubPauses(ReconnectPolicy policy, Random random)
     private DateTimeOffset? _joinedAt;
 
     /// <summary>
-    /// How often in a row the hub preferred another process with this peer's id. The first may have
-    /// been our own last connection, which the hub had not missed yet.
+    /// The number of consecutive id conflicts that this peer lost. The first may be with our own previous connection, which the hub still considered
+    /// open.
     /// </summary>
     public int Rivals => _rivals;
 
-    /// <summary>Whether the last loss was the first one after a connection that had stood for a while.</summary>
+    /// <summary>Whether the last loss was the first after a stable connection.</summary>
     public bool WasSteady => _failures == 1;
 
-    /// <summary>Nothing was lost yet.</summary>
+    /// <summary>Resets the backoff.</summary>
     public void Reset()
     {
         _failures = _rivals = 0;
@@ -28,11 +28,11 @@ internal sealed class HubPauses(ReconnectPolicy policy, Random random)
     /// <summary>The hub accepted us.</summary>
     public void Joined(DateTimeOffset now) => _joinedAt = now;
 
-    /// <summary>We left the hub for another one, which has to prove itself.</summary>
+    /// <summary>Records a move to another hub, whose connection does not count as stable yet.</summary>
     public void Left() => _joinedAt = null;
 
     /// <summary>
-    /// The connection was lost, or could not be opened. A hub that accepts and then closes is no better than one that does not answer.
+    /// Returns the delay after a connection was lost or could not be opened. A hub that accepts and soon closes counts as a failure too.
     /// </summary>
     public TimeSpan AfterLoss(DateTimeOffset now)
     {
@@ -40,7 +40,7 @@ internal sealed class HubPauses(ReconnectPolicy policy, Random random)
         return policy.Pause(++_failures, random);
     }
 
-    /// <summary>The hub gave our place to another process.</summary>
+    /// <summary>Returns the delay after the hub gave our id to another process.</summary>
     public TimeSpan AfterRival(DateTimeOffset now)
     {
         Forget(policy.Steady(rivals: true), ref _rivals, now);

@@ -4,30 +4,30 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What we say on one open connection to a hub.</summary>
-/// <param name="mesh">Who we are.</param>
+/// <summary>Builds and sends the outgoing signaling messages on one open hub connection.</summary>
+/// <param name="mesh">The identity and settings of the local peer.</param>
 /// <param name="connection">The connection.</param>
 /// <param name="random">Salts sightings.</param>
 internal sealed class HubSession(MeshContext mesh, ISignalingConnection connection, Random random)
 {
     private const string CloseReason = "Client disconnect";
 
-    // Reasons that are told, 16: a hub may make up any number.
+    // Limits the distinct refusal reasons that are logged, because a hub can send any number.
     private const int MostRefusals = 16;
 
     private readonly HashSet<string> _refusals = [];
     private NetworkName? _announced;
 
-    /// <summary>What the hub says about itself; null on a legacy hub, or before it spoke.</summary>
+    /// <summary>The hub's description; null for a legacy hub, or until it has arrived.</summary>
     public HubDescription? Hub { get; set; }
 
-    /// <summary>Whether the hub was told that we are here.</summary>
+    /// <summary>Whether this peer has announced itself on this connection.</summary>
     public bool IsAnnounced => _announced is not null;
 
     /// <summary>Whether the hub has not refused anything for this reason before.</summary>
     public bool IsNewRefusal(string reason) => _refusals.Count < MostRefusals && _refusals.Add(reason);
 
-    /// <summary>Says that we are here, or says it anew.</summary>
+    /// <summary>Announces this peer in a network. May be repeated.</summary>
     public void Announce(SignalingProtocol.Connect wanted)
     {
         _announced = wanted.Network;
@@ -38,9 +38,9 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
             Agent = MeshContext.Agent,
             Capabilities = mesh.Capabilities,
             Unlisted = wanted.Unlisted,
-            // A native hub counts by it and tells nobody; one of 1.1.3 would tell everybody.
+            // A native hub uses this only for counting; a 1.1.3 hub would reveal it to all peers.
             HomeNetwork = isAway && Hub is not null ? wanted.Home : null,
-            // Whoever has not its key cannot test a private network's name.
+            // A private network's name cannot be tested without its key.
             Sighting = isAway && !counts && (!wanted.Unlisted || wanted.Home.IsPrivate) && mesh.Settings.Fallback.Sightings
                 ? NewSighting(wanted.Home)
                 : null,
@@ -48,7 +48,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         Send(SignalMessage.Create(SignalKind.Announce, data.ToJson()) with { Network = wanted.Network, MaxPeers = mesh.Settings.Topology.MaxPeers });
     }
 
-    /// <summary>The hub holds another socket with our id; the key behind the id settles whose it is.</summary>
+    /// <summary>Answers the hub's challenge with a signature. The hub sends one when another socket has our id.</summary>
     public void Prove(SignalMessage challenged)
     {
         if (mesh.Ports.Key is { } key && ChallengeData.TryRead(challenged.Data, out ChallengeData? challenge, out _))
@@ -58,7 +58,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         }
     }
 
-    /// <summary>Has the hub show that the connection is alive.</summary>
+    /// <summary>Sends a ping to check that the connection is alive.</summary>
     public void Ping() => Send(SignalMessage.Create(SignalKind.Ping));
 
     /// <summary>Requests the hub's STUN and TURN servers, if it has any to name.</summary>
@@ -68,17 +68,14 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
             Send(SignalMessage.Create(SignalKind.IceServers));
     }
 
-    /// <summary>Sends something to a peer through the hub. That of 1.1.3 answers a rejection with an error and passes it on to nobody.</summary>
+    /// <summary>Sends a signal to a peer through the hub. Rejections are not sent to a 1.1.3 hub, which would only answer with an error.</summary>
     public void Pass(SignalingProtocol.SendSignal signal)
     {
         if (signal.Kind != SignalKind.ConnectionRejected || Hub is not null)
             Send(SignalMessage.Create(signal.Kind, signal.Data) with { Network = signal.Network, Target = signal.To });
     }
 
-    /// <summary>
-    /// Says goodbye and closes. A legacy peer closes its link to us on goodbye alone, so
-    /// that goes out before the socket closes, with the network's name.
-    /// </summary>
+    /// <summary>Sends a goodbye with the network's name, then closes. A legacy peer closes its link to us only on a goodbye.</summary>
     public void Leave(DateTimeOffset now)
     {
         if (_announced is { } network)
@@ -90,7 +87,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
         connection.Close(CloseReason);
     }
 
-    /// <summary>Closes without a goodbye, on which legacy peers would close their links: this peer is at another hub.</summary>
+    /// <summary>Closes without a goodbye, so that legacy peers keep their links while this peer reconnects or changes hubs.</summary>
     public void Change() => connection.Close(CloseReason);
 
     private Sighting NewSighting(NetworkName home)

@@ -9,11 +9,12 @@ using static PeerPigeon.Actors.SignalingProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The hub connection of one mesh: Disconnected, Connecting, Connected, Moving, Backoff; it tries for ever.</summary>
+/// <summary>
+/// Owns the hub connection of one mesh and reconnects indefinitely. Its states are Disconnected, Connecting, Connected, Moving and Backoff.
+/// </summary>
 /// <remarks>
-/// It moves from one network to another. On a legacy hub an id is on one socket and its clean-up is keyed by the id: goodbye, close, wait
-/// until the close is through and a while longer, and come anew. Anything less leaves the peer unreachable there (docs/wire-protocol.md,
-/// "Defects of 1.1.3's hub").
+/// A legacy hub allows one socket per id and cleans up by id. To change networks there, the actor sends a goodbye, closes, waits for the close and a
+/// further delay, and reconnects. Skipping a step leaves the peer unreachable (docs/wire-protocol.md, "Defects of 1.1.3's hub").
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes: an actor has a life cycle of its own.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -32,7 +33,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     private CancellationTokenSource? _connecting;
     private HubSession? _session;
     private HubChoice? _hubs;
-    private CancellationTokenSource? _looking;      // for the better hub
+    private CancellationTokenSource? _looking;      // cancels the probe of a better hub
     private bool _isMoving;
 
     /// <summary>Starts disconnected.</summary>
@@ -52,12 +53,12 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
 
     private static DateTimeOffset Now => Context.System.Scheduler.Now;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh) => Props(mesh, new());
 
     internal static Props Props(MeshContext mesh, HubMemory memory)
     {
-        StrongBox<Connect?> wanted = new(null);     // outlives a fault: the next incarnation goes there
+        StrongBox<Connect?> wanted = new(null);     // survives a restart, so that the next incarnation reconnects
         return ActorFactory<SignalingActor>.Props(() => new SignalingActor(mesh, memory, wanted));
     }
 
@@ -152,7 +153,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         }
     }
 
-    // What a phase does not handle itself.
+    // Handles the messages that the current state does not handle.
     private void OnOther(object message)
     {
         switch (message)
@@ -235,7 +236,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         arrived.Release?.Invoke();
     }
 
-    // Only a native hub gives a reason for programs. What a legacy one says is about frames, and nobody can do anything about it.
+    // Only a native hub sends a machine-readable reason. A legacy hub's errors concern single frames and are not actionable.
     private void OnRefused(SignalMessage message, HubSession session)
     {
         if (message.Data.TryGetMember("reason", out RawJson reason) && reason.TryGetString(out string? name) && session.IsNewRefusal(name))
@@ -251,7 +252,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             return;
         }
 
-        // The hub was slow to say that it is a native one; what is said to those alone is still to be said.
+        // The hub identified itself as native after our announcement, so repeat it with the native-only fields.
         Connect wanted = _wanted.Value!;
         session.Announce(wanted);
         UseHub(wanted.Hub, session);
@@ -280,7 +281,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         LookForBetterLater();
     }
 
-    // A hub introduces anew whoever announces itself again. Who has not yet will do so anyway.
+    // A repeated announcement makes the hub introduce this peer again. If the first one is still pending, it has the same effect.
     private void OnAnnounceAgain(AnnounceAgain again, HubSession session)
     {
         if (session.IsAnnounced && _wanted.Value!.Network == again.Network)
@@ -343,7 +344,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         Retry(reason, isNextTried ? TimeSpan.Zero : pause, isRivalled: false, lost);
     }
 
-    // Whoever comes back before a legacy hub has dealt with the close is unreachable there.
+    // A peer that reconnects before a legacy hub has processed the close is unreachable there.
     private void EndSession()
     {
         if (_session is { Hub: null })
@@ -372,7 +373,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             new HubLost(hub, reason, pause) { IsRivalled = isRivalled, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
     }
 
-    // Whoever leaves has left, whatever becomes of the last word.
+    // The disconnect completes even if sending the goodbye throws.
     private void OnDisconnect()
     {
         try
