@@ -2,22 +2,22 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the global router of a mesh is told.</summary>
+/// <summary>The messages of <see cref="GlobalRouterActor"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class GlobalRouterProtocol
 {
-    /// <summary>Asks for a change.</summary>
+    /// <summary>A command to the global router.</summary>
     public interface ICommand;
 
-    /// <summary>A publication of a network that has too few peers, not yet stamped; its asker is the sender.</summary>
+    /// <summary>A publication from a home network with too few peers, not yet stamped with a network. The sender gets the reply.</summary>
     public sealed record Escalated(NetworkRouterProtocol.ICommand Publication) : ICommand;
 
-    /// <summary>A publication that waited in the global network and may follow the peer home; its asker is the sender.</summary>
+    /// <summary>A publication that was queued in the global network and may be carried over to home. The sender gets the reply.</summary>
     public sealed record CarriedHome(NetworkRouterProtocol.ICommand Publication) : ICommand;
 
-    /// <summary>Where the peer is at home.</summary>
+    /// <summary>Sets the peer's home network.</summary>
     internal sealed record SetHome(NetworkName Home) : ICommand;
 
-    /// <summary>The home network takes its own traffic again; all that it escalated came before.</summary>
+    /// <summary>The home network sends its own traffic again. Every publication that it escalated precedes this message.</summary>
     public sealed record EscalationEnded(NetworkName Home) : ICommand;
 }

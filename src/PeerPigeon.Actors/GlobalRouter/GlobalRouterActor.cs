@@ -5,9 +5,10 @@ using static PeerPigeon.Actors.GlobalRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Takes what a home network escalates to the router of the global one, which stamps and sends it.</summary>
+/// <summary>During a fallback, forwards the home network's publications to the router of the global network, which stamps and sends them.</summary>
 /// <remarks>
-/// The global network is left from here, by the way on which the last escalated publication came, so that none of them finds it closed.
+/// This actor also sends the command to leave the global network. The command thus follows the last escalated publication on the same path, and no
+/// publication arrives after the network has closed.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GlobalRouterActor : GuardedActor
@@ -16,9 +17,9 @@ public sealed class GlobalRouterActor : GuardedActor
     private readonly IActorRef _networks;
     private readonly StrongBox<NetworkName> _home;
 
-    /// <summary>Starts without traffic.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="networks">The networks of the mesh.</param>
+    /// <summary>Creates the actor.</summary>
+    /// <param name="mesh">The local peer's identity, settings and counters.</param>
+    /// <param name="networks">The actor that owns the mesh's networks.</param>
     public GlobalRouterActor(MeshContext mesh, IActorRef networks) : this(mesh, networks, new(NetworkName.Global))
     {
     }
@@ -39,10 +40,10 @@ public sealed class GlobalRouterActor : GuardedActor
         }
     }
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the actor's <see cref="Akka.Actor.Props"/>.</summary>
     public static Props Props(MeshContext mesh, IActorRef networks)
     {
-        StrongBox<NetworkName> home = new(NetworkName.Global);      // outlives a fault: what is carried home later gets there
+        StrongBox<NetworkName> home = new(NetworkName.Global);      // survives a restart, so later publications still reach home
         return ActorFactory<GlobalRouterActor>.Props(() => new GlobalRouterActor(mesh, networks, home));
     }
 
@@ -52,7 +53,7 @@ public sealed class GlobalRouterActor : GuardedActor
         _networks.Forward(new NetworkProtocol.ToRouter(NetworkName.Global, Unpaced(escalated.Publication)));
     }
 
-    // Strangers are not to slow this peer down.
+    // Slow peers in the global network must not apply backpressure to this peer.
     private static NetworkRouterProtocol.ICommand Unpaced(NetworkRouterProtocol.ICommand publication) => publication switch
     {
         NetworkRouterProtocol.PublishBroadcast m => m with { Options = m.Options with { IsUrgent = true } },

@@ -6,21 +6,21 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Broadcasts that wait for slow neighbours (docs/algorithms.md, "Slow members"). A frame counts once, however many it waits for.
-/// When they are too many or too old, the oldest is dropped and its neighbours are told.
+/// Queues broadcasts for slow neighbours (docs/algorithms.md, "Slow members"). A frame counts once against the limit, however many queues hold it.
+/// When the backlog is too large or too old, the oldest frame is dropped and the affected neighbours are notified.
 /// </summary>
 /// <param name="mesh">The limits, and the count of bytes that all networks of the mesh share.</param>
 /// <param name="network">The network.</param>
 /// <param name="neighbours">Each has its own queue.</param>
-/// <param name="answers">Paces publishers.</param>
-/// <param name="clock">The time.</param>
-/// <param name="log">Hears that a neighbour skips ahead.</param>
+/// <param name="answers">Applies backpressure to publishers.</param>
+/// <param name="clock">The actor's clock.</param>
+/// <param name="log">Logs when broadcasts for a neighbour are dropped.</param>
 internal sealed class Backlog(
     MeshContext mesh, NetworkName network, Neighbours neighbours, PublisherAnswers answers, IActorClock clock, ILoggingAdapter log)
 {
     private readonly GossipCounters _counts = mesh.Counters.Gossip;
 
-    /// <summary>Sends a broadcast to a neighbour, or lets it wait.</summary>
+    /// <summary>Sends a broadcast to a neighbour, or queues it if the link is blocked.</summary>
     public void Send(Neighbour neighbour, KeptFrame frame)
     {
         if (!neighbour.Backlog.IsBlocked)
@@ -37,7 +37,7 @@ internal sealed class Backlog(
         Trim();
     }
 
-    /// <summary>The neighbour got the broadcast another way.</summary>
+    /// <summary>Removes a queued broadcast that the neighbour has received by another path.</summary>
     public void Cancel(Neighbour neighbour, FrameId id)
     {
         if (!neighbour.Backlog.Contains(id))
@@ -64,7 +64,7 @@ internal sealed class Backlog(
     }
 
     /// <summary>Gives a link its next batch.</summary>
-    /// <returns>Whether broadcasts still wait here for it.</returns>
+    /// <returns>Whether the link stays blocked.</returns>
     public bool Serve(NetworkRouterProtocol.FetchBacklog fetch)
     {
         if (neighbours.Find(fetch.Peer) is not { } neighbour)
@@ -83,7 +83,7 @@ internal sealed class Backlog(
         return isBlocked;
     }
 
-    /// <summary>The network is left: each link gets all that waits, and sends what it can before it closes.</summary>
+    /// <summary>Hands every queued frame to its link when leaving the network. Each link sends what it can before it closes.</summary>
     public void Flush()
     {
         foreach (Neighbour neighbour in neighbours.All)
@@ -96,7 +96,7 @@ internal sealed class Backlog(
         answers.Release();
     }
 
-    /// <summary>A link ended. Its peer finds out what it lacks from the sequence numbers.</summary>
+    /// <summary>Drops the queue of a closed link. The remote peer detects the loss from the sequence numbers.</summary>
     public void Forget(Neighbour gone)
     {
         while (gone.Backlog.Oldest is { } frame)
@@ -144,9 +144,9 @@ internal sealed class Backlog(
 
     private void Trim()
     {
-        // Publications that still await their answer are the caller's, and so may the one be that is just being added.
+        // Not counted against the limit: publications whose reply is still held back, and the one that is being added.
         long limit = mesh.Settings.Link.BacklogBytes + answers.HeldBytes + NeighbourBacklog.CostOf(ProtocolLimits.Default.MaxFrameBytes);
-        // An older frame could be delivered twice.
+        // A frame older than the deduplication window could be delivered twice.
         DateTimeOffset expired = clock.Now - mesh.Settings.Router.SeenWindow;
         while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired))
             Skip(slowest, oldest);

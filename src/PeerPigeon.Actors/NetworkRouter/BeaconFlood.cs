@@ -6,13 +6,15 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The leader's beacons. They flood: their repetition is what tells which links are redundant (decision 4).</summary>
+/// <summary>
+/// Sends and forwards the leader's beacons. Beacons are flooded, because their duplicates reveal which links are redundant (decision 4).
+/// </summary>
 internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFrames frames, IActorRef network)
 {
     private readonly LeaderWatch _leaders = new(mesh.Settings.Topology.BeaconExpiry);
     private readonly BeaconBranches _branches = new();
 
-    /// <summary>Says that we lead.</summary>
+    /// <summary>Floods a beacon that names this peer as the leader.</summary>
     public FrameId Send(DateTimeOffset now)
     {
         _leaders.Heard(mesh.Self, now);
@@ -22,8 +24,8 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
         return frame.Id;
     }
 
-    /// <summary>A beacon came for the first time.</summary>
-    /// <returns>False: there is a better leader, and it goes no further.</returns>
+    /// <summary>Handles the first copy of a beacon.</summary>
+    /// <returns>False if a better leader is known; the beacon must then not be forwarded.</returns>
     public bool TryAccept(GossipFrame frame, PeerId via, DateTimeOffset now)
     {
         if (!_leaders.Heard(frame.From, now))
@@ -33,7 +35,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
         return true;
     }
 
-    /// <summary>A beacon came once more, over another link.</summary>
+    /// <summary>Handles a duplicate beacon from another link.</summary>
     public void CameAgain(GossipFrame frame, PeerId via)
     {
         if (!_leaders.IsLeader(frame.From))
@@ -42,17 +44,17 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
         network.Tell(new BeaconRepeated(frame.Id, via));
     }
 
-    /// <summary>Passes on a beacon; or a frame of a routed kind that names no addressee.</summary>
+    /// <summary>Forwards a beacon, or a frame of a routed subtype that has no recipient.</summary>
     public void Forward(GossipFrame frame, PeerId via)
     {
         if (frame.Ttl > 1 && neighbours.Count > (neighbours.Contains(via) ? 1 : 0))
             mesh.Counters.CountForwarded(Flood(frame, frame.EncodeForward(mesh.Self), via));
     }
 
-    /// <summary>The links without which everybody is reached.</summary>
+    /// <summary>The links that are not needed to reach every member.</summary>
     public LinkSet Redundant(DateTimeOffset now) => _branches.Redundant(now);
 
-    /// <summary>The link of this slot is gone.</summary>
+    /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot) => _branches.Forget(slot);
 
     private int Flood(GossipFrame frame, ReadOnlyMemory<byte> utf8, PeerId? via)

@@ -6,25 +6,26 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Exchanges keys with legacy peers, so that <c>sendEncryptedMessage</c> works between a tab and this peer. They do so with neighbours alone.
+/// Exchanges keys with legacy peers, and encrypts and decrypts in their format, so that their <c>sendEncryptedMessage</c> works with this peer.
+/// Legacy peers exchange keys only with neighbours.
 /// </summary>
 /// <param name="mesh">Has the keys of this peer.</param>
 /// <param name="legacyKeys">The keys of the legacy peers.</param>
-/// <param name="frames">Makes the answer.</param>
-/// <param name="neighbours">Who is answered.</param>
-/// <param name="clock">The time.</param>
+/// <param name="frames">Creates the key exchange response.</param>
+/// <param name="neighbours">The router's open links.</param>
+/// <param name="clock">The actor's clock.</param>
 internal sealed class BrowserKeys(MeshContext mesh, RecipientKeys legacyKeys, OwnFrames frames, Neighbours neighbours, IActorClock clock)
 {
-    // Each message costs up to three operations on the curve, and whoever sends it need not be known.
+    // Each message costs up to three elliptic-curve operations, and its sender may be unknown.
     private const int OpenedPerSecond = 200;
 
     private readonly RateLimit _opened = new(OpenedPerSecond, OpenedPerSecond);
     private readonly BrowserCipher? _cipher = mesh.Ports.Cipher is { } keys ? new(keys, mesh.Ports.NewRandom()) : null;
 
-    /// <summary>Whether frames of this kind bring keys.</summary>
+    /// <summary>Whether frames of this subtype belong to the key exchange.</summary>
     public static bool Carries(string subtype) => subtype is Subtypes.KeyExchange or Subtypes.KeyExchangeResponse;
 
-    /// <summary>Somebody tells its key.</summary>
+    /// <summary>Stores the key that a legacy neighbour sent, and responds with the local key if it was a request.</summary>
     public void Take(GossipFrame frame, PeerId via)
     {
         if (_cipher is null || frame.From != via || neighbours.Find(via) is not { IsNative: false } tab
@@ -36,17 +37,17 @@ internal sealed class BrowserKeys(MeshContext mesh, RecipientKeys legacyKeys, Ow
             tab.Send(new(frames.Make(Subtypes.KeyExchangeResponse, Answer(_cipher), to: via).Utf8));
     }
 
-    /// <summary>Whether the peer is a legacy neighbour that has told a key.</summary>
+    /// <summary>Whether the peer is a legacy neighbour that has sent its key.</summary>
     public bool HasKey(PeerId peer) => neighbours.Find(peer) is { IsNative: false } && legacyKeys.Find(peer) is not null;
 
-    /// <summary>The content as the legacy peer can read it, and nobody who relays it.</summary>
-    /// <returns>Null: it has told no key, or may yet turn out to be a native peer, whose key this is not.</returns>
+    /// <summary>Encrypts content for a legacy peer.</summary>
+    /// <returns>Null if the peer has sent no key, or may still identify itself as a native peer, for which this key would be wrong.</returns>
     public RawJson? Seal(PeerId to, RawJson content) =>
         HasKey(to) && neighbours.Find(to)!.IsGreeted(clock.Now) && legacyKeys.Use(to) is { } key
         ? _cipher?.Seal(key, content, BrowserCipher.SigningKeyOf(mesh.Ports.Key!), mesh.Stamp(clock.Now))
         : null;
 
-    /// <summary>Opens what a legacy peer encrypted for us.</summary>
+    /// <summary>Decrypts content that a legacy peer encrypted for this peer.</summary>
     public bool TryOpen(RawJson content, out RawJson opened)
     {
         opened = default;

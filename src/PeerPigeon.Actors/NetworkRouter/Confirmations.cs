@@ -5,11 +5,12 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Confirms others' broadcasts that ask for it, which have their own id as <see cref="GossipFrame.Message"/>, and passes on what others confirm.
+/// Confirms other peers' tracked broadcasts, and limits how many confirmations are forwarded. A tracked broadcast has its own id as
+/// <see cref="GossipFrame.Message"/>.
 /// </summary>
 /// <remarks>
-/// Each member sends one signed frame back, at a time of chance, and no router passes on more than so many for
-/// one broadcast: a thousand members do not fall upon its origin.
+/// Each member sends one signed frame back after a random delay, and each router forwards only a limited number per broadcast, so a large network
+/// does not overwhelm the origin.
 /// </remarks>
 internal sealed class Confirmations(MeshContext mesh, OwnFrames frames, RoutedFrames routed, Random random, IActorClock clock)
 {
@@ -17,11 +18,11 @@ internal sealed class Confirmations(MeshContext mesh, OwnFrames frames, RoutedFr
     private readonly FrameTally _passed = new(mesh.Settings.Gossip.Tracked * 64);
     private int _confirming;
 
-    /// <summary>Confirms a broadcast, in a while.</summary>
+    /// <summary>Schedules the confirmation of a broadcast after a random delay.</summary>
     public void ConfirmSoon(GossipFrame frame, SignatureCheck signature)
     {
-        // Whoever has no key proves nothing and says nothing. What the origin did not sign
-        // is not confirmed: every member would fall upon whom it names.
+        // A peer without a key cannot sign, so it does not confirm. An unsigned broadcast is not confirmed either: a forged origin would receive a
+        // frame from every member.
         if (mesh.Ports.Key is null || !frame.IsSigned)
             return;
         if (_confirming >= _rules.Confirmations)
@@ -37,7 +38,7 @@ internal sealed class Confirmations(MeshContext mesh, OwnFrames frames, RoutedFr
         clock.Once(("confirm", id), _rules.ConfirmWithin * random.NextDouble(), () => Confirm(id, origin));
     }
 
-    /// <summary>Whether another member's confirmation may go on to its origin.</summary>
+    /// <summary>Whether another member's confirmation may be forwarded to the broadcast's origin.</summary>
     public bool MayPass(GossipFrame frame)
     {
         if (frame.Message is { } id && _passed.Add(id) <= _rules.Confirmations)

@@ -7,7 +7,8 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Direct messages of ours: sent again over other first links, under a new frame id and the same message id, until somebody answers for them.
+/// Sends this peer's direct messages and retries them until they are acknowledged or time out. Each retry uses another first hop and a new frame id,
+/// and keeps the message id.
 /// </summary>
 internal sealed class DirectMessages
 {
@@ -31,16 +32,16 @@ internal sealed class DirectMessages
     private readonly RecentPeers _keyless;
     private readonly RecentPeers _legacy;
 
-    /// <summary>Nothing is awaited.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="neighbours">Who is reached at once.</param>
-    /// <param name="routes">Who can be reached, and who signs.</param>
-    /// <param name="frames">Makes each copy.</param>
-    /// <param name="routed">Sends it.</param>
-    /// <param name="gossip">Floods searches.</param>
-    /// <param name="answers">Tells the sender.</param>
-    /// <param name="secrecy">Encrypts them.</param>
-    /// <param name="clock">The time.</param>
+    /// <summary>Creates the sender, with no pending messages.</summary>
+    /// <param name="mesh">The local peer's identity, settings and counters.</param>
+    /// <param name="neighbours">The router's open links.</param>
+    /// <param name="routes">Knows which peers are reachable, and which sign their frames.</param>
+    /// <param name="frames">Creates the frame of each attempt.</param>
+    /// <param name="routed">Sends the frames.</param>
+    /// <param name="gossip">Broadcasts route searches.</param>
+    /// <param name="answers">Replies to the publisher.</param>
+    /// <param name="secrecy">Encrypts the messages.</param>
+    /// <param name="clock">The actor's clock.</param>
     public DirectMessages(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames,
         RoutedFrames routed, GossipRelay gossip, PublisherAnswers answers, MessageSecrecy secrecy, IActorClock clock)
@@ -54,7 +55,7 @@ internal sealed class DirectMessages
         routed.Handed += OnHanded;
     }
 
-    /// <summary>Sends a message for the first time. The asker is answered in any case, now or later.</summary>
+    /// <summary>Starts sending a message. The publisher always gets a reply, now or later.</summary>
     public void Send(PublishDirect command, IActorRef asker)
     {
         command = command with { To = AddressOf(command.To) };
@@ -91,12 +92,12 @@ internal sealed class DirectMessages
         Count(RoutingEvent.DirectSent);
         if (frame is not null)
             Attempt(awaited, frame, first: null, now);
-        // What nobody knows the way to is looked for at once, not when the first attempt has failed.
+        // Without a known route, search at once instead of after the first attempt has failed.
         if (!_neighbours.Contains(command.To) && _routes.WaysTo(command.To).IsEmpty)
             Search(awaited, now);
     }
 
-    /// <summary>A member announced itself: what waits for its key goes out.</summary>
+    /// <summary>Sends the messages that were waiting for the key of a member that has now announced itself.</summary>
     public void OnAnnounced(PeerId peer)
     {
         if (_awaited.Count == 0)
@@ -105,7 +106,7 @@ internal sealed class DirectMessages
             Attempt(awaited, frame: null, first: null, _clock.Now);
     }
 
-    /// <summary>Somebody says what became of a message, or of a search.</summary>
+    /// <summary>Handles an acknowledgement, a report of delivery to a legacy peer, or the response to a search.</summary>
     public void OnNotice(GossipFrame frame, SignatureCheck signature, PeerId via)
     {
         if (!RouteNotice.TryRead(frame.Content, out RouteNotice? notice))
@@ -134,14 +135,14 @@ internal sealed class DirectMessages
         }
     }
 
-    /// <summary>Nobody is waited for any more.</summary>
+    /// <summary>Fails all pending messages.</summary>
     public void End(PublishFailed reason)
     {
         foreach (Awaited awaited in _awaited.Values)
             awaited.Asker.Tell(reason);
     }
 
-    // Does what is due.
+    // Completes, fails or retries each message whose deadline has passed.
     private void Check()
     {
         DateTimeOffset now = _clock.Now;
@@ -168,7 +169,7 @@ internal sealed class DirectMessages
             _clock.Cancel("direct");
     }
 
-    // Whoever opens encrypted messages gets no other; null: its key is yet to come.
+    // A peer that supports encryption gets only encrypted messages. Returns null while its key is not yet known.
     private GossipFrame? Make(PublishDirect command, FrameId message, FrameId? salt)
     {
         bool isEncrypted = command.Options.RequireEncryption || _secrecy.IsWanted(command.To);
@@ -181,7 +182,7 @@ internal sealed class DirectMessages
             : null;
     }
 
-    // Compressed, more would fit into a frame than its addressee takes in one.
+    // Checks the uncompressed size: compression could fit more into a frame than the recipient accepts.
     private PublishFailed? RefuseLength(PublishDirect command) => command.Content.Utf8.Length < SurelyFits
         ? null
         : OwnFrames.RefuseSize(_frames.Make(Subtypes.DirectMessage, command.Content, command.To));
@@ -212,7 +213,7 @@ internal sealed class DirectMessages
         awaited.NextAt = now + _settings.RetryAfter;
         if (attempt > 0)
             Count(RoutingEvent.DirectRetried);
-        // A copy that is handed to a neighbour may end the waiting.
+        // Sending a copy to a neighbour may already complete the message.
         for (var copy = 0; copy < copies && _awaited.ContainsKey(awaited.Message); copy++)
             _routed.Send(copy == 0 ? next : Make(awaited.Command, awaited.Message, salt: null) ?? next, awaited.Way++, first);
     }
@@ -251,7 +252,7 @@ internal sealed class DirectMessages
                 $"peer {to} did not acknowledge within {_settings.AcknowledgeTimeout.TotalSeconds:0.###} s (direct-message.acknowledge-timeout)"));
     }
 
-    // Every first link has been tried in vain.
+    // Every first hop has been tried without success.
     private void OnNoNextHop(GossipFrame frame)
     {
         if (frame.Message is { } message && _awaited.TryGetValue(message, out Awaited? awaited) && awaited.Searches.Count == 0)
@@ -261,7 +262,7 @@ internal sealed class DirectMessages
     private void OnFound(Awaited awaited, FrameId search, PeerId via)
     {
         awaited.WasFound = true;
-        // Each search is good for one attempt, however many answer it.
+        // Each search triggers one attempt, however many responses it gets.
         if (awaited.AnsweredSearch == search || awaited.WeakAt is not null)
             return;
         awaited.AnsweredSearch = search;
@@ -269,8 +270,8 @@ internal sealed class DirectMessages
     }
 
     /// <summary>
-    /// An acknowledgement counts if its addressee signed it. Unsigned, it counts from a neighbour over its own link, and from a peer that was never
-    /// seen to have a key, if another attempt brings no signed one: whoever has the key and gets that one signs.
+    /// Handles an acknowledgement, which is accepted if the recipient signed it. An unsigned one is accepted from a neighbour over its own link. It
+    /// is also accepted from a peer with no known key if a second attempt brings no signed one, since a recipient with a key would sign.
     /// </summary>
     private void OnArrived(Awaited awaited, GossipFrame frame, SignatureCheck signature, PeerId via)
     {
@@ -280,7 +281,7 @@ internal sealed class DirectMessages
             _mesh.Counters.Drop(DropReason.ForgedAcknowledgement);
         else if (frame.IsSigned)
         {
-            // Where the first way failed, the one that did not is the better one, however long.
+            // If the first route failed, the route that worked is better, however long it is.
             _routes.Confirm(frame, via, now, mayDetour: awaited.Attempts == 1);
             _keyless.Remove(to);
             _legacy.Remove(to);
@@ -303,7 +304,7 @@ internal sealed class DirectMessages
             Weaken(awaited, acknowledged: false, now);
     }
 
-    // Another peer's word, or nobody's: it counts if the addressee itself, asked once more over another link, says nothing better.
+    // A third party's report or an unsigned acknowledgement. It is accepted unless a retry over another link brings a better one from the recipient.
     private void Weaken(Awaited awaited, bool acknowledged, DateTimeOffset now)
     {
         awaited.WeaklyAcknowledged |= acknowledged;
@@ -314,10 +315,10 @@ internal sealed class DirectMessages
             Attempt(awaited, frame: null, first: null, now);
     }
 
-    // Once known, it holds for the message: a flood of other peers' keys does not make it forgotten meanwhile.
+    // Cached per message, so that a flood of other peers' keys cannot evict the fact while the message is pending.
     private bool MustSign(Awaited awaited) => awaited.MustSign |= HasKey(awaited.Command.To);
 
-    // Keys are bound to the lower-case id. Only a neighbour without a key is addressed as it spells its id.
+    // Keys are bound to the lower-case id. Only a neighbour without a key is addressed in its own spelling.
     private PeerId AddressOf(PeerIdentity peer) => HasKey(peer.Id) ? peer.Id : _neighbours.SpellingOf(peer) ?? peer.Id;
 
     private bool HasKey(PeerId peer) => _routes.MustSign(peer) || _secrecy.HasKey(peer);
@@ -350,10 +351,10 @@ internal sealed class DirectMessages
 
         public int Attempts { get; set; }
 
-        /// <summary>Whether the addressee is known to have a key, so that its signature alone counts.</summary>
+        /// <summary>Whether the recipient is known to have a key, so that only a signed acknowledgement counts.</summary>
         public bool MustSign { get; set; }
 
-        /// <summary>With which first link the next copy begins.</summary>
+        /// <summary>The index of the first hop for the next copy.</summary>
         public int Way { get; set; }
 
         public List<FrameId> Searches { get; } = [];
@@ -364,7 +365,7 @@ internal sealed class DirectMessages
 
         public FrameId? AnsweredSearch { get; set; }
 
-        /// <summary>When somebody first answered without proof.</summary>
+        /// <summary>When the first unverified acknowledgement or delivery report arrived.</summary>
         public DateTimeOffset? WeakAt { get; set; }
 
         public bool WeaklyAcknowledged { get; set; }

@@ -4,7 +4,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Whether a frame is taken: it is new, may go on, and is what it says, as far as there is time to find out (<c>scoring.checks-per-second</c>).
+/// Validates incoming gossip frames: rejects duplicates, exhausted TTLs, loops, replays and forgeries. Signatures are verified only within a budget
+/// (<c>scoring.checks-per-second</c>).
 /// </summary>
 internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownRoutes routes)
 {
@@ -12,7 +13,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
 
     private readonly CheckBudget _budget = new(mesh.Settings.Scoring.ChecksPerSecond, mesh.Settings.Scoring.ChecksInTotal);
 
-    /// <summary>Why the frame is not taken; null: it is, and has to be remembered.</summary>
+    /// <summary>Returns the reason to drop the frame, or null if it is accepted. The caller must then record it as seen.</summary>
     public DropReason? Refuse(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
     {
         if (memory.Frames.Contains(frame.Id))
@@ -24,17 +25,17 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
         if (frame.IsSigned && IsReplay(frame, now))
             return DropReason.Replayed;
 
-        // What fails from here on is not remembered: the true one may still come.
+        // A frame that fails from here on is not recorded as seen, because the genuine frame may still arrive.
         if (IsForged(signature, via, now))
             return DropReason.ForgedSignature;
         return signature.Known == FrameStanding.NotSigned && routes.MustSign(frame.From) ? DropReason.SignatureMissing : null;
     }
 
-    /// <summary>Whether a frame that is not taken anyway is forged, too.</summary>
+    /// <summary>Whether a frame that is dropped anyway also has a forged signature.</summary>
     public bool IsForged(GossipFrame frame, PeerId via, DateTimeOffset now) =>
         !memory.Frames.Contains(frame.Id) && IsForged(new SignatureCheck(frame, mesh.Ports.Verifier), via, now);
 
-    /// <summary>The frame was taken.</summary>
+    /// <summary>Records an accepted frame as seen.</summary>
     public void Remember(GossipFrame frame, FrameStanding standing, DateTimeOffset now)
     {
         memory.Remember(frame.Id, mesh.Counters.Gossip, now);
@@ -44,7 +45,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
 
     public void Forget(PeerId neighbour) => _budget.Forget(neighbour);
 
-    // Beyond the budget the signature stays unchecked until somebody has to know.
+    // Beyond the budget, the signature stays unchecked until a consumer needs the result.
     private bool IsForged(SignatureCheck signature, PeerId via, DateTimeOffset now)
     {
         if (signature.Known != FrameStanding.Unchecked)
@@ -54,8 +55,8 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
         return within && signature.Settle() == FrameStanding.Forged;
     }
 
-    // A frame of a time of which its origin's ids are forgotten. Fresh by our own clock,
-    // it is none: the origin's clock was ahead and was mended since.
+    // A replay is a frame so old that its origin's ids from that time have been evicted. A frame that is recent by the local clock is not one: the
+    // origin's clock was ahead and has since been corrected.
     private bool IsReplay(GossipFrame frame, DateTimeOffset now) =>
         memory.Frames.IsForgotten(frame.From, frame.Timestamp) && mesh.Stamp(now) - frame.Timestamp > Fresh.TotalMilliseconds;
 }

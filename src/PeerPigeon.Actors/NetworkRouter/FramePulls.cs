@@ -5,18 +5,18 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Asks neighbours for frames that they named and that did not come.</summary>
-/// <param name="rules">How long a frame may take, and how often it is asked for.</param>
-/// <param name="neighbours">Who is asked.</param>
-/// <param name="counts">What is counted.</param>
-/// <param name="clock">When to ask.</param>
-/// <param name="network">The network's actor, which hears of broken promises.</param>
-/// <param name="resync">Asks all neighbours to name again what this peer lacks.</param>
+/// <summary>The pull side of lazy gossip: requests frames whose ids neighbours advertised but which did not arrive in time.</summary>
+/// <param name="rules">The timeouts and the retry limit.</param>
+/// <param name="neighbours">The router's open links.</param>
+/// <param name="counts">The gossip counters.</param>
+/// <param name="clock">Schedules the requests.</param>
+/// <param name="network">The network actor, which is notified of broken promises: frames advertised but not delivered.</param>
+/// <param name="resync">Asks all neighbours to advertise again what this peer lacks.</param>
 internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, GossipCounters counts, IActorClock clock, IActorRef network, Action resync)
 {
     private static readonly TimeSpan Together = TimeSpan.FromMilliseconds(50);
 
-    // Lateness is forgotten as time passes too, a second of it in so many: once a rush is over, few frames come to show that.
+    // The lateness estimate also decays by one second per this many seconds, because few frames arrive to lower it after a burst.
     private const int SecondsToForget = 4;
 
     private static readonly TimeSpan Leniency = TimeSpan.FromMinutes(1);
@@ -24,22 +24,24 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     private readonly MissingFrames _missing = new(rules);
     private readonly SeenFrames _requested = new(rules.Missing, rules.HistoryAge, clock.Now);
     private DateTimeOffset _lenientUntil;
-    private TimeSpan _lateness;      // of full frames whose ids were here before them
+    private TimeSpan _lateness;      // how long full frames arrive after their ids
     private DateTimeOffset _learnedAt;
     private DateTimeOffset _looksAt = DateTimeOffset.MaxValue;
 
-    /// <summary>How long after it was named a frame may still be asked for; whoever brought much meanwhile may have had to let it go.</summary>
-    /// <remarks>With the longest wait before the first request: the current one may have shrunk since the frame was named.</remarks>
+    /// <summary>
+    /// How long after its advertisement a frame may still be requested. A neighbour that was busy in that time may have evicted it.
+    /// </summary>
+    /// <remarks>Assumes the longest delay before the first request, because the current delay may have shrunk since the advertisement.</remarks>
     private TimeSpan PromiseLife =>
         rules.GraftAfter + rules.LateAfter + (rules.PullTries * (rules.PullRetry + Together)) + TimeSpan.FromSeconds(1);
 
-    /// <summary>A neighbour named a frame that is not here.</summary>
-    /// <param name="id">The frame.</param>
-    /// <param name="slot">The neighbour.</param>
-    /// <param name="hops">Links that it passed to the neighbour; null: not said.</param>
-    /// <param name="acceptedAt">When it was said.</param>
-    /// <param name="patience">How long it may take to come by itself, where frames are not late anyway.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Records that a neighbour advertised a frame that this peer lacks.</summary>
+    /// <param name="id">The frame's id.</param>
+    /// <param name="slot">The neighbour's slot.</param>
+    /// <param name="hops">The frame's hop count at the neighbour, or null if not given.</param>
+    /// <param name="acceptedAt">When the frame was published.</param>
+    /// <param name="patience">The minimum time to wait for the frame before requesting it.</param>
+    /// <param name="now">The current time.</param>
     public void Miss(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan patience, DateTimeOffset now)
     {
         patience = Patience(patience);
@@ -53,8 +55,8 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         LookAt(now + patience, now);
     }
 
-    /// <summary>The frame came.</summary>
-    /// <returns>What was heard of it before.</returns>
+    /// <summary>Records that a frame has arrived.</summary>
+    /// <returns>What was known of the frame from earlier advertisements.</returns>
     public MissedFrame Take(GossipFrame frame, DateTimeOffset now)
     {
         MissedFrame missed = _missing.Take(frame.Id, now);
@@ -68,10 +70,10 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         return missed;
     }
 
-    /// <summary>The link of this slot is gone.</summary>
+    /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot) => _missing.Forget(slot);
 
-    // Frames that are late because much is under way come all the same. To ask for each would only add to it.
+    // Frames that are delayed by load still arrive. Requesting each of them would only add load.
     private TimeSpan Patience(TimeSpan least)
     {
         TimeSpan usual = 2 * Lateness(clock.Now);
@@ -80,7 +82,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
 
     private TimeSpan Lateness(DateTimeOffset now) => TimeSpan.FromTicks(Math.Max(0, _lateness.Ticks - ((now - _learnedAt).Ticks / SecondsToForget)));
 
-    // Up at once, down slowly.
+    // The estimate rises at once and falls slowly.
     private void Learn(TimeSpan late, DateTimeOffset now)
     {
         TimeSpan before = Lateness(now), most = rules.LateAfter / 2;
@@ -88,7 +90,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         _learnedAt = now;
     }
 
-    // What is due a moment later is asked for together with it.
+    // Requests that fall due shortly afterwards go into the same batch.
     private void LookAt(DateTimeOffset due, DateTimeOffset now)
     {
         if (due + Together >= _looksAt)
@@ -97,7 +99,7 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         clock.Once("missing", _looksAt - now, Look);
     }
 
-    // A slow link may be the neighbour's line. If no neighbour that can say so got through, it is ours.
+    // One slow link may be the neighbour's connection. If every neighbour that can report a backlog has done so, the bottleneck is the local one.
     private bool IsOwnLineFull(DateTimeOffset now)
     {
         foreach (Neighbour link in neighbours.All)
@@ -120,7 +122,8 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         return false;
     }
 
-    // A frame that was not requested may be in no backlog at all. It is named again once the backlogs have drained, or it has left the history.
+    // A frame that was not requested may be in no backlog at all. So resynchronize when the backlogs have drained, or when the history age has
+    // passed.
     private void ResyncLater(DateTimeOffset since)
     {
         if (clock.IsRunning("resync"))

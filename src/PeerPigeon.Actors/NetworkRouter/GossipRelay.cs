@@ -4,20 +4,23 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What is for everybody: in full along its origin's tree and to neighbours that know nothing else, by id to all others.</summary>
+/// <summary>
+/// Spreads broadcasts, Plumtree style: pushes the full frame along its origin's tree and to neighbours without lazy gossip, and sends only the id to
+/// all others.
+/// </summary>
 /// <remarks>
 /// <para>
-/// Everybody tells every neighbour once that it has a frame: by the frame, or by its id. So each knows which neighbour has what, and whoever has
-/// said nothing after a second is told again, in case that something was lost (<see cref="IdNotices"/>, <see cref="FramePulls"/>).
+/// Each peer informs every neighbour once that it has a frame, by sending the frame or its id, so it knows which neighbour has what. A neighbour that
+/// has sent neither after a second gets the id again, in case of loss (<see cref="IdNotices"/>, <see cref="FramePulls"/>).
 /// </para>
 /// <para>
-/// For announcements of members less will do: new links get their ids alone, whoever is known to have one is not told, and a newcomer's first one
-/// takes the way of the beacons.
+/// Member announcements use less traffic: new links get only their ids, a neighbour known to have one is not informed, and a newcomer's first
+/// announcement follows the path of the beacons.
 /// </para>
 /// </remarks>
 internal sealed class GossipRelay
 {
-    // Of so many messages that go no further, one is checked all the same.
+    // One in this many messages that are not forwarded has its signature verified anyway.
     private const int SampledFrames = 8;
 
     private readonly MeshContext _mesh;
@@ -38,21 +41,21 @@ internal sealed class GossipRelay
     private readonly IActorRef _network;
     private readonly Random _random;
 
-    // Neighbours hear of every announcement that is here, since they may judge this link by what it tells (scoring.barren-frames).
+    // Advertise every announcement, because neighbours may score this link by what it advertises (scoring.barren-frames).
     private readonly bool _saysAll;
 
-    /// <summary>Starts without frames.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="neighbours">Who gets frames and ids.</param>
-    /// <param name="routes">Learn from ids, too.</param>
-    /// <param name="beacons">Know which links are redundant.</param>
-    /// <param name="credit">Hears which neighbour has what.</param>
-    /// <param name="seen">What is not asked for again.</param>
-    /// <param name="backlog">Keeps broadcasts for slow neighbours.</param>
-    /// <param name="missed">Reports those that do not come.</param>
-    /// <param name="random">Draws which signatures are checked.</param>
-    /// <param name="clock">The time.</param>
-    /// <param name="network">The network's actor.</param>
+    /// <summary>Creates the component with an empty history.</summary>
+    /// <param name="mesh">The local peer's identity, settings and counters.</param>
+    /// <param name="neighbours">The router's open links.</param>
+    /// <param name="routes">Learns routes from advertised ids.</param>
+    /// <param name="beacons">Knows which links are redundant.</param>
+    /// <param name="credit">Records which neighbours forward frames.</param>
+    /// <param name="seen">The ids of frames already received, which are not requested again.</param>
+    /// <param name="backlog">Queues broadcasts for slow neighbours.</param>
+    /// <param name="missed">Reports broadcasts that never arrive.</param>
+    /// <param name="random">Samples the signatures to verify.</param>
+    /// <param name="clock">The actor's clock.</param>
+    /// <param name="network">The network actor.</param>
     public GossipRelay(
         MeshContext mesh, Neighbours neighbours, KnownRoutes routes, BeaconFlood beacons,
         RelayCredit credit, SeenFrames seen, Backlog backlog, MissedBroadcasts missed, Random random, IActorClock clock, IActorRef network)
@@ -68,20 +71,20 @@ internal sealed class GossipRelay
         _pulls = new(_rules, neighbours, _counts, clock, network, _ids.Resync);
     }
 
-    /// <summary>Whether frames of this kind go this way; the others are routed, or beacons.</summary>
+    /// <summary>Whether this class spreads frames of the subtype. The other subtypes are routed frames and beacons.</summary>
     public static bool Carries(string subtype) => subtype != Subtypes.Beacon && !Subtypes.IsRouted(subtype);
 
-    /// <summary>A neighbour takes ids from now on.</summary>
+    /// <summary>Starts lazy gossip with a neighbour.</summary>
     public void Begin(Neighbour link) => _ids.Begin(link);
 
-    /// <summary>We are a member again, after a rest: nothing said in between is wanted.</summary>
+    /// <summary>Resumes after the network was suspended. Broadcasts sent in the meantime are not requested.</summary>
     public void Wake()
     {
         _ids.Wake();
         _missed.Reset();
     }
 
-    /// <summary>The link of this slot is gone.</summary>
+    /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot)
     {
         _trees.Forget(slot);
@@ -89,7 +92,7 @@ internal sealed class GossipRelay
         _pulls.Forget(slot);
     }
 
-    /// <summary>Sends a broadcast of ours.</summary>
+    /// <summary>Sends a broadcast of this peer.</summary>
     public void Publish(GossipFrame frame)
     {
         DateTimeOffset now = _clock.Now;
@@ -100,10 +103,12 @@ internal sealed class GossipRelay
     }
 
     /// <summary>
-    /// Whether a message that its origin brought itself goes no further in full, so that its signature can wait until somebody asks for it.
+    /// Whether a message received directly from its origin will not be pushed on, so that verifying its signature can wait until a neighbour requests
+    /// it.
     /// </summary>
     /// <remarks>
-    /// What others get from us, we check: their doubts would fall on us. So now and then we also check what they get only if they missed it.
+    /// This peer verifies whatever it forwards, because neighbours would penalize it for a forgery. It therefore also verifies a sample of the frames
+    /// that it only advertises.
     /// </remarks>
     public bool EndsHere(GossipFrame frame) =>
         frame.Subtype is Subtypes.Chat or Subtypes.Encrypted && !IsPassedOn(frame) && _random.Next(SampledFrames) != 0;
@@ -122,10 +127,10 @@ internal sealed class GossipRelay
         return false;
     }
 
-    /// <summary>A broadcast came for the first time.</summary>
+    /// <summary>Handles the first copy of a broadcast: stores it and forwards it.</summary>
     /// <param name="frame">The broadcast.</param>
-    /// <param name="via">Who brought it.</param>
-    /// <param name="isUnchecked">Whether its signature is yet to be checked before somebody gets it.</param>
+    /// <param name="via">The neighbour that sent it.</param>
+    /// <param name="isUnchecked">Whether its signature must still be verified before it is served to a neighbour.</param>
     public void Spread(GossipFrame frame, PeerId via, bool isUnchecked)
     {
         DateTimeOffset now = _clock.Now;
@@ -154,7 +159,7 @@ internal sealed class GossipRelay
         Pass(kept, via, now);
     }
 
-    /// <summary>A broadcast came again: of two ways one stays.</summary>
+    /// <summary>Handles a duplicate broadcast: one of the two paths is pruned from the origin's tree.</summary>
     public void CameAgain(GossipFrame frame, PeerId via)
     {
         _counts.CountDuplicate();
@@ -175,7 +180,7 @@ internal sealed class GossipRelay
         Tell(move, kept.Origin);
     }
 
-    /// <summary>A neighbour says something about frames instead of sending one.</summary>
+    /// <summary>Handles a gossip control frame from a neighbour.</summary>
     public void OnNotice(PeerId from, LinkControl notice)
     {
         if (_neighbours.Find(from) is not { Slot: not LinkSet.None } link)
@@ -270,7 +275,7 @@ internal sealed class GossipRelay
                 continue;
             if (want.Grafts)
             {
-                // Also if it gets no more for now: else it would have to ask for everything to come, too.
+                // Graft even if the rate limit refuses this frame. Otherwise the neighbour would have to request all later frames too.
                 _counts.CountGraft();
                 _trees.Graft(kept.Origin, link.Slot);
             }
@@ -287,7 +292,7 @@ internal sealed class GossipRelay
         }
     }
 
-    // Its origin brought it over a link that nobody else can write to. So a wrong signature is the origin's own.
+    // The frame came from its origin over a sealed link, so the origin itself is responsible for a bad signature.
     private bool IsGenuine(KeptFrame kept)
     {
         if (DataFrameCodec.TryDecode(kept.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
@@ -338,7 +343,7 @@ internal sealed class GossipRelay
             _mesh.Counters.CountForwarded(count);
     }
 
-    // What members tell each other is not to wait behind the application's broadcasts: they would take each other for gone.
+    // Protocol frames must not queue behind application broadcasts, or members would consider each other gone.
     private void Send(Neighbour link, KeptFrame kept)
     {
         if (kept.Subtype is Subtypes.Chat or Subtypes.Encrypted)
@@ -347,7 +352,7 @@ internal sealed class GossipRelay
             link.Send(new(kept.Utf8));
     }
 
-    /// <summary>The links that get its id alone.</summary>
+    /// <summary>The links that get only the frame's id.</summary>
     private LinkSet LazyFor(KeptFrame kept, string? capability, PeerId? via, DateTimeOffset now)
     {
         if (via is not null)
@@ -364,11 +369,12 @@ internal sealed class GossipRelay
                 return lazy;
         }
 
-        // Nobody else has it: a link that ended before its id is asked for would take it along, and a slow one would delay everybody.
+        // No other peer has the frame yet, so push it on every link: it would be lost if a link closed before the request, and one slow link would
+        // delay all members.
         return default;
     }
 
-    // A large frame takes its time on a link, and two neighbours that have it would send it to each other.
+    // A large frame takes long to transmit. Without this notice, two neighbours that have it would send it to each other.
     private void TellLarge(KeptFrame kept, PeerId? via, string? capability)
     {
         var notice = new LinkControl.DontWant([kept.Id]);
@@ -379,7 +385,8 @@ internal sealed class GossipRelay
         }
     }
 
-    // A slow link is not the better way, however short it is. That to the origin stays: only there can this peer pace the publisher.
+    // A slow link is never the better path, however short. The link to the origin is exempt, because only there can this peer apply backpressure to
+    // the publisher.
     private bool IsAvoided(Neighbour link, KeptFrame kept) => link.WasSlow(_clock.Now) && link.Peer != kept.Origin;
 
     private void TakeShorterWay(KeptFrame kept, int slot, int hops)

@@ -4,32 +4,33 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Tells neighbours the ids of frames: soon, again while a neighbour has said nothing of the frame, and whatever it missed once its link opens.
+/// The advertising side of lazy gossip: sends frame ids to neighbours in batches, repeats them until the neighbour is known to have the frame, and
+/// advertises what a neighbour missed when its link opens.
 /// </summary>
 /// <remarks>
-/// Announcements of members are most of what is said where nobody chats. They are said again before long, and neighbours compare whom they know:
-/// their ids wait for the next round.
+/// Member announcements are most of the traffic in an idle network. They are repeated periodically and neighbours compare member lists, so their ids
+/// can wait for the next round.
 /// </remarks>
 internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neighbours, KeptFrames kept, GossipCounters counts, IActorClock clock)
 {
-    // Notices can be lost.
+    // A sync request can be lost, so it is repeated.
     private const int SyncTimes = 3;
 
-    // Frames that one neighbour is reminded of at a time. One that lacks more is behind, and reminders would fill its line.
+    // The most ids repeated to one neighbour at a time. A neighbour that lacks more is behind, and repeats would congest its link.
     private const int MaxReminders = 64;
 
     private bool _isInRound;
 
-    /// <summary>Since when we are in this network without interruption; nothing said before is wanted.</summary>
+    /// <summary>Since when this peer has been in the network without interruption. Older frames are not requested.</summary>
     public DateTimeOffset MemberSince { get; private set; } = clock.Now;
 
-    /// <summary>Whether the ids of such frames are in no hurry.</summary>
+    /// <summary>Whether ids of this subtype may wait for the next round.</summary>
     public static bool CanWait(string subtype) => subtype == Subtypes.Member;
 
-    /// <summary>We are a member again, after a rest.</summary>
+    /// <summary>Resumes after the network was suspended.</summary>
     public void Wake() => MemberSince = clock.Now;
 
-    /// <summary>A neighbour takes ids from now on; it is asked for what we missed.</summary>
+    /// <summary>Starts lazy gossip with a neighbour, and asks it to advertise what this peer missed.</summary>
     public void Begin(Neighbour link)
     {
         link.Syncs = SyncTimes;
@@ -37,7 +38,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
         StartHeart();
     }
 
-    /// <summary>Asks every neighbour once more for what we missed.</summary>
+    /// <summary>Asks every neighbour again to advertise what this peer missed.</summary>
     public void Resync()
     {
         foreach (Neighbour link in neighbours.All)
@@ -49,7 +50,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
         }
     }
 
-    /// <summary>A frame was kept: whoever says nothing of it will be told again.</summary>
+    /// <summary>Starts the timer that repeats a stored frame's id to neighbours not known to have it.</summary>
     public void LookAfter(KeptFrame frame)
     {
         if (CanWait(frame.Subtype))
@@ -58,7 +59,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
             StartHeart();
     }
 
-    /// <summary>Tells the neighbour this id, together with others.</summary>
+    /// <summary>Adds a frame's id to the next batch for the neighbour.</summary>
     public void Add(Neighbour link, KeptFrame frame)
     {
         bool canWait = CanWait(frame.Subtype);
@@ -71,7 +72,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
             clock.Once("ids", rules.Batch, TellUrgent);
     }
 
-    /// <summary>The neighbour says how long it has been here, and hears of what it missed since.</summary>
+    /// <summary>Handles a sync request: advertises the frames that the neighbour has missed since it joined.</summary>
     public void OnSync(Neighbour link, LinkControl.Sync sync)
     {
         DateTimeOffset now = clock.Now;
@@ -84,7 +85,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
         }
     }
 
-    // Whoever was here when it was said and does not have it, hears of it; nobody hears what was said before it came.
+    // A neighbour lacks a frame only if it was already a member when the frame was published.
     private static bool Lacks(Neighbour link, KeptFrame frame) =>
         link.Slot != LinkSet.None && !frame.Known.Contains(link.Slot) && link.Since <= frame.AcceptedAt && link.Peer != frame.Origin
         && link.Takes(Subtypes.CapabilityFor(frame.Subtype));
@@ -127,7 +128,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
             clock.Every("heart", rules.Heartbeat, OnHeartbeat);
     }
 
-    // Beats only while somebody may lack something that was said lately.
+    // The heartbeat runs only while a neighbour may lack a recent frame.
     private void OnHeartbeat()
     {
         DateTimeOffset now = clock.Now;
@@ -148,7 +149,7 @@ internal sealed class IdNotices(GossipRules rules, bool saysAll, Neighbours neig
     private bool Repeat(FrameHistory history, bool canWait, DateTimeOffset now)
     {
         var any = false;
-        // Who has it says so within a round of its own.
+        // A neighbour that has the frame advertises it within one of its own rounds.
         TimeSpan pause = canWait ? rules.Round : rules.Heartbeat, patience = canWait ? 1.25 * rules.Round : rules.Heartbeat / 2;
         TimeSpan most = pause * (rules.Repeats + 1);
         foreach (KeptFrame frame in history.Newest)

@@ -3,7 +3,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Broadcasts that are kept for neighbours that missed them: messages, and apart from them what native peers tell each other.</summary>
+/// <summary>
+/// The history of recent broadcasts, from which neighbours' requests are served. Application messages and native protocol frames have separate
+/// limits.
+/// </summary>
 internal sealed class KeptFrames(GossipRules rules, GossipCounters counts)
 {
     public FrameHistory Messages { get; } = new(rules.HistoryFrames, rules.HistoryBytes, rules.HistoryAge);
@@ -26,7 +29,7 @@ internal sealed class KeptFrames(GossipRules rules, GossipCounters counts)
         Services.Expire(now);
     }
 
-    /// <summary>The link of this slot is gone.</summary>
+    /// <summary>Clears the state of a closed link's slot.</summary>
     public void Forget(int slot)
     {
         Messages.Forget(slot);

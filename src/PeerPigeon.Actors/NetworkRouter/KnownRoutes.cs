@@ -4,16 +4,16 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The ways to other members, and who has a key: both are learnt from what they say.</summary>
+/// <summary>The routing table: the next hops to other members, and which members have a key. Both are learned from incoming frames.</summary>
 internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActorClock clock)
 {
     private readonly LearnedRoutes _routes = new(mesh.Settings.Router.Routes, mesh.Settings.Router.RouteAge, mesh.Settings.Router.VerifiedRouteAge);
     private readonly RateLimit _verifications = new(mesh.Settings.Router.VerificationsPerSecond, mesh.Settings.Router.VerificationsPerSecond);
 
-    /// <summary>Neighbours by which the peer is reached, the best first.</summary>
+    /// <summary>The next hops to the peer, best first.</summary>
     public ImmutableArray<PeerId> WaysTo(PeerId peer) => _routes.WaysTo(peer, clock.Now, out _);
 
-    /// <summary>What is known of this way to the peer.</summary>
+    /// <summary>Classifies the route through this hop for the routing counters.</summary>
     public RoutingEvent KindOf(PeerId peer, PeerId hop)
     {
         int index = _routes.WaysTo(peer, clock.Now, out int verified).IndexOf(hop);
@@ -22,21 +22,21 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
             : index < verified ? RoutingEvent.VerifiedUsed : RoutingEvent.HintUsed;
     }
 
-    /// <summary>Whether anything was ever heard of the peer.</summary>
+    /// <summary>Whether the table has an entry for the peer.</summary>
     public bool Knows(PeerId peer) => _routes.Knows(peer);
 
-    /// <summary>Whether the peer has a key, or says so.</summary>
+    /// <summary>Whether the peer has proved or claims to have a key.</summary>
     public bool IsKeyed(PeerId peer) => _routes.IsProven(peer) || _routes.ClaimsKey(peer);
 
-    /// <summary>Whether the peer signs whatever it says: without a signature it was said by somebody else.</summary>
+    /// <summary>Whether the peer is known to sign all its frames, so that an unsigned frame in its name is forged.</summary>
     public bool MustSign(PeerId peer) => _routes.IsProven(peer) || mesh.Ports.PeerKeys.IsProven(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
 
-    /// <summary>A new frame came.</summary>
+    /// <summary>Learns routes from a new frame.</summary>
     public void Learn(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
     {
-        // What answers a search comes back on the way that its flood found, so it is news; and somebody may answer for a neighbour.
+        // A search response returns on the path that the search just found, so its route is fresh. A peer may also respond for its neighbour.
         var found = frame.Subtype == Subtypes.Ack && RouteNotice.TryRead(frame.Content, out RouteNotice? notice) ? notice as RouteNotice.Found : null;
-        // Whoever has a key signs what it says: this was said by somebody else.
+        // A peer with a key signs its frames, so an unsigned one is spoofed.
         bool isPretended = signature.Known == FrameStanding.NotSigned && IsKeyed(frame.From);
         if (signature.Known == FrameStanding.Verified && _routes.IsProven(frame.From) && neighbours.Tells(via))
             LearnFromSigned(frame, via, now);
@@ -51,36 +51,36 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
             Confirm(frame, via, now);
     }
 
-    /// <summary>A broadcast came once more, by another neighbour.</summary>
+    /// <summary>Learns an alternative route from a duplicate broadcast.</summary>
     public void LearnAgain(GossipFrame frame, PeerId via) => LearnAgain(frame.From, frame.Id, via, LinksTo(frame));
 
-    /// <summary>Another neighbour has the broadcast too.</summary>
+    /// <summary>Learns an alternative route from another neighbour that has the broadcast.</summary>
     public void LearnAgain(PeerId origin, FrameId frame, PeerId neighbour, int links) => _routes.LearnAgain(origin, frame, neighbour, links);
 
-    /// <summary>An announcement was verified.</summary>
+    /// <summary>Learns a route from a verified announcement.</summary>
     public void Learn(NetworkRouterProtocol.LearnRoute route)
     {
         if (_routes.Verify(route.Origin, route.Via, route.Incarnation, route.Sequence, route.Frame, clock.Now))
             Count(RoutingEvent.RouteVerified);
     }
 
-    /// <summary>A signature was verified outside of the router.</summary>
+    /// <summary>Learns a route from a frame whose signature was verified outside the router.</summary>
     public void Learn(NetworkRouterProtocol.ConfirmRoute route)
     {
-        // Anybody may make a key and send us something: that alone makes nobody known.
+        // Anyone can generate a key and send a frame, so that is not enough to enter the table.
         if (_routes.IsProven(route.Frame.From) && neighbours.Tells(route.Via))
             LearnFromSigned(route.Frame, route.Via, clock.Now);
     }
 
-    /// <summary>The way by which something came that its origin signed and sent to us.</summary>
+    /// <summary>Confirms the route of a signed frame that was addressed to this peer.</summary>
     public void Confirm(GossipFrame frame, PeerId via, DateTimeOffset now, bool mayDetour = false)
     {
-        // Who does not tell what becomes of a routed frame may swallow it, however true the broadcasts are that it brings.
+        // A neighbour without hop acknowledgements may silently drop routed frames, even if it forwards broadcasts correctly.
         if (neighbours.Tells(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame, now), now, LinksTo(frame), mayDetour))
             Count(RoutingEvent.RouteVerified);
     }
 
-    /// <summary>No way leads to the peer from this neighbour.</summary>
+    /// <summary>Records that this neighbour has no route to the peer.</summary>
     public void Fail(PeerId peer, PeerId neighbour) => _routes.Fail(peer, neighbour);
 
     public void ForgetNeighbour(PeerId neighbour) => _routes.ForgetNeighbour(neighbour);
@@ -93,7 +93,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
             Count(RoutingEvent.RouteVerified);
     }
 
-    // An origin whose clock was ahead and is set back goes on showing the way.
+    // Capped at the local time, so that routes still update after an origin's fast clock is set back.
     private long SignedAt(GossipFrame frame, DateTimeOffset now) => Math.Min(frame.Timestamp, mesh.Stamp(now));
 
     private static int LinksTo(GossipFrame frame) => frame.Hops + 1;

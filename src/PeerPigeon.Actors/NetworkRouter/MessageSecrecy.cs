@@ -4,44 +4,46 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Encrypts messages of ours for their addressees or for all members of a private network, and opens those for us.</summary>
-/// <remarks>Each is bound to sender, addressee, network and message id, so nobody can tell it on in another's name or another place.</remarks>
+/// <summary>Encrypts outgoing messages for their recipient or for all members of a private network, and decrypts incoming ones.</summary>
+/// <remarks>
+/// The ciphertext is bound to sender, recipient, network and message id, so it cannot be replayed under another name or in another network.
+/// </remarks>
 internal sealed class MessageSecrecy(MeshContext mesh, NetworkName network, Neighbours neighbours, BrowserKeys browsers, IActorClock clock)
 {
     private readonly NetworkCipher? _members = mesh.Ports.Networks?.Find(network);
 
-    /// <summary>Whether nothing is said or heard here that is not encrypted.</summary>
+    /// <summary>Whether the network is private, so that all messages are encrypted.</summary>
     public bool IsPrivate => _members is not null;
 
-    /// <summary>Whether the peer has announced a key, and signed that.</summary>
+    /// <summary>Whether the peer has published an encryption key in a signed announcement.</summary>
     public bool HasKey(PeerId peer) => mesh.Ports.PeerKeys.Encryption.Find(peer) is not null;
 
-    /// <summary>Whether the peer only takes encrypted messages from us.</summary>
+    /// <summary>Whether messages to the peer must be encrypted, because both sides support it.</summary>
     public bool IsWanted(PeerId to) =>
         mesh.Ports.Cipher is not null && (HasKey(to) || neighbours.Find(to) is { OpensMessages: true });
 
-    /// <summary>Whether the peer is known to open no encrypted message.</summary>
+    /// <summary>Whether encryption for the peer is known to be impossible, because one side does not support it.</summary>
     public bool IsImpossible(PeerId to) => mesh.Ports.Cipher is null
         || (!HasKey(to) && neighbours.Find(to) is { OpensMessages: false } link && (link.IsNative || link.IsGreeted(clock.Now)));
 
-    /// <summary>The content as it is sent.</summary>
-    /// <returns>Null: the peer has not announced its key yet, or none that is one.</returns>
+    /// <summary>Encrypts content for one recipient.</summary>
+    /// <returns>Null if the peer has not announced a valid key.</returns>
     public RawJson? Seal(PeerId to, FrameId message, RawJson content) => mesh.Ports.PeerKeys.Encryption.Use(to) is { } key
         ? mesh.Ports.Cipher!.Seal(key, Info(mesh.Self, to), content.Utf8.Span, Bound(message), clock.Now)?.Encode()
         : null;
 
-    /// <summary>Whether a legacy peer can open what 1.1.3's encryption hides.</summary>
+    /// <summary>Whether the peer is a legacy neighbour whose encryption key is known.</summary>
     public bool HasLegacyKey(PeerId to) => browsers.HasKey(to);
 
-    /// <summary>The content as 1.1.3 encrypts it.</summary>
-    /// <returns>Null: the peer has told no key.</returns>
+    /// <summary>Encrypts content in the format of PeerPigeon 1.1.3.</summary>
+    /// <returns>Null if the peer has sent no key.</returns>
     public RawJson? SealForLegacy(PeerId to, RawJson content) => browsers.Seal(to, content);
 
-    /// <summary>Opens what a legacy peer encrypted for us.</summary>
+    /// <summary>Decrypts content that a legacy peer encrypted for this peer.</summary>
     public bool TryOpenFromBrowser(GossipFrame frame, out RawJson content) => browsers.TryOpen(frame.Content, out content);
 
-    /// <summary>Opens a message that was encrypted for us.</summary>
-    /// <returns>False: that is not possible.</returns>
+    /// <summary>Decrypts a message that was encrypted for this peer.</summary>
+    /// <returns>False if it cannot be decrypted.</returns>
     public bool TryOpen(GossipFrame frame, SealedContent sealedContent, out RawJson content)
     {
         content = default;
@@ -50,17 +52,17 @@ internal sealed class MessageSecrecy(MeshContext mesh, NetworkName network, Neig
             && RawJson.TryParse(opened, ProtocolLimits.Default, out content, out _);
     }
 
-    /// <summary>The content as every member can read it, and nobody else; in an open network as it is.</summary>
-    /// <param name="message">Which message it is.</param>
-    /// <param name="to">Its addressee; null: all.</param>
-    /// <param name="content">What is said.</param>
+    /// <summary>Encrypts content with the private network's key. In an open network, returns it unchanged.</summary>
+    /// <param name="message">The message id.</param>
+    /// <param name="to">The recipient, or null for a broadcast.</param>
+    /// <param name="content">The plaintext.</param>
     public RawJson SealForMembers(FrameId message, PeerId? to, RawJson content) =>
         _members?.Seal(content, ForMembers(mesh.Self, to, message)) ?? content;
 
-    /// <summary>Opens what a member said.</summary>
-    /// <param name="frame">What came.</param>
-    /// <param name="content">What was said; absent in an open network.</param>
-    /// <returns>False: no member said it, or not this way.</returns>
+    /// <summary>Decrypts content with the private network's key.</summary>
+    /// <param name="frame">The received frame.</param>
+    /// <param name="content">The plaintext; absent in an open network.</param>
+    /// <returns>False if the content was not encrypted with that key for this frame.</returns>
     public bool TryOpenForMembers(GossipFrame frame, out RawJson content)
     {
         content = default;
@@ -70,7 +72,7 @@ internal sealed class MessageSecrecy(MeshContext mesh, NetworkName network, Neig
         return false;
     }
 
-    /// <summary>Whether something came that was encrypted with another key of the network.</summary>
+    /// <summary>Whether a frame has arrived that was encrypted with a different network key.</summary>
     public bool HasOtherKey { get; private set; }
 
     private static string ForMembers(PeerId from, PeerId? to, FrameId message) => $"message\n{from}\n{to}\n{message}";

@@ -6,23 +6,23 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Finds out which broadcasts this peer did not get, whatever the cause, and reports them.</summary>
 /// <remarks>
-/// A later sequence number of the same origin shows a gap. The loss of an origin's first or last broadcasts shows only in what neighbours say:
-/// when they skip some, when a link opens, and when they have missed some themselves.
+/// A later sequence number from the same origin reveals a gap. Only neighbours can reveal the loss of an origin's first or last broadcasts: they send
+/// ranges when they skip broadcasts, when a link opens, and when they have missed some themselves.
 /// </remarks>
-/// <param name="mesh">Who we are.</param>
+/// <param name="mesh">The local peer's identity and settings.</param>
 /// <param name="network">The network.</param>
-/// <param name="neighbours">Are told.</param>
+/// <param name="neighbours">The router's open links, which are notified of missed ranges.</param>
 /// <param name="application">Gets the reports.</param>
-/// <param name="clock">When to report.</param>
+/// <param name="clock">Schedules the reports.</param>
 internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Neighbours neighbours, IActorRef application, IActorClock clock)
 {
     // Longer than the repair of a gossip tree takes.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    // Nobody knows more exactly when a neighbour joined.
+    // The uncertainty of a neighbour's join time.
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(1);
 
-    // A new neighbour repeats its question, in case that it was lost.
+    // A new neighbour repeats its sync request in case it was lost. Repeats within this time are ignored.
     private static readonly TimeSpan RepeatedWithin = TimeSpan.FromSeconds(3);
 
     private readonly Dictionary<(PeerIdentity Origin, long? Run), Source> _sources = [];
@@ -47,7 +47,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         Watch(source);
     }
 
-    /// <summary>A neighbour names broadcasts that it will not push.</summary>
+    /// <summary>Records the broadcasts that a neighbour reports it will not push.</summary>
     public void OnSkipped(LinkControl.Skipped skipped)
     {
         foreach (BroadcastRange range in skipped.Ranges.Where(range => !range.Origin.SameBytes(mesh.Self)))
@@ -61,7 +61,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         }
     }
 
-    /// <summary>A neighbour has asked what it missed. It is told of each origin's broadcasts since it became a member.</summary>
+    /// <summary>Responds to a sync request with the range of each origin's broadcasts since the neighbour joined.</summary>
     public void TellLatest(Neighbour neighbour)
     {
         if (clock.Now - neighbour.ToldOfLatestAt < RepeatedWithin)
@@ -75,7 +75,7 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
             : new(source.Origin, 1, source.Latest);
     }
 
-    /// <summary>This peer is a member again. What was sent meanwhile was not for it.</summary>
+    /// <summary>Starts over after the network was suspended. Broadcasts sent in the meantime do not count as missed.</summary>
     public void Reset()
     {
         Report(DateTimeOffset.MaxValue);
@@ -132,7 +132,8 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
             }
         }
 
-        // Members behind this peer may have no other way to learn of them. They concern none that joined after they were sent.
+        // Members downstream of this peer may have no other way to learn of the loss. Members that joined after the broadcasts were sent are not
+        // affected.
         foreach (Neighbour neighbour in neighbours.All)
         {
             bool isLongHere = clock.Now - neighbour.Since > mesh.Settings.Router.SeenWindow;

@@ -5,10 +5,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One open link, as its router sees it.</summary>
+/// <summary>The router's state for one open link: the neighbour's capabilities, gossip slot, pending ids, backlog and rate limits.</summary>
 internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset openedAt)
 {
-    // From this on in a second a history may have lost within a few seconds what it promised, and gossip.serve-bytes may have refused it.
+    // At these rates per second, the neighbour may evict an advertised frame within seconds, or refuse it because of gossip.serve-bytes.
     private const int BusyFrames = 256;
     private const int BusyBytes = 256 * 1024;
 
@@ -26,70 +26,74 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
 
     public PeerId Peer => peer;
 
-    /// <summary>Whether what comes over the link is the neighbour's own.</summary>
+    /// <summary>Whether the link is sealed, so that only the neighbour can have written what arrives on it.</summary>
     public bool IsSealed { get; init; }
 
-    /// <summary>Its place in every <see cref="LinkSet"/>; <see cref="LinkSet.None"/> while the neighbour did not say that it takes ids.</summary>
+    /// <summary>
+    /// The neighbour's index in every <see cref="LinkSet"/>, or <see cref="LinkSet.None"/> until it declares support for lazy gossip.
+    /// </summary>
     public int Slot { get; set; } = LinkSet.None;
 
-    /// <summary>Whether it said what it understands; a legacy peer says nothing.</summary>
+    /// <summary>Whether the neighbour has declared its capabilities. A legacy peer never does.</summary>
     public bool IsNative { get; private set; }
 
-    /// <summary>Whether it tells what becomes of a routed frame.</summary>
+    /// <summary>Whether the neighbour acknowledges or refuses each routed frame.</summary>
     public bool Tells { get; private set; }
 
-    /// <summary>Whether it signs what it says.</summary>
+    /// <summary>Whether the neighbour signs its frames.</summary>
     public bool Signs { get; private set; }
 
-    /// <summary>Whether it knows signatures that frames share.</summary>
+    /// <summary>Whether the neighbour supports one signature for several frames.</summary>
     public bool SharesSignatures { get; private set; }
 
-    /// <summary>Whether it opens messages that are encrypted for it.</summary>
+    /// <summary>Whether the neighbour can decrypt messages encrypted for it.</summary>
     public bool OpensMessages { get; private set; }
 
-    /// <summary>How often a legacy peer gets our key.</summary>
+    /// <summary>Limits key exchange responses to a legacy peer.</summary>
     public RateLimit KeyAnswers { get; } = new(perSecond: 0.1, burst: 4);
 
-    /// <summary>Whether it has shown to have a direct message that it was given, although it is a legacy peer.</summary>
+    /// <summary>Whether this legacy neighbour has ever proved receipt of a direct message.</summary>
     public bool HasShownReceipt { get; set; }
 
-    /// <summary>Whether nothing that it brings is taken.</summary>
+    /// <summary>Whether all gossip from the neighbour is dropped.</summary>
     public bool IsGraylisted { get; set; }
 
-    /// <summary>Since when the neighbour is in this network without interruption; as long as it has not said so, since the link opened.</summary>
+    /// <summary>
+    /// Since when the neighbour has been in the network without interruption. Until it reports that, the time at which the link opened.
+    /// </summary>
     public DateTimeOffset Since { get; set; } = openedAt;
 
-    /// <summary>Whether the neighbour was told that it is not heard without its key.</summary>
+    /// <summary>Whether the neighbour has been notified that its unsigned frames are dropped.</summary>
     public bool IsToldOfKey { get; set; }
 
-    /// <summary>How often it is yet to be asked for what we missed: notices can be lost.</summary>
+    /// <summary>The number of sync requests still to send. They are repeated because they can be lost.</summary>
     public int Syncs { get; set; }
 
-    /// <summary>Frames that it brought before anybody else, and that it was not credited with yet.</summary>
+    /// <summary>The number of frames that the neighbour delivered first and has not yet been credited for.</summary>
     public int BroughtFirst { get; set; }
 
-    /// <summary>Frames whose ids wait to be told.</summary>
+    /// <summary>The number of ids waiting to be advertised.</summary>
     public int Pending => _pending.Count + _waiting.Count;
 
-    /// <summary>When the link was last full, or brought much in a short time.</summary>
+    /// <summary>When the link was last full or delivered a burst.</summary>
     public DateTimeOffset BusyAt { get; set; } = DateTimeOffset.MinValue;
 
-    /// <summary>When the neighbour last said that broadcasts wait there for us.</summary>
+    /// <summary>When the neighbour last reported a backlog for this peer.</summary>
     public DateTimeOffset BehindAt { get; set; } = DateTimeOffset.MinValue;
 
     /// <summary>Broadcasts that wait here for the neighbour.</summary>
     public NeighbourBacklog Backlog { get; } = new();
 
-    /// <summary>When it was last told of the latest broadcast of each origin.</summary>
+    /// <summary>When the neighbour was last sent the latest sequence number of each origin.</summary>
     public DateTimeOffset ToldOfLatestAt { get; set; } = DateTimeOffset.MinValue;
 
-    /// <summary>Whether broadcasts wait at the neighbour for us now.</summary>
+    /// <summary>Whether the neighbour currently has a backlog for this peer.</summary>
     public bool IsSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromSeconds(3);
 
-    /// <summary>Whether they did in the last minute.</summary>
+    /// <summary>Whether the neighbour had a backlog for this peer in the last minute.</summary>
     public bool WasSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromMinutes(1);
 
-    /// <summary>The neighbour says what it understands; it gets nothing else.</summary>
+    /// <summary>Stores the neighbour's capabilities. It is sent only frames that they cover.</summary>
     public void Mark(ImmutableArray<string> capabilities)
     {
         (_capabilities, _asked, IsNative) = (capabilities, null, true);
@@ -99,10 +103,10 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
         OpensMessages = capabilities.Contains(Capabilities.Hpke);
     }
 
-    /// <summary>Whether it had time to say what it is.</summary>
+    /// <summary>Whether the neighbour has identified itself as native, or has had time to do so.</summary>
     public bool IsGreeted(DateTimeOffset now) => IsNative || now - Since >= Neighbours.Greeting;
 
-    /// <summary>A full frame came.</summary>
+    /// <summary>Counts a received frame to detect bursts.</summary>
     public void CountBrought(int bytes, DateTimeOffset now)
     {
         if (now - _broughtSince >= TimeSpan.FromSeconds(1))
@@ -113,10 +117,10 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
             BusyAt = now;
     }
 
-    /// <summary>Whether the neighbour takes frames that need this capability; null: everybody does.</summary>
+    /// <summary>Whether the neighbour has the capability. Null stands for frames that every peer supports.</summary>
     public bool Takes(string? capability)
     {
-        // Asked for each link and frame, and mostly for the same one.
+        // Cached: this is called per link and frame, mostly with the same capability.
         if (capability is null || ReferenceEquals(capability, _asked))
             return capability is null || _takes;
         (_asked, _takes) = (capability, _capabilities.Contains(capability));
@@ -125,19 +129,19 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
 
     public void Send(RemotePeerProtocol.SendFrame frame) => link.Tell(frame);
 
-    /// <summary>For a legacy peer itself, which is then asked whether it has the message.</summary>
+    /// <summary>Sends a direct message to this legacy neighbour, followed by a query that proves its receipt.</summary>
     public void SendForReceipt(ReadOnlyMemory<byte> utf8, FrameId message) => link.Tell(new RemotePeerProtocol.SendForReceipt(utf8, message));
 
     public void Tell(LinkControl notice) => Send(new(notice.Encode()) { IsControl = true });
 
-    /// <summary>Lets an id wait for others to go with it.</summary>
-    /// <param name="frame">Whose id.</param>
-    /// <param name="canWait">Whether it is in no hurry.</param>
+    /// <summary>Adds a frame's id to the next batch.</summary>
+    /// <param name="frame">The frame to advertise.</param>
+    /// <param name="canWait">Whether the id may wait for the next round.</param>
     public void Add(KeptFrame frame, bool canWait) => (canWait ? _waiting : _pending).Add(frame);
 
-    /// <summary>Tells every id that waits.</summary>
-    /// <param name="saysAll">Also those that were in no hurry, and of which the neighbour has the frame by now.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Sends all queued ids, and returns their number.</summary>
+    /// <param name="saysAll">Whether to include deferred ids of frames that the neighbour is now known to have.</param>
+    /// <param name="now">The current time.</param>
     public int Flush(bool saysAll, DateTimeOffset now)
     {
         foreach (KeptFrame frame in _waiting)
@@ -150,7 +154,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
         return FlushUrgent(now);
     }
 
-    /// <summary>Tells every id that is in a hurry.</summary>
+    /// <summary>Sends the ids that cannot wait for the next round, and returns their number.</summary>
     public int FlushUrgent(DateTimeOffset now)
     {
         int count = _pending.Count;
@@ -174,10 +178,10 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
         return count;
     }
 
-    /// <summary>Whether the neighbour may ask now what it missed; each answer goes through the whole history.</summary>
+    /// <summary>Rate-limits the neighbour's sync requests, because each one scans the whole history.</summary>
     public bool MaySync(DateTimeOffset now) => _syncs.TryTake(now);
 
-    /// <summary>Whether the neighbour may pull so many bytes more in this second.</summary>
+    /// <summary>Whether the neighbour may pull this many more bytes in the current second.</summary>
     public bool MayPull(int bytes, long most, DateTimeOffset now)
     {
         if (now - _servedSince >= TimeSpan.FromSeconds(1))

@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The broadcasts that wait for one neighbour, oldest first, and those that it is yet to be told it will not get.</summary>
+/// <summary>The queue of broadcasts for one slow neighbour, oldest first, and the dropped ranges not yet reported to it.</summary>
 internal sealed class NeighbourBacklog
 {
-    // What the two tables need for a frame, so that small frames are bounded too.
+    // The overhead per frame in the two collections, so that the limit also bounds small frames.
     private const int EntryBytes = 256;
 
     private const int DrainSamples = 20;
@@ -21,13 +21,13 @@ internal sealed class NeighbourBacklog
     /// <summary>Whether broadcasts wait here instead of going to the link.</summary>
     public bool IsBlocked { get; set; }
 
-    /// <summary>What the link has taken of late; null while that is not known.</summary>
+    /// <summary>The link's recent throughput, or null while it is unknown.</summary>
     public long? BytesPerSecond { get; set; }
 
-    /// <summary>How fast <see cref="Bytes"/> have left of late, over this link or another; null while that is not known.</summary>
+    /// <summary>The recent rate at which <see cref="Bytes"/> drain, by this link or another path, or null while it is unknown.</summary>
     public double? DrainRate { get; private set; }
 
-    /// <summary>Whether the log already says that the neighbour skips ahead.</summary>
+    /// <summary>Whether the dropping of broadcasts for this neighbour has been logged.</summary>
     public bool IsSkipping { get; set; }
 
     public long Bytes { get; private set; }

@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The open links of one router, by id: what goes to several neighbours goes out in this order.</summary>
+/// <summary>The open links of one router, sorted by peer id. A frame for several neighbours is sent in this order.</summary>
 internal sealed class Neighbours
 {
-    // Who has not said by then that it is a native peer is none.
+    // A neighbour that has not identified itself as native within this time counts as a legacy peer.
     public static readonly TimeSpan Greeting = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, WayNeighbour[]> _takers = new(StringComparer.Ordinal);      // by routed subtype
@@ -16,13 +16,13 @@ internal sealed class Neighbours
 
     public int Count => _all.Length;
 
-    /// <summary>As they are now; a link that opens or ends meanwhile changes nothing here.</summary>
+    /// <summary>A snapshot, unaffected by links that open or close later.</summary>
     public ReadOnlySpan<Neighbour> All => _all;
 
-    /// <summary>The slots of those that take ids.</summary>
+    /// <summary>The slots of the neighbours that support lazy gossip.</summary>
     public LinkSet Slots { get; private set; }
 
-    /// <summary>Whether every native neighbour knows signatures that frames share. Legacy neighbours check none.</summary>
+    /// <summary>Whether every native neighbour supports shared signatures. Legacy neighbours do not verify signatures.</summary>
     public bool AllShareSignatures(DateTimeOffset now) =>
         !Array.Exists(_all, neighbour => !neighbour.SharesSignatures && (neighbour.IsNative || now - neighbour.Since < Greeting));
 
@@ -37,7 +37,7 @@ internal sealed class Neighbours
         return null;
     }
 
-    /// <summary>Whose slot it is; null: it is free, or <see cref="LinkSet.None"/>.</summary>
+    /// <summary>The neighbour in a slot, or null if the slot is free or <see cref="LinkSet.None"/>.</summary>
     public Neighbour? InSlot(int slot) => slot == LinkSet.None ? null : _bySlot[slot];
 
     /// <summary>The id under which a peer is linked; null if it is no neighbour.</summary>
@@ -57,10 +57,10 @@ internal sealed class Neighbours
 
     public bool Contains(PeerId peer) => Find(peer) is not null;
 
-    /// <summary>Whether it is a neighbour that said what it understands.</summary>
+    /// <summary>Whether the peer is a neighbour that has declared its capabilities.</summary>
     public bool IsNative(PeerId peer) => Find(peer) is { IsNative: true };
 
-    /// <summary>Whether it is a neighbour that tells what becomes of a routed frame.</summary>
+    /// <summary>Whether the peer is a neighbour that acknowledges or refuses each routed frame.</summary>
     public bool Tells(PeerId peer) => Find(peer) is { Tells: true };
 
     /// <summary>A link opened.</summary>
@@ -71,8 +71,8 @@ internal sealed class Neighbours
         _takers.Clear();
     }
 
-    /// <summary>A link ended. Its slot will be another's.</summary>
-    /// <returns>Who it was; null: there was no link.</returns>
+    /// <summary>Removes a closed link and frees its slot for reuse.</summary>
+    /// <returns>The removed neighbour, or null if there was no link.</returns>
     public Neighbour? Remove(PeerId peer)
     {
         if (Find(peer) is not { } removed)
@@ -88,8 +88,8 @@ internal sealed class Neighbours
         return removed;
     }
 
-    /// <summary>A neighbour says what it understands.</summary>
-    /// <returns>The neighbour, if it takes ids from now on.</returns>
+    /// <summary>Stores a neighbour's capabilities, and assigns a slot if it supports lazy gossip.</summary>
+    /// <returns>The neighbour if it was assigned a slot now, otherwise null.</returns>
     public Neighbour? Mark(PeerId peer, ImmutableArray<string> capabilities)
     {
         if (Find(peer) is not { } neighbour)
@@ -103,10 +103,10 @@ internal sealed class Neighbours
         return neighbour;
     }
 
-    /// <summary>Whom a routed frame of this kind may be given to.</summary>
+    /// <summary>The neighbours that can be the next hop of a routed frame of this subtype.</summary>
     public WayNeighbour[] Takers(string subtype)
     {
-        // Asked for every frame that is passed on, and the same until a link comes, goes, or says what it understands.
+        // Cached: needed for every forwarded frame, and changes only when a link opens, closes or declares capabilities.
         if (!_takers.TryGetValue(subtype, out WayNeighbour[]? takers))
         {
             string? capability = Subtypes.CapabilityFor(subtype);
@@ -119,7 +119,7 @@ internal sealed class Neighbours
         return takers;
     }
 
-    /// <summary>Tells a neighbour what becomes of a routed frame that it brought, if it knows such words.</summary>
+    /// <summary>Sends the acknowledgement or refusal of a routed frame to the previous hop, if it supports them.</summary>
     public void TellOfForward(PeerId peer, LinkControl notice)
     {
         if (Find(peer) is { Tells: true } neighbour)

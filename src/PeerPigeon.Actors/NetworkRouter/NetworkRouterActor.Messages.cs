@@ -6,113 +6,113 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the router of one network is told, and what it tells. Every gossip frame of the network passes through it.</summary>
+/// <summary>The messages that <see cref="NetworkRouterActor"/> receives and sends.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class NetworkRouterProtocol
 {
-    /// <summary>Asks for a change.</summary>
+    /// <summary>A command to the router.</summary>
     public interface ICommand;
 
     /// <summary>A publication of the application, which may wait for a link.</summary>
     public interface IPublication : ICommand
     {
-        /// <summary>How it may wait.</summary>
+        /// <summary>The application's send options.</summary>
         SendOptions Options { get; }
 
-        /// <summary>When it has waited long enough, if it waited in another network before; null: <c>outbox.age</c> from now.</summary>
+        /// <summary>The outbox deadline if the publication already waited in another network. Null means <c>outbox.age</c> from now.</summary>
         DateTimeOffset? WaitsUntil { get; init; }
     }
 
-    /// <summary>A fact, for the mesh or the network actor.</summary>
+    /// <summary>An event that the router sends to another actor of the mesh.</summary>
     public interface IEvent;
 
-    /// <summary>A link opened: frames may go there.</summary>
+    /// <summary>A link has opened and can carry frames.</summary>
     public sealed record AttachLink(PeerId Peer, IActorRef Link) : ICommand
     {
-        /// <summary>Whether what comes over the link is the neighbour's own: <see cref="ILink.IsSealed"/>.</summary>
+        /// <summary>Whether only the neighbour can write to the link: <see cref="ILink.IsSealed"/>.</summary>
         public bool IsSealed { get; init; }
     }
 
     /// <summary>A link ended.</summary>
     public sealed record DetachLink(PeerId Peer) : ICommand;
 
-    /// <summary>The neighbour is one of ours.</summary>
-    /// <param name="Peer">Which.</param>
-    /// <param name="Capabilities">What it says that it understands; it gets nothing else.</param>
+    /// <summary>A neighbour has identified itself as a native peer.</summary>
+    /// <param name="Peer">The neighbour.</param>
+    /// <param name="Capabilities">Its capabilities. It is sent only frames that they cover.</param>
     public sealed record MarkOurs(PeerId Peer, ImmutableArray<string> Capabilities) : ICommand;
 
     /// <summary>Frames of this subtype, broadcast or addressed to us, go to <paramref name="Server"/> from now on, as <see cref="Heard"/>.</summary>
     public sealed record Serve(string Subtype, IActorRef Server) : ICommand;
 
-    /// <summary>Send one frame of ours to one member, however many hops away. Nobody is told whether it arrives.</summary>
-    /// <param name="To">The member.</param>
-    /// <param name="Subtype">One that <see cref="Subtypes.IsRouted"/>.</param>
-    /// <param name="Content">What is said.</param>
-    /// <param name="Way">0: the best way known; greater: another first link, for a retry.</param>
+    /// <summary>Sends a frame to one member, over any number of hops. There is no reply.</summary>
+    /// <param name="To">The recipient.</param>
+    /// <param name="Subtype">A subtype for which <see cref="Subtypes.IsRouted"/> is true.</param>
+    /// <param name="Content">The payload.</param>
+    /// <param name="Way">0 for the best known route. A retry passes a higher number to use another first hop.</param>
     public sealed record SendRouted(PeerId To, string Subtype, RawJson Content, int Way = 0) : ICommand;
 
-    /// <summary>An announcement was verified: the origin's signature, its own word that it is there.</summary>
-    /// <param name="Origin">Who signed.</param>
-    /// <param name="Via">Which neighbour brought it: <see cref="Heard.Via"/>.</param>
-    /// <param name="Incarnation">Which run of the origin; the greater one is fresher.</param>
-    /// <param name="Sequence">Which announcement of that run; the greater one is fresher.</param>
-    /// <param name="Frame">The frame that carried it: neighbours that bring the same one later are alternatives.</param>
+    /// <summary>Adds a route from a member announcement whose signature has been verified.</summary>
+    /// <param name="Origin">The member that signed the announcement.</param>
+    /// <param name="Via">The neighbour that delivered it: <see cref="Heard.Via"/>.</param>
+    /// <param name="Incarnation">The origin's incarnation. Higher is newer.</param>
+    /// <param name="Sequence">The announcement's number within the incarnation. Higher is newer.</param>
+    /// <param name="Frame">The frame that carried it. Neighbours that deliver the same frame later become alternative next hops.</param>
     public sealed record LearnRoute(PeerId Origin, PeerId Via, long Incarnation, long Sequence, FrameId? Frame = null) : ICommand;
 
-    /// <summary>A frame that its origin signed, verified, and flooded or sent to us: the way that it came is one to its origin.</summary>
+    /// <summary>Confirms a route to the origin of a frame, broadcast or addressed to this peer, whose signature has been verified.</summary>
     /// <param name="Frame">The frame.</param>
-    /// <param name="Via">Which neighbour brought it: <see cref="Heard.Via"/>, <see cref="Deliver.Via"/>.</param>
+    /// <param name="Via">The neighbour that delivered it: <see cref="Heard.Via"/>, <see cref="Deliver.Via"/>.</param>
     public sealed record ConfirmRoute(GossipFrame Frame, PeerId Via) : ICommand;
 
-    /// <summary>The neighbour took a routed frame that it was given.</summary>
+    /// <summary>The next hop has acknowledged a routed frame.</summary>
     public sealed record FrameTaken(PeerId Peer, FrameId Frame) : ICommand;
 
-    /// <summary>The neighbour, a legacy peer, has a message that it was given.</summary>
+    /// <summary>A legacy neighbour has proved receipt of a direct message.</summary>
     public sealed record MessageReceived(PeerId Peer, FrameId Message) : ICommand;
 
-    /// <summary>The neighbour has no way on for a routed frame that it was given.</summary>
+    /// <summary>The next hop has refused a routed frame because it has no route.</summary>
     public sealed record FrameRefused(PeerId Peer, FrameId Frame) : ICommand;
 
-    /// <summary>Tell every member that understands it. Without a link it is forgotten.</summary>
-    /// <param name="Subtype">One of ours.</param>
-    /// <param name="Content">What is said.</param>
+    /// <summary>Broadcasts a protocol frame to every member that supports its subtype. It is not queued if there is no link.</summary>
+    /// <param name="Subtype">A subtype of the native protocol.</param>
+    /// <param name="Content">The payload.</param>
     /// <param name="Echo">Whether the sender is answered with <see cref="Flooded"/>.</param>
     public sealed record Flood(string Subtype, RawJson Content, bool Echo = false) : ICommand;
 
-    /// <summary>The frame went out.</summary>
+    /// <summary>Reply to <see cref="Flood"/>: the frame has been sent.</summary>
     public sealed record Flooded(GossipFrame Frame) : IEvent;
 
-    /// <summary>A link does not keep up.</summary>
+    /// <summary>A link has become congested.</summary>
     public sealed record LinkCongested(PeerId Peer) : ICommand;
 
-    /// <summary>Broadcasts wait for a link, so further ones are to wait in the backlog. Repeated every second.</summary>
+    /// <summary>Broadcasts are queued at a link, so the router must keep further ones in the backlog. Repeated every second.</summary>
     /// <param name="Peer">The neighbour.</param>
-    /// <param name="BytesPerSecond">What the link has taken of late; null while that is not known.</param>
+    /// <param name="BytesPerSecond">The link's recent throughput, or null while it is unknown.</param>
     internal sealed record LinkBlocked(PeerId Peer, long? BytesPerSecond) : IDeadLetterSuppression;
 
-    /// <summary>A blocked link has room for about so many bytes of its backlog.</summary>
+    /// <summary>A blocked link requests about this many bytes from its backlog.</summary>
     internal sealed record FetchBacklog(PeerId Peer, long Bytes) : IDeadLetterSuppression;
 
     /// <summary>This peer will not get some broadcasts.</summary>
     internal sealed record Missed(MessagesMissed Messages);
 
-    /// <summary>A link keeps up again.</summary>
+    /// <summary>A link is no longer congested.</summary>
     public sealed record LinkClear(PeerId Peer) : ICommand;
 
-    /// <summary>A neighbour said something about gossip: have, want, dont-want, prune, graft, sync.</summary>
+    /// <summary>A gossip control frame from a neighbour, such as have, want, dont-want, prune, graft or sync.</summary>
     public sealed record TakeNotice(PeerId From, LinkControl Notice) : ICommand;
 
-    /// <summary>We are a member again, after a rest: nothing said in between is wanted.</summary>
+    /// <summary>Resumes a suspended network. Broadcasts sent in the meantime are not requested.</summary>
     public sealed record Wake : ICommand;
 
-    /// <summary>A frame arrived. Whoever ends its way releases <paramref name="Inbound"/>.</summary>
+    /// <summary>A gossip frame has arrived. The last actor to handle it releases <paramref name="Inbound"/>.</summary>
     public sealed record RouteFrame(GossipFrame Frame, PeerId Via, InboundFrame Inbound) : ICommand;
 
     /// <summary>Send a broadcast; answered with <see cref="Published"/> or <see cref="PublishFailed"/>.</summary>
-    /// <param name="Subtype">What kind of gossip.</param>
-    /// <param name="Content">What is said.</param>
-    /// <param name="Options">How it may wait.</param>
-    /// <param name="Bridge">Where it comes from, if a bridge tells it on; it then stays in this network, also while others are escalated.</param>
+    /// <param name="Subtype">The gossip subtype.</param>
+    /// <param name="Content">The payload.</param>
+    /// <param name="Options">The application's send options.</param>
+    /// <param name="Bridge">The trail of a message that a bridge forwards. Such a message stays in this network, even during a fallback.</param>
     public sealed record PublishBroadcast(string Subtype, RawJson Content, SendOptions Options, BridgeTrail? Bridge = null) : IPublication
     {
         /// <inheritdoc />
@@ -127,37 +127,37 @@ public static class NetworkRouterProtocol
     }
 
     /// <summary>
-    /// Home has too few peers: hand every publication to the global router, unstamped, from now on; and those that wait and may follow.
-    /// The fallback supervisor alone decides that.
+    /// Home has too few peers: forward all further publications to the global router, unstamped, and also the queued ones that may be carried over.
+    /// Only the fallback supervisor decides this.
     /// </summary>
-    /// <param name="GlobalRouter">Where they go.</param>
+    /// <param name="GlobalRouter">The actor that receives the publications.</param>
     public sealed record Escalate(IActorRef GlobalRouter) : ICommand;
 
-    /// <summary>A member is here that does not know signatures which frames share: until then each broadcast has its own.</summary>
+    /// <summary>A member does not support shared signatures, so each broadcast is signed separately until the given time.</summary>
     internal sealed record SignAlone(DateTimeOffset Until) : ICommand;
 
-    /// <summary>Home is the active network again. The fallback supervisor alone decides that.</summary>
+    /// <summary>Home is the active network again. Only the fallback supervisor decides this.</summary>
     public sealed record ReturnHome : ICommand;
 
-    /// <summary>No more is to be sent; answered with <see cref="Rested"/> when all that was told before is with the links.</summary>
-    /// <param name="CarryTo">Gets the waiting publications that may follow the peer; null: they stay.</param>
+    /// <summary>Flushes the router before the network is suspended or left; answered with <see cref="Rested"/>.</summary>
+    /// <param name="CarryTo">Receives the queued publications that may be carried over. If null, they stay in the outbox.</param>
     public sealed record Rest(IActorRef? CarryTo) : ICommand;
 
-    /// <summary>What was to be sent is with the links.</summary>
+    /// <summary>Reply to <see cref="Rest"/>: all earlier frames have been handed to the links.</summary>
     public sealed record Rested : IEvent;
 
     /// <summary>Flood a beacon; answered with <see cref="BeaconSent"/>.</summary>
     public sealed record PublishBeacon : ICommand;
 
-    /// <summary>A link took the broadcast; if it was tracked, its time is over too.</summary>
+    /// <summary>The broadcast has been sent. For a tracked broadcast, the collection of confirmations has also ended.</summary>
     public sealed record Published(FrameId Id, NetworkName Network, SentConfirmations? Confirmations = null);
 
-    /// <summary>The direct message was sent, and acknowledged if its target can.</summary>
+    /// <summary>The direct message has been sent, and acknowledged if the recipient supports that.</summary>
     public sealed record DirectPublished(FrameId Id, NetworkName Network, bool Acknowledged);
 
     /// <summary>The publication failed.</summary>
     /// <param name="Code">One of <see cref="MeshErrors"/>.</param>
-    /// <param name="Message">Thing, value, bound, remedy.</param>
+    /// <param name="Message">The error text: what failed, the value, the limit and the remedy.</param>
     public sealed record PublishFailed(string Code, string Message);
 
     /// <summary>A message for the application; the mesh releases <paramref name="Inbound"/>.</summary>
@@ -166,30 +166,32 @@ public static class NetworkRouterProtocol
         /// <summary>What the router knows of the signature; <see cref="FrameStanding.Unchecked"/>: the mesh checks it.</summary>
         public FrameStanding Standing { get; init; } = FrameStanding.Unchecked;
 
-        /// <summary>What the frame said, if it was encrypted; else absent.</summary>
+        /// <summary>The decrypted content; absent if the frame was not encrypted.</summary>
         public RawJson Opened { get; init; }
 
-        /// <summary>Whether it was encrypted for this peer alone.</summary>
+        /// <summary>Whether the content was encrypted for this peer only.</summary>
         public bool IsForUsAlone { get; init; }
     }
 
-    /// <summary>A frame of a subtype that somebody serves.</summary>
+    /// <summary>A received frame, sent to the actor that registered for its subtype with <see cref="Serve"/>.</summary>
     public sealed record Heard(GossipFrame Frame, PeerId Via) : IEvent
     {
-        /// <summary>What the router knows of the signature; <see cref="FrameStanding.Unchecked"/>: whoever serves checks it.</summary>
+        /// <summary>The signature status. If it is <see cref="FrameStanding.Unchecked"/>, the receiving actor verifies the signature.</summary>
         public FrameStanding Standing { get; init; } = FrameStanding.Unchecked;
     }
 
-    /// <summary>A neighbour whose link is sealed says something about records. Whoever is done with it releases <paramref name="Inbound"/>.</summary>
+    /// <summary>
+    /// A DHT message that a neighbour sent directly over a sealed link. The last actor to handle it releases <paramref name="Inbound"/>.
+    /// </summary>
     internal sealed record HeardOnLink(PeerId From, RawJson Content, InboundFrame Inbound) : ICommand, IEvent;
 
-    /// <summary>Our beacon went out.</summary>
+    /// <summary>Reply to <see cref="PublishBeacon"/>: the beacon has been sent.</summary>
     public sealed record BeaconSent(FrameId Id) : IEvent;
 
-    /// <summary>A beacon came for the first time.</summary>
+    /// <summary>The first copy of a beacon has arrived.</summary>
     public sealed record BeaconHeard(PeerId Leader, FrameId Id, PeerId Via) : IEvent;
 
-    /// <summary>A beacon came again, over another link.</summary>
+    /// <summary>A duplicate of a beacon has arrived over another link.</summary>
     public sealed record BeaconRepeated(FrameId Id, PeerId Via) : IEvent;
 
     /// <summary>To the network's actor: the key behind a neighbour's id is known, and its link may not have proved it.</summary>

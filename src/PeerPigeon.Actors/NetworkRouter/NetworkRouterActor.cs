@@ -7,10 +7,10 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Every gossip frame of one network, in and out (docs/architecture.md, "Three flows").</summary>
+/// <summary>Receives, forwards and sends all gossip frames of one network (docs/architecture.md, "Three flows").</summary>
 /// <remarks>
-/// In: the network named in the frame is checked before anything else, then seen-set, TTL, path; then the frame is delivered
-/// once and forwarded. Out: the publication is stamped with this network, signed, and sent, or waits in the outbox.
+/// An incoming frame is checked for its network first, then for duplicates, TTL and loops, and is then delivered once and forwarded. An outgoing
+/// publication is stamped with this network, signed and sent, or waits in the outbox while there is no link.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NetworkRouterActor : GuardedActor, IWithTimers
@@ -45,11 +45,11 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private bool _isSwitching;
     private bool _hasToldOfOldKey;
 
-    /// <summary>Starts without links.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="network">The one network whose frames pass here.</param>
-    /// <param name="application">Gets <see cref="Deliver"/>.</param>
-    /// <param name="memory">What an earlier router of this network took; null: there was none.</param>
+    /// <summary>Creates a router without links.</summary>
+    /// <param name="mesh">The local peer's identity, settings and counters.</param>
+    /// <param name="network">The network whose frames this router handles.</param>
+    /// <param name="application">Receives <see cref="Deliver"/>.</param>
+    /// <param name="memory">The state left by an earlier router of this network, or null.</param>
     public NetworkRouterActor(MeshContext mesh, NetworkName network, IActorRef application, NetworkMemory? memory)
     {
         (_mesh, _network, _meshActor) = (mesh, network, application);
@@ -123,11 +123,11 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the actor's <see cref="Akka.Actor.Props"/>.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef application, NetworkMemory? memory = null) =>
         ActorFactory<NetworkRouterActor>.Props(() => new NetworkRouterActor(mesh, network, application, memory));
 
-    // The network ends with its router.
+    // A fault in the router ends the whole network.
     private protected override void OnFault() => _mesh.Fault.Set();
 
     /// <inheritdoc />
@@ -282,7 +282,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         route.Inbound.Release();
     }
 
-    // It is still judged by what it sends, or it would keep its link for as long as it stays graylisted.
+    // A graylisted neighbour is still penalized for forgeries. Otherwise it would keep its link for as long as it is graylisted.
     private void OnGraylistedFrame(RouteFrame route)
     {
         if (_checks.IsForged(route.Frame, route.Via, _clock.Now))
@@ -322,7 +322,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 
     private bool EndsHere(GossipFrame frame) => IsRouted(frame) ? frame.To!.Value.SameBytes(_mesh.Self) : _gossip.EndsHere(frame);
 
-    // Nobody is blamed for a replay: who relays it need not have heard it the first time.
+    // A replay is not penalized: the forwarding neighbour may never have seen the original.
     private void OnRefused(GossipFrame frame, PeerId via, DropReason reason)
     {
         switch (reason)
@@ -344,7 +344,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 
     private static bool IsRouted(GossipFrame frame) => frame.To is not null && Subtypes.IsRouted(frame.Subtype);
 
-    // It came before, by this neighbour or another.
+    // Handles a duplicate, from the same neighbour or another.
     private void OnRepeated(GossipFrame frame, PeerId via)
     {
         _credit.Bears(via, frame.From, frame.Subtype);
@@ -361,7 +361,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _routes.LearnAgain(frame, via);
     }
 
-    // Whoever lost its key, or left it behind, would speak for ever and be heard by nobody.
+    // Without this notice, a neighbour that no longer has its key would never learn that its frames are dropped.
     private void TellOfKey(PeerId origin, PeerId via)
     {
         if (origin == via && _neighbours.Find(via) is { Tells: true, IsToldOfKey: false } link)
@@ -402,7 +402,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             _meshActor.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Known, Opened = opened });
         }
         else if (Subtypes.IsRouted(frame.Subtype))
-            route.Inbound.Release();                // it names nobody
+            route.Inbound.Release();                // a routed subtype without a recipient
         else
             TellServer(route, signature);
     }
@@ -454,11 +454,11 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     }
 
     /// <summary>1.1.3 neither delivers nor relays a chat whose content is not text.</summary>
-    // In a private network only what was opened can be judged.
+    // In a private network, the content can be checked only after decryption.
     private bool IsSound(GossipFrame frame) => frame.Subtype != Subtypes.Chat || _secrecy.IsPrivate || IsSpeech(frame.Content);
 
     private static bool IsSpeech(RawJson content) =>
-        content.Utf8.Span is [(byte)'"', > (byte)' ' and < 0x7F and not ((byte)'"' or (byte)'\\'), ..]     // most need not be decoded to tell
+        content.Utf8.Span is [(byte)'"', > (byte)' ' and < 0x7F and not ((byte)'"' or (byte)'\\'), ..]     // fast path without decoding
         || (content.TryGetString(out string? text) && !string.IsNullOrWhiteSpace(text))
         || (content.TryGetMember("encrypted", out RawJson encrypted) && encrypted.Kind == RawJsonKind.True);
 

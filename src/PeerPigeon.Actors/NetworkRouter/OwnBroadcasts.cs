@@ -4,18 +4,18 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Sends broadcasts of this peer. Those that come at about the same time share a signature.</summary>
+/// <summary>Sends this peer's broadcasts. Broadcasts published at about the same time are batched under one signature.</summary>
 /// <remarks>
-/// Of all that a receiver does with a frame, the check of a signature costs most. Nothing waits for others to come: what waits in the router's
-/// mailbox meanwhile goes along.
+/// Verifying the signature is a receiver's largest cost per frame. Batching adds no delay: a batch holds only the publications that are already in
+/// the router's mailbox.
 /// </remarks>
-/// <param name="mesh">Counts them.</param>
-/// <param name="frames">Makes their frames.</param>
-/// <param name="gossip">Spreads them.</param>
+/// <param name="mesh">Provides the counters.</param>
+/// <param name="frames">Creates and signs the frames.</param>
+/// <param name="gossip">Spreads the frames.</param>
 /// <param name="tracked">Collects confirmations.</param>
-/// <param name="answers">Tells the sender.</param>
-/// <param name="secrecy">Encrypts them where the network is private.</param>
-/// <param name="clock">Calls when the mailbox was looked through.</param>
+/// <param name="answers">Replies to the publisher.</param>
+/// <param name="secrecy">Encrypts the content in a private network.</param>
+/// <param name="clock">Schedules the flush behind the messages now in the mailbox.</param>
 internal sealed class OwnBroadcasts(
     MeshContext mesh, OwnFrames frames, GossipRelay gossip, TrackedBroadcasts tracked, PublisherAnswers answers, MessageSecrecy secrecy,
     IActorClock clock)
@@ -34,14 +34,14 @@ internal sealed class OwnBroadcasts(
         FrameId id = frames.NewId();
         RawJson content = secrecy.SealForMembers(id, to: null, command.Content);
         _unsent.Add(new(frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, asker));
-        bool mayBeTooLarge = content.Utf8.Length > ProtocolLimits.Default.MaxFrameBytes / 2;      // then it has to be the last one made
+        bool mayBeTooLarge = content.Utf8.Length > ProtocolLimits.Default.MaxFrameBytes / 2;      // only the newest frame can be discarded
         if (isTracked || mayBeTooLarge || _unsent.Count == SignatureTree.MostFrames || !frames.MayShareSignature)
             Flush();
         else if (_unsent.Count == 1)
             clock.Next(Flush);
     }
 
-    /// <summary>Sends what was taken. It goes out before anything changes of where it goes.</summary>
+    /// <summary>Signs and sends the current batch. Must be called before a link is removed or the active network changes.</summary>
     public void Flush()
     {
         if (_unsent.Count == 0)

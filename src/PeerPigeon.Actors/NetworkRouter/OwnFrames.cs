@@ -5,30 +5,30 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Makes the frames that this peer says in one network: stamped once, signed if there is a key, and known as ours should they come back.
+/// Creates this peer's frames in one network: stamps them, signs them if the peer has a key, and records them as seen in case they come back.
 /// </summary>
 internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMemory memory, Neighbours neighbours, Random random, IActorClock clock)
 {
     public NetworkName Network => network;
 
-    /// <summary>Whether everybody who is known to check signatures knows them also where frames share one.</summary>
+    /// <summary>Whether this peer has a key, and every peer known to verify signatures supports shared ones.</summary>
     public bool MayShareSignature => mesh.Ports.Key is not null && clock.Now >= memory.SignsAloneUntil && neighbours.AllShareSignatures(clock.Now);
 
-    /// <summary>Makes a frame that can be sent.</summary>
+    /// <summary>Creates and signs a frame.</summary>
     /// <inheritdoc cref="Stamp" path="/param" />
     public GossipFrame Make(
         string subtype, RawJson content, PeerId? to = null, FrameId? message = null, BridgeTrail? bridge = null, bool isTracked = false,
         FrameId? given = null) =>
         Sign([Stamp(subtype, content, to, message, bridge, isTracked, given)])[0];
 
-    /// <summary>Makes a frame that is yet to be signed.</summary>
-    /// <param name="subtype">What kind of gossip.</param>
-    /// <param name="content">What is said.</param>
-    /// <param name="to">Whom a routed frame is for.</param>
-    /// <param name="message">Which message it is about, or which one it carries once more.</param>
-    /// <param name="bridge">Where it comes from, if a bridge tells it on.</param>
-    /// <param name="isTracked">Whether members are to confirm it.</param>
-    /// <param name="given">From <see cref="NewId"/>: the id that encrypted content is bound to.</param>
+    /// <summary>Creates an unsigned frame.</summary>
+    /// <param name="subtype">The gossip subtype.</param>
+    /// <param name="content">The payload.</param>
+    /// <param name="to">The recipient of a routed frame.</param>
+    /// <param name="message">The id of the message that the frame refers to or retransmits.</param>
+    /// <param name="bridge">The trail of a message that a bridge forwards.</param>
+    /// <param name="isTracked">Whether members should confirm the frame.</param>
+    /// <param name="given">The id from <see cref="NewId"/> that encrypted content is bound to.</param>
     public GossipFrame Stamp(
         string subtype, RawJson content, PeerId? to = null, FrameId? message = null, BridgeTrail? bridge = null, bool isTracked = false,
         FrameId? given = null)
@@ -43,7 +43,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
             id, id == salt ? null : salt, subtype, content, mesh.Self, to, network, timestamp, signature: null, message, bridge, sequence);
     }
 
-    /// <summary>The frame that was made last is not sent. Its number is used again, or receivers would report it as missed.</summary>
+    /// <summary>Discards the newest frame unsent. Its sequence number is reused, or receivers would report it as missed.</summary>
     public void Discard(GossipFrame frame)
     {
         if (frame.Sequence == memory.Sequence)
@@ -63,10 +63,10 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         return [.. frames.Select((frame, leaf) => frame.With(signature with { Place = tree.PlaceOf(leaf) }))];
     }
 
-    /// <summary>Why a frame is too large to be sent; null: it is not.</summary>
+    /// <summary>Returns the failure for a frame that is too large to send, or null if it fits.</summary>
     public static NetworkRouterProtocol.PublishFailed? RefuseSize(GossipFrame frame)
     {
-        // Each relay adds its id: what just fits here would get no further than to our neighbours.
+        // Each forwarding peer adds its id, so a frame that only just fits would get no further than the neighbours.
         int most = ProtocolLimits.Default.MaxFrameBytes - GossipFrame.MaxWayBytes;
         return frame.Utf8.Length <= most ? null : new(
             MeshErrors.TooLarge,
@@ -76,14 +76,14 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
 
     private static FrameSignature Sign(IPeerKey key, byte[] bytes) => new(key.PublicKey, Base64Url.EncodeToString(key.Sign(bytes)));
 
-    // A run is named by 20 random bits, so that the number stays below 2^53 and survives a legacy relay.
+    // A run is identified by 20 random bits, so that the number stays below 2^53 and survives forwarding by a JavaScript peer.
     private long? NextSequence(FrameId id) =>
         memory.Sequence = (memory.Sequence ?? (long)(id.GetHashCode() & 0xFFFFF) << SequenceGaps.CounterBits) + 1;
 
-    // What was said before the clock was set back would make the rest look like a replay of it.
+    // Timestamps never go backwards. Otherwise, frames sent after the clock was set back would look like replays.
     private long SayAt(long wallClock) => memory.LastSaid = wallClock >= memory.LastSaid ? wallClock : memory.LastSaid + 1;
 
-    /// <summary>An id that no frame has.</summary>
+    /// <summary>Generates a random frame id.</summary>
     public FrameId NewId()
     {
         Span<byte> bytes = stackalloc byte[16];

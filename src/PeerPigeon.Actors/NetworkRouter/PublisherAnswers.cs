@@ -3,27 +3,28 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Paces publishers by holding their answers back (docs/algorithms.md, "Slow members").</summary>
+/// <summary>Applies backpressure to publishers by delaying the replies to their publications (docs/algorithms.md, "Slow members").</summary>
 /// <remarks>
-/// The fastest neighbour sets the pace, until the backlog of a slower one is full. Answers are released one by one as that backlog drains.
-/// A neighbour below <c>link.min-rate</c> sets none.
+/// The fastest neighbour sets the pace, until the backlog of a slower one is full. Replies are released one by one as that backlog drains. A
+/// neighbour slower than <c>link.min-rate</c> is ignored.
 /// </remarks>
 /// <param name="settings">The limits.</param>
-/// <param name="neighbours">Their backlogs.</param>
+/// <param name="neighbours">The router's open links, with their backlogs.</param>
 internal sealed class PublisherAnswers(MeshSettings settings, Neighbours neighbours)
 {
-    // Callers that do not await their answers are not to be refused because of those held here, so some room is left.
+    // Only half of the in-flight limit, so that held replies do not get callers rejected that do not await their sends.
     private readonly int _most = settings.Link.PacesPublishers ? settings.Router.InFlight / 2 : 0;
     private readonly SortedSet<PeerId> _congested = [];
     private readonly Queue<(IActorRef Asker, object Answer, long Bytes)> _held = [];
 
-    /// <summary>What the broadcasts whose answers are held take in the backlog.</summary>
+    /// <summary>The backlog bytes of the broadcasts whose replies are held.</summary>
     public long HeldBytes { get; private set; }
 
+    /// <summary>Sends a reply now, or holds it until the backlog has room.</summary>
     /// <param name="asker">The publisher.</param>
-    /// <param name="options">Its options.</param>
-    /// <param name="answer">Its answer.</param>
-    /// <param name="bytes">What its broadcast takes in the backlog.</param>
+    /// <param name="options">The publication's send options.</param>
+    /// <param name="answer">The reply.</param>
+    /// <param name="bytes">The size of the broadcast in the backlog.</param>
     public void Give(IActorRef asker, SendOptions options, object answer, long bytes = 0)
     {
         if (options.IsUrgent || _held.Count >= _most || Excess() <= 0)
@@ -38,14 +39,14 @@ internal sealed class PublisherAnswers(MeshSettings settings, Neighbours neighbo
 
     public void OnCongested(PeerId neighbour) => _congested.Add(neighbour);
 
-    /// <summary>The link keeps up again, or ended.</summary>
+    /// <summary>A link is no longer congested, or has closed.</summary>
     public void OnClear(PeerId neighbour)
     {
         _congested.Remove(neighbour);
         Release();
     }
 
-    /// <summary>Gives the answers for which there is room now.</summary>
+    /// <summary>Sends the held replies for which the backlog now has room.</summary>
     public void Release()
     {
         if (_held.Count > 0)

@@ -4,37 +4,37 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Direct messages for us: each is opened, acknowledged, and delivered once.</summary>
-/// <param name="counters">Count their hops.</param>
-/// <param name="memory">Knows which came before.</param>
-/// <param name="secrecy">Opens them.</param>
-/// <param name="routed">Takes the acknowledgements back.</param>
-/// <param name="application">Gets the messages.</param>
-/// <param name="clock">The time.</param>
+/// <summary>Handles direct messages addressed to this peer: decrypts and acknowledges each, and delivers it once.</summary>
+/// <param name="counters">Records the hop counts.</param>
+/// <param name="memory">Detects duplicates.</param>
+/// <param name="secrecy">Decrypts the messages.</param>
+/// <param name="routed">Sends the acknowledgements.</param>
+/// <param name="application">Receives the messages.</param>
+/// <param name="clock">The actor's clock.</param>
 internal sealed class ReceivedMessages(
     RoutingCounters counters, NetworkMemory memory, MessageSecrecy secrecy, RoutedFrames routed, IActorRef application, IActorClock clock)
 {
-    /// <summary>A message came.</summary>
-    /// <returns>Null if it was delivered; else why not, and the frame is the caller's.</returns>
+    /// <summary>Handles a received direct message.</summary>
+    /// <returns>Null if it was delivered. Otherwise the drop reason, and the caller must release the frame.</returns>
     public DropReason? Take(RouteFrame route, SignatureCheck signature)
     {
         GossipFrame frame = route.Frame;
         if (signature.Settle() == FrameStanding.Forged)
             return DropReason.ForgedSignature;
         RawJson opened = default;
-        // What we cannot read has not arrived: its sender tries again, with our newest key.
+        // A message that cannot be decrypted is not acknowledged, so its sender retries with this peer's newest key.
         bool isForUsAlone = SealedContent.TryRead(frame.Content, out SealedContent? content);
         bool isOpened = isForUsAlone
             ? signature.IsVerified && secrecy.TryOpen(frame, content!, out opened)
             : secrecy.TryOpenForMembers(frame, out opened);
-        // What is not for our keys is the application's to read.
+        // Content that the legacy key does not decrypt goes to the application unchanged.
         if (isOpened && !isForUsAlone && opened.IsAbsent)
             isForUsAlone = secrecy.TryOpenFromBrowser(frame, out opened);
         if (!isOpened)
             return DropReason.NotOpened;
 
         counters.Arrived(frame.Hops);
-        // Only native peers name the message beside the frame, and only they know what an acknowledgement is.
+        // Only native peers send a message id besides the frame id, and only they understand acknowledgements.
         if (frame.Message is { } message)
             routed.Notify(frame.From, new RouteNotice.Arrived(message), route.Via);
         if (!memory.Direct.Add(SaidBy(frame, signature), clock.Now))
@@ -43,7 +43,7 @@ internal sealed class ReceivedMessages(
         return null;
     }
 
-    // Whoever relays a message knows its id, and could say something else under it before.
+    // Includes sender and signature status, because a forwarding peer knows the message id and could send other content under it first.
     private static FrameId SaidBy(GossipFrame frame, SignatureCheck signature) =>
         FrameId.FromText($"{frame.From.ToLowerCase()} {frame.Message ?? frame.Id} {signature.Known}");
 }

@@ -5,10 +5,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What neighbours bring: the network's actor is told, and judges.</summary>
-/// <param name="rules">Whether a link is judged by what it bears.</param>
-/// <param name="neighbours">Who is credited.</param>
-/// <param name="network">The network's actor.</param>
+/// <summary>Counts the frames that each neighbour forwards, and reports them to the network actor for peer scoring.</summary>
+/// <param name="rules">Whether links are scored by what they forward.</param>
+/// <param name="neighbours">The router's open links.</param>
+/// <param name="network">The network actor.</param>
 internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IActorRef network)
 {
     private static readonly TimeSpan YieldInterval = TimeSpan.FromSeconds(2);
@@ -19,7 +19,7 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
     private int _passed;
     private DateTimeOffset _toldAt;
 
-    /// <summary>The neighbour has this frame: it brought it, first or again, or said so. Its own frames say nothing of what it relays.</summary>
+    /// <summary>Records that a neighbour sent or advertised a frame. Its own frames do not count as forwarding.</summary>
     public void Bears(PeerId neighbour, PeerId origin, string subtype)
     {
         if (rules.RequiresRelaying && origin != neighbour && GossipRelay.Carries(subtype))
@@ -34,7 +34,7 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
             link.BroughtFirst = 0;
         }
 
-        // Whoever wants to be taken for a relay may well pass on beacons and nothing else.
+        // Beacons do not count, because a peer could forward only those to appear useful.
         if (!rules.RequiresRelaying || !GossipRelay.Carries(frame.Subtype))
             return;
         _passed++;

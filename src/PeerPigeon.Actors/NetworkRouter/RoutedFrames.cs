@@ -5,14 +5,14 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Frames for one member, ours and others': each takes one way at a time.</summary>
+/// <summary>Sends and forwards frames addressed to a single member, trying one next hop at a time.</summary>
 /// <remarks>
-/// A native neighbour says that it took one or that it has no way on, and one that says nothing is passed by. Legacy neighbours say
-/// nothing, so what they are given for others is out of our hands; what is for them is looked after until they show that they have it.
+/// A native neighbour acknowledges or refuses each frame; if it does neither, the next candidate is tried. Legacy neighbours do not acknowledge, so a
+/// frame that they should forward is not tracked. A message addressed to them is tracked until they prove receipt.
 /// </remarks>
 internal sealed class RoutedFrames
 {
-    // Links after which a frame goes straight on: one that took a wrong turn finds the right one near its start, not at the end of each branch.
+    // Beyond this many hops a frame tries only the best next hop, so that it backtracks near its origin instead of exploring the end of every branch.
     private const int MostTurns = 16;
 
     private readonly MeshContext _mesh;
@@ -22,16 +22,16 @@ internal sealed class RoutedFrames
     private readonly IActorClock _clock;
     private readonly IActorRef _networkActor;
     private readonly Transits _transits;
-    private readonly SeenFrames _handed;                            // messages that legacy neighbours have shown to have
+    private readonly SeenFrames _handed;                            // messages whose receipt a legacy neighbour has proved
     private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
 
-    /// <summary>Nothing on its way.</summary>
-    /// <param name="mesh">Who we are.</param>
-    /// <param name="neighbours">Whom frames can be given to.</param>
-    /// <param name="routes">Which way is the best.</param>
-    /// <param name="frames">Makes what is said of others' frames.</param>
-    /// <param name="clock">When a neighbour has been silent for too long.</param>
-    /// <param name="network">The network's actor, which probes a silent neighbour.</param>
+    /// <summary>Creates the component with no pending frames.</summary>
+    /// <param name="mesh">The local peer's identity, settings and counters.</param>
+    /// <param name="neighbours">The router's open links.</param>
+    /// <param name="routes">The routing table.</param>
+    /// <param name="frames">Creates this peer's frames, such as acknowledgements.</param>
+    /// <param name="clock">Schedules the hop timeouts.</param>
+    /// <param name="network">The network actor, which probes an unresponsive neighbour.</param>
     public RoutedFrames(MeshContext mesh, Neighbours neighbours, KnownRoutes routes, OwnFrames frames, IActorClock clock, IActorRef network)
     {
         (_mesh, _neighbours, _routes, _frames, _clock, _networkActor) = (mesh, neighbours, routes, frames, clock, network);
@@ -40,16 +40,16 @@ internal sealed class RoutedFrames
         _transits = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
     }
 
-    /// <summary>Every way for a frame of ours was tried in vain.</summary>
+    /// <summary>Raised when every next hop for one of this peer's frames has failed.</summary>
     public event Action<GossipFrame>? NoNextHop;
 
-    /// <summary>A direct message of ours is with its addressee, a legacy neighbour.</summary>
+    /// <summary>Raised when one of this peer's direct messages has reached its recipient, a legacy neighbour.</summary>
     public event Action<FrameId, PeerId>? Handed;
 
-    /// <summary>Says something to one member.</summary>
+    /// <summary>Sends protocol content to one member.</summary>
     /// <remarks>
-    /// On a sealed link a neighbour needs neither our signature nor to say that it took what we say of records. What it leaves unanswered is sent
-    /// again as a frame, and a change that is lost with the link comes when the watch is renewed.
+    /// A DHT message to a neighbour on a sealed link needs no signature and no hop acknowledgement. An unanswered request is retried as a routed
+    /// frame, and a change that is lost with the link arrives when the watch is renewed.
     /// </remarks>
     public void Send(NetworkRouterProtocol.SendRouted said)
     {
@@ -60,10 +60,10 @@ internal sealed class RoutedFrames
             Send(_frames.Make(said.Subtype, said.Content, said.To), said.Way);
     }
 
-    /// <summary>Sends a frame of ours.</summary>
+    /// <summary>Sends a frame of this peer.</summary>
     /// <param name="frame">The frame.</param>
-    /// <param name="way">0: the best way known; greater: another first link.</param>
-    /// <param name="first">The neighbour to begin with, if it can take the frame.</param>
+    /// <param name="way">0 for the best known route; a higher number selects another first hop.</param>
+    /// <param name="first">The preferred first hop, used if it is a candidate.</param>
     public void Send(GossipFrame frame, int way = 0, PeerId? first = null)
     {
         PeerId to = frame.To!.Value;
@@ -73,10 +73,10 @@ internal sealed class RoutedFrames
         Dispatch(frame, from: null, frame.Utf8, ways);
     }
 
-    /// <summary>Tells the origin of a frame what became of it, by the neighbour that brought it if possible.</summary>
+    /// <summary>Sends a route notice to a frame's origin, if possible through the neighbour that delivered the frame.</summary>
     public void Notify(PeerId origin, RouteNotice notice, PeerId via) => Send(_frames.Make(Subtypes.Ack, notice.Encode(), origin), first: via);
 
-    /// <summary>Passes on a frame that came for another member.</summary>
+    /// <summary>Forwards a frame that is addressed to another member.</summary>
     public void Relay(GossipFrame frame, PeerId via)
     {
         PeerId to = frame.To!.Value;
@@ -92,7 +92,7 @@ internal sealed class RoutedFrames
         Dispatch(frame, via, ways.IsEmpty ? default : frame.EncodeForward(_mesh.Self), ways);
     }
 
-    /// <summary>A routed frame came again.</summary>
+    /// <summary>Acknowledges or refuses a duplicate routed frame.</summary>
     public void CameAgain(GossipFrame frame, PeerId via)
     {
         if (frame.To!.Value.SameBytes(_mesh.Self) || _transits.CameFrom(frame.Id, via))
@@ -101,10 +101,10 @@ internal sealed class RoutedFrames
             Refuse(frame, via);
     }
 
-    /// <summary>Tells the neighbour that brought a routed frame that it has to look elsewhere.</summary>
+    /// <summary>Notifies the previous hop that it must try another route for the frame.</summary>
     public void Refuse(GossipFrame frame, PeerId via) => _neighbours.TellOfForward(via, new LinkControl.NoWay(frame.Id));
 
-    /// <summary>A search came. We answer if we are wanted, or for a legacy neighbour, which cannot.</summary>
+    /// <summary>Responds to a search for this peer, or for a legacy neighbour, which cannot respond itself.</summary>
     public void AnswerSearch(GossipFrame frame, PeerId via)
     {
         if (!frame.Content.TryGetMember("peer", out RawJson member)
@@ -116,15 +116,15 @@ internal sealed class RoutedFrames
         Notify(frame.From, new RouteNotice.Found(frame.Id, wanted), via);
     }
 
-    /// <summary>The neighbour took a frame.</summary>
+    /// <summary>Handles a next hop's acknowledgement.</summary>
     public void OnTaken(FrameId frame, PeerId neighbour) => _transits.Taken(frame, neighbour, _clock.Now);
 
-    /// <summary>The neighbour has no way on for a frame.</summary>
+    /// <summary>Handles a next hop's refusal by trying the next candidate.</summary>
     public void OnRefused(FrameId frame, PeerId neighbour)
     {
         if (_transits.NoWay(frame, neighbour, _clock.Now) is not { } step)
             return;
-        // Where a frame goes straight on, that it came to an end says little of the way.
+        // Beyond the backtracking limit only one hop is tried, so a refusal is no evidence against the route.
         if (step.Transit.Frame is { Hops: < MostTurns, To: { } to })
             _routes.Fail(to, neighbour);
         if (step is TransitStep.Send)
@@ -132,7 +132,7 @@ internal sealed class RoutedFrames
         Perform(step);
     }
 
-    /// <summary>A legacy neighbour has a message that was for it.</summary>
+    /// <summary>Handles a legacy neighbour's proof that it received a message.</summary>
     public void OnReceived(FrameId message, PeerId by)
     {
         if (_neighbours.Find(by) is not { } neighbour)
@@ -144,14 +144,14 @@ internal sealed class RoutedFrames
             TellHanded(transit.Frame, transit.From);
     }
 
-    /// <summary>The link to a neighbour ended: what it did not take goes another way.</summary>
+    /// <summary>Reroutes the frames that were pending on a closed link.</summary>
     public void PassBy(PeerId neighbour)
     {
         foreach (TransitStep step in _transits.Lost(neighbour, _clock.Now))
             Perform(step);
     }
 
-    // What answers a message goes back where the message came from: of all that is known of a way, this was true a moment ago.
+    // An acknowledgement takes the reverse path of its message, which is the most recently proven route.
     private PeerId? WayBack(GossipFrame frame) =>
         frame.CanForward && frame.Subtype == Subtypes.Ack && RouteNotice.TryRead(frame.Content, out RouteNotice? notice)
             ? notice switch
@@ -203,7 +203,8 @@ internal sealed class RoutedFrames
         }
     }
 
-    // A neighbour that tells nothing may swallow the frame. Its addressee is looked for elsewhere as well; it takes each message once.
+    // A neighbour without hop acknowledgements may drop the frame silently, so the previous hop tries other routes too. The recipient discards
+    // duplicates.
     private void EndBlindly(Transit transit, PeerId hop)
     {
         _transits.End(transit);
@@ -226,7 +227,7 @@ internal sealed class RoutedFrames
     private bool IsForLegacy(GossipFrame frame, PeerId hop) =>
         frame.Subtype == Subtypes.DirectMessage && frame.Message is not null && hop.SameBytes(frame.To!.Value) && !_neighbours.IsNative(hop);
 
-    // A legacy peer takes each frame id once. Under the message's own id a copy that comes another way, or with a retry, is the same to it.
+    // A legacy peer deduplicates by frame id. Using the message id as frame id lets it recognize retries and copies from other routes.
     private ReadOnlyMemory<byte> UnderMessageId(GossipFrame frame, PeerId? from)
     {
         GossipFrame handed = frame.Id == frame.Message ? frame : frame.WithId(frame.Message!.Value);
@@ -238,7 +239,7 @@ internal sealed class RoutedFrames
         bool isThere = _handed.Contains(transit.Frame.Message!.Value);
         if (isThere)
             _mesh.Counters.Drop(DropReason.DuplicateDirect);
-        // One without a DHT never shows anything. It has the link's word.
+        // A legacy peer without a DHT never proves receipt, so the link is trusted to have delivered the message.
         if (isThere || (transit.IsRepeated && _neighbours.Find(hop) is not { HasShownReceipt: true }))
         {
             _transits.End(transit);
@@ -268,7 +269,7 @@ internal sealed class RoutedFrames
             NoNextHop?.Invoke(frame);
     }
 
-    // What is due within a tenth of a hop-timeout is looked at together.
+    // Timeouts that fall due within a tenth of hop-timeout are handled together.
     private void Arm()
     {
         if (_transits.Due is not { } due || due >= _armedFor)

@@ -3,7 +3,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The sequence numbers of one run of one origin that are known to exist and have not arrived.</summary>
 internal sealed class SequenceGaps
 {
-    /// <summary>The low bits of a sequence number count. The others are random, and tell an origin's runs apart.</summary>
+    /// <summary>The number of low bits that hold the counter. The higher bits are random and identify the origin's run.</summary>
     public const int CounterBits = 32;
 
     private const int MaxGaps = 256;
@@ -23,7 +23,7 @@ internal sealed class SequenceGaps
     /// <summary>A broadcast arrived for the first time.</summary>
     public void Add(long number, DateTimeOffset now)
     {
-        // It was reported as missed on a neighbour's word. A false report must not hide the gaps to come.
+        // The number was reported as missed only because a neighbour claimed so. A false report must not hide later gaps.
         if (number > _highestReceived && _gaps.Count == 0)
             Highest = Math.Min(Highest, number);
         _highestReceived = Math.Max(_highestReceived, number);
@@ -54,7 +54,7 @@ internal sealed class SequenceGaps
         }
     }
 
-    /// <summary>Gives up the gaps that have not shrunk since a time.</summary>
+    /// <summary>Removes the gaps that have not shrunk since the given time.</summary>
     /// <returns>How many broadcasts they hold.</returns>
     public long GiveUp(DateTimeOffset since)
     {

@@ -3,19 +3,19 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the signature of a frame that came in is worth. It is checked at most once, by whoever has to know first.</summary>
+/// <summary>Verifies the signature of a received frame lazily, at most once, and caches the result.</summary>
 internal sealed class SignatureCheck(GossipFrame frame, ISignatureVerifier verifier)
 {
-    /// <summary>What was found so far. It travels with the frame to other actors.</summary>
+    /// <summary>The signature status so far. It is passed to other actors with the frame.</summary>
     public FrameStanding Known { get; private set; } = frame.IsSigned ? FrameStanding.Unchecked : FrameStanding.NotSigned;
 
-    /// <summary>Whether the frame comes from whom it names. Costs a curve operation, unless it is known already.</summary>
+    /// <summary>Whether the signature is valid. Costs an elliptic-curve operation unless the result is cached.</summary>
     public bool IsVerified => Settle() == FrameStanding.Verified;
 
-    /// <summary>Whether nobody has checked the signature, and nobody had to.</summary>
+    /// <summary>Whether the signature was accepted without verification, by <see cref="Trust"/>.</summary>
     public bool IsTrusted { get; private set; }
 
-    /// <summary>The frame came from its origin itself, over a link that nobody else can write to.</summary>
+    /// <summary>Accepts the signature without verification, because the frame came from its origin over a sealed link.</summary>
     public void Trust()
     {
         if (Known == FrameStanding.Unchecked)

@@ -6,12 +6,15 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Broadcasts of ours that collect confirmations of other members, each for its time; then its sender is answered.</summary>
+/// <summary>
+/// Collects members' confirmations of this peer's tracked broadcasts, and replies to the publisher when the tracking time ends or the limit is
+/// reached.
+/// </summary>
 internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, IActorClock clock)
 {
     private readonly SortedDictionary<FrameId, Tracked> _tracked = [];
 
-    /// <summary>Why no more can be tracked now; null: one can.</summary>
+    /// <summary>The failure to return if too many broadcasts are being tracked, otherwise null.</summary>
     public PublishFailed? Busy => _tracked.Count < rules.Tracked
         ? null
         : new(MeshErrors.Busy, $"{_tracked.Count} broadcasts (gossip.tracked) collect confirmations already; await some of them first");
@@ -22,7 +25,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
         clock.Once(("tracking", id), time, () => End(id, isCapped: false));
     }
 
-    /// <summary>A member says that it has one.</summary>
+    /// <summary>Records a member's confirmation.</summary>
     public void OnConfirmed(GossipFrame frame, SignatureCheck signature)
     {
         if (frame.Message is not { } id || !_tracked.TryGetValue(id, out Tracked? tracked)
@@ -37,7 +40,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
             End(id, isCapped: true);
     }
 
-    /// <summary>Nobody will confirm any more.</summary>
+    /// <summary>Ends all tracking and replies with the confirmations collected so far.</summary>
     public void EndAll()
     {
         foreach (FrameId id in _tracked.Keys.ToArray())

@@ -5,10 +5,10 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the application publishes in a network without a link waits here for one.</summary>
-/// <param name="mesh">How much may wait, and for how long.</param>
-/// <param name="network">Where the link is missing.</param>
-/// <param name="clock">When something has waited for too long.</param>
+/// <summary>The router's outbox: queues the application's publications while the network has no link.</summary>
+/// <param name="mesh">Provides the outbox's size and age limits.</param>
+/// <param name="network">The network, for error messages.</param>
+/// <param name="clock">Schedules expiry.</param>
 internal sealed class WaitingPublications(MeshContext mesh, NetworkName network, IActorClock clock)
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
@@ -17,7 +17,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
     private readonly Outbox<(IPublication Command, IActorRef Asker)> _outbox =
         new(mesh.Settings.Router.OutboxMessages, mesh.Settings.Router.OutboxAge);
 
-    /// <summary>Lets it wait. The asker is answered in any case, now or later.</summary>
+    /// <summary>Queues a publication. The publisher always gets a reply, now or later.</summary>
     public void Add(IPublication command, IActorRef asker)
     {
         if (!_outbox.TryAdd((command, asker), clock.Now, command.WaitsUntil))
@@ -33,8 +33,8 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
     /// <summary>Takes the oldest.</summary>
     public bool TryTake(out (IPublication Command, IActorRef Asker) waiting) => _outbox.TryTake(out waiting);
 
-    /// <summary>Takes what may go to another network.</summary>
-    /// <remarks>No link ever took it; only with its sender's leave does it go elsewhere, and it waits no longer for that.</remarks>
+    /// <summary>Removes and returns the publications that may be carried over to another network.</summary>
+    /// <remarks>None of them has been sent on a link. Carrying over requires the publisher's consent and keeps the original deadline.</remarks>
     public IEnumerable<(IPublication Command, IActorRef Asker)> TakeCarried() =>
         _outbox.TakeWhere(waiting =>
                 waiting.Command is not PublishBroadcast { Bridge: not null } && (mesh.Settings.Fallback.CarryOver || waiting.Command.Options.Carry))
@@ -45,7 +45,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
                 _ => taken.Item.Command,
             }, taken.Item.Asker));
 
-    /// <summary>No link will open any more: whoever waits is told.</summary>
+    /// <summary>Fails all queued publications.</summary>
     public void End(PublishFailed reason)
     {
         while (_outbox.TryTake(out (IPublication Command, IActorRef Asker) waiting))
