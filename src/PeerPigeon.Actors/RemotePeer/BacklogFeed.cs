@@ -4,9 +4,11 @@ using static PeerPigeon.Actors.NetworkRouterProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The link's side of the router's <see cref="Backlog"/>: says when broadcasts should wait there, and fetches them in batches.</summary>
+/// <summary>
+/// The link's side of the router's <see cref="Backlog"/>: signals when the router should queue broadcasts, and fetches them in batches.
+/// </summary>
 /// <param name="peer">The neighbour.</param>
-/// <param name="router">Has the backlog.</param>
+/// <param name="router">The router, which owns the backlog.</param>
 internal sealed class BacklogFeed(PeerId peer, IActorRef router)
 {
     private const long MinBatchBytes = 16 * 1024;
@@ -21,7 +23,7 @@ internal sealed class BacklogFeed(PeerId peer, IActorRef router)
     /// <summary>Whether the router keeps broadcasts back.</summary>
     public bool IsBlocked { get; private set; }
 
-    /// <summary>Broadcasts wait for the link. While that lasts the router hears its rate every second.</summary>
+    /// <summary>Reports the link as blocked, with its throughput, at most once per second while broadcasts are queued.</summary>
     /// <param name="sent">Bytes that the link has sent so far.</param>
     /// <param name="now">The time.</param>
     public void OnWaiting(long sent, DateTimeOffset now)

@@ -6,14 +6,14 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Pairs each binary frame with its header, which came before it: the frame is a message of its own, or a chunk of a stream.</summary>
-/// <param name="mesh">How many headers may wait for their frames.</param>
+/// <summary>Pairs each incoming binary frame with the header that preceded it, and dispatches it as a binary message or a stream chunk.</summary>
+/// <param name="mesh">Provides the limit on pending headers.</param>
 /// <param name="from">The neighbour.</param>
-/// <param name="streams">Get the chunks.</param>
-/// <param name="transfers">Get the chunks of transfers.</param>
-/// <param name="network">Gets the messages.</param>
-/// <param name="log">Hears of headers that do not fit.</param>
-/// <param name="end">Ends the link.</param>
+/// <param name="streams">Receives the chunks of legacy streams.</param>
+/// <param name="transfers">Receives the chunks of transfers.</param>
+/// <param name="network">Receives the binary messages.</param>
+/// <param name="log">Logs size mismatches.</param>
+/// <param name="end">Closes the link.</param>
 internal sealed class BinaryFrames(
     MeshContext mesh, PeerId from, IncomingStreams streams, TransferFrames transfers, IActorRef network, ILoggingAdapter log, Action<LinkEnding> end)
 {
@@ -58,6 +58,6 @@ internal sealed class BinaryFrames(
         network.Tell(new BinaryHeard(from, inbound.Payload, inbound));
     }
 
-    /// <summary>The link ended, and no frame comes to these headers.</summary>
+    /// <summary>Discards the pending headers when the link closes.</summary>
     public void Clear() => _headers.Clear();
 }

@@ -5,14 +5,14 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What native peers say to each other over their link: answered here, or passed to whom it concerns.</summary>
-/// <param name="hasKey">Whether we sign what we say.</param>
+/// <summary>Handles the control frames that native peers exchange on a link: responds to them or dispatches them to the responsible actor.</summary>
+/// <param name="hasKey">Whether this peer signs its frames.</param>
 /// <param name="remote">The neighbour.</param>
-/// <param name="output">Answers pings.</param>
-/// <param name="onPong">Gets the answers to our own pings.</param>
-/// <param name="router">Hears what became of frames, and what the neighbour has or wants.</param>
-/// <param name="network">Hears about the neighbour and about members.</param>
-/// <param name="end">Ends the link.</param>
+/// <param name="output">Sends pongs.</param>
+/// <param name="onPong">Receives the responses to this peer's pings.</param>
+/// <param name="router">Receives hop acknowledgements and gossip control frames.</param>
+/// <param name="network">Receives events about the neighbour and about members.</param>
+/// <param name="end">Closes the link.</param>
 internal sealed class ControlFrames(
     bool hasKey, RemoteEnd remote, LinkOutput output, Action<LinkControl.Pong> onPong, IActorRef router, IActorRef network, Action<LinkEnding> end)
 {

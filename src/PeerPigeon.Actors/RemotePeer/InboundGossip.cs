@@ -5,21 +5,21 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Hands the neighbour's gossip, and what it says of records, to the router, no faster than the neighbour may send.</summary>
+/// <summary>Rate-limits a neighbour's gossip frames and DHT messages, and passes them to the router.</summary>
 /// <remarks>
-/// A frame that waits here holds its place in the link's receive window: when that is full, the link is not read, and the sender waits.
-/// The sender may be honest and have much to say, or relay what several others say.
+/// Excess frames are delayed, not dropped, because an honest neighbour may publish or forward a lot. A delayed frame keeps its space in the link's
+/// receive window. When the window is full, the link is no longer read, which slows the sender down.
 /// </remarks>
-/// <param name="mesh">How much is too much.</param>
+/// <param name="mesh">Provides the rate limit.</param>
 /// <param name="from">The neighbour.</param>
-/// <param name="router">Gets the frames.</param>
-/// <param name="clock">When to go on.</param>
+/// <param name="router">Receives the frames.</param>
+/// <param name="clock">Schedules the delayed frames.</param>
 internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef router, IActorClock clock)
 {
     private readonly RateLimit _rate = new(mesh.Settings.Scoring.FramesPerSecond, mesh.Settings.Scoring.FrameBurst);
     private readonly Queue<NetworkRouterProtocol.ICommand> _waiting = [];      // no more than the link's receive window holds
 
-    /// <summary>A frame arrived. Whoever gets it from the router releases it.</summary>
+    /// <summary>Passes a frame to the router, now or when the rate limit allows. The last actor to handle it releases it.</summary>
     public void Take(GossipFrame frame, InboundFrame inbound) => Take(new NetworkRouterProtocol.RouteFrame(frame, from, inbound));
 
     /// <inheritdoc cref="Take(GossipFrame, InboundFrame)" />
@@ -40,7 +40,7 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
             GoOnLater();
     }
 
-    /// <summary>The link has ended; what it brought before counts.</summary>
+    /// <summary>Passes all delayed frames to the router when the link closes.</summary>
     public void Flush()
     {
         if (_waiting.Count > 0)

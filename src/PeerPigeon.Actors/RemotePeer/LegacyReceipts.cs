@@ -4,10 +4,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Finds out whether a legacy peer got a message.</summary>
+/// <summary>Detects whether a legacy peer has received a direct message.</summary>
 /// <remarks>
-/// A legacy peer acknowledges no message, but answers every look-up on its link, found or not, and a link keeps the order of its frames.
-/// So the answer to a look-up right behind a message, of a key that nobody has, shows that the message got there.
+/// A legacy peer does not acknowledge messages, but it responds to every DHT query on its link, and a link preserves order. So each message is
+/// followed by a query for an unused key, and the response proves that the message arrived.
 /// </remarks>
 internal sealed class LegacyReceipts
 {
@@ -18,20 +18,20 @@ internal sealed class LegacyReceipts
     private readonly IActorClock _clock;
     private readonly Queue<FrameId> _unproven = [];
 
-    /// <summary>No receipt is awaited.</summary>
-    /// <param name="mesh">Who asks, and how many messages may wait for their receipt.</param>
+    /// <summary>Creates the tracker with no pending receipts.</summary>
+    /// <param name="mesh">Provides the local id and the limit on pending receipts.</param>
     /// <param name="remote">The legacy peer.</param>
-    /// <param name="output">Sends the message and the look-up.</param>
-    /// <param name="router">Hears of messages that got there.</param>
-    /// <param name="clock">The time, which a look-up carries.</param>
+    /// <param name="output">Sends the message and the query.</param>
+    /// <param name="router">Is notified of each receipt.</param>
+    /// <param name="clock">Provides the query's timestamp.</param>
     public LegacyReceipts(MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef router, IActorClock clock)
     {
         (_mesh, _remote, _output, _router, _clock) = (mesh, remote, output, router, clock);
-        // Without the message, the look-up behind it proves nothing.
+        // If a message was dropped from the queue, the response to its query proves nothing.
         output.Shed += _unproven.Clear;
     }
 
-    /// <summary>Sends a message, and the look-up behind it. A native peer acknowledges by itself, and is asked nothing.</summary>
+    /// <summary>Sends a message followed by the query. A native peer sends acknowledgements, so it gets no query.</summary>
     public void Send(ReadOnlyMemory<byte> utf8, FrameId message)
     {
         if (!_output.Send(utf8, isControl: false) || _remote.IsNative)
@@ -44,7 +44,10 @@ internal sealed class LegacyReceipts
             new DhtMessage.Query(DhtKey.Plain(_remote.Network, request), request).Encode(_mesh.Self, _mesh.Stamp(_clock.Now)), isControl: false);
     }
 
-    /// <summary>Whether this answers a look-up of ours. Then the message before it got there, and nothing is said of older ones.</summary>
+    /// <summary>
+    /// If this is the response to a receipt query, reports that message as received and returns true. Older pending messages are discarded
+    /// unreported.
+    /// </summary>
     public bool TryTake(DhtMessage.Response answer)
     {
         if (!FrameId.TryParse(Encoding.UTF8.GetBytes(answer.Request), out FrameId message) || !_unproven.Contains(message))

@@ -6,12 +6,12 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Reads frames about records, as legacy peers send them.</summary>
+/// <summary>Parses and dispatches DHT frames in the format of legacy peers.</summary>
 /// <param name="mesh">Counts what is dropped.</param>
 /// <param name="remote">The neighbour.</param>
-/// <param name="receipts">Get the answers to their look-ups.</param>
-/// <param name="network">Gets the rest, and hears of malformed frames.</param>
-/// <param name="log">Says what is wrong with a frame.</param>
+/// <param name="receipts">Receives the responses to receipt queries.</param>
+/// <param name="network">Receives all other DHT messages, and reports of malformed frames.</param>
+/// <param name="log">Logs why a frame is rejected.</param>
 internal sealed class LegacyRecordFrames(MeshContext mesh, RemoteEnd remote, LegacyReceipts receipts, IActorRef network, ILoggingAdapter log)
 {
     public void Take(RawJson frame)
@@ -19,7 +19,7 @@ internal sealed class LegacyRecordFrames(MeshContext mesh, RemoteEnd remote, Leg
         if (!DhtMessage.TryRead(frame, out DhtMessage? message, out Rejection rejection))
         {
             mesh.Counters.Drop(DropReason.DhtMalformed);
-            if (remote.IsNative)        // an application of 1.1.3 may well use keys that are none to us
+            if (remote.IsNative)        // a 1.1.3 application may legitimately use keys that are invalid here
                 network.Tell(new ScoringProtocol.Misbehaved(remote.Id, Misbehaviour.Malformed));
             log.Debug("Frame about records from {Peer} refused: {Reason}", remote.Id, rejection.Detail);
         }

@@ -5,8 +5,8 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Turns what a link and its handshake report into messages, each with the number of the attempt that it belongs to.</summary>
-/// <remarks>A link outlives its actor by moments, so what comes too late is no news.</remarks>
+/// <summary>Converts the callbacks of a link and its handshake into actor messages, tagged with the handshake's attempt number.</summary>
+/// <remarks>A link briefly outlives its actor, so late messages are not logged as dead letters.</remarks>
 internal sealed class LinkCallbacks(IActorRef owner, int attempt) : ILinkAttemptObserver, ILinkReceiver
 {
     public void OnEmit(SignalKind kind, RawJson data) => owner.Tell(new Emitted(attempt, kind, data), ActorRefs.NoSender);

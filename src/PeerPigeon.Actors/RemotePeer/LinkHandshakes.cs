@@ -8,12 +8,12 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The handshake that is under way with the remote peer, if any. A new one supersedes it.</summary>
-/// <param name="mesh">Who we are, and which kinds of links we have.</param>
-/// <param name="remote">Whom the link is to reach.</param>
-/// <param name="self">Gets what the handshake reports, as <see cref="LinkCallbacks"/>.</param>
-/// <param name="network">Hears what is to be signalled, and that a handshake failed.</param>
-/// <param name="log">Says why it failed.</param>
+/// <summary>Runs the offer/answer handshake with the remote peer. At most one is in progress; a new one supersedes it.</summary>
+/// <param name="mesh">Provides the local identity and the link transports.</param>
+/// <param name="remote">The remote peer.</param>
+/// <param name="self">Receives the handshake's events through <see cref="LinkCallbacks"/>.</param>
+/// <param name="network">Receives outgoing signals and handshake failures.</param>
+/// <param name="log">Logs why a handshake failed.</param>
 internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorRef self, IActorRef network, ILoggingAdapter log)
 {
     private int _attempts;
@@ -37,7 +37,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     }
 
     /// <summary>
-    /// Answers an offer. Another offer means that the peer began anew, and the old attempt is dead; the same one again means nothing.
+    /// Answers an offer. A different offer means that the peer has restarted the handshake, and replaces the old attempt. A duplicate is ignored.
     /// </summary>
     public void Answer(TakeOffer command)
     {
@@ -94,8 +94,8 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
             Fail(failed.Reason, isUnreachable: true);
     }
 
-    /// <summary>A link opened.</summary>
-    /// <returns>False if its handshake was given up before.</returns>
+    /// <summary>Completes the handshake when its link has opened.</summary>
+    /// <returns>False if that handshake was already abandoned.</returns>
     public bool TryComplete(int number, out bool isOutgoing)
     {
         isOutgoing = _current is { IsOffer: true };
@@ -105,10 +105,10 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         return true;
     }
 
-    /// <summary>Gives the handshake up, and tells the network.</summary>
+    /// <summary>Abandons the handshake and notifies the network actor.</summary>
     public void Abandon(string reason) => Fail(reason, isUnreachable: reason == LinkReasons.Timeout);
 
-    /// <summary>Ends the handshake, and tells nobody.</summary>
+    /// <summary>Cancels the handshake without notification.</summary>
     public void Stop()
     {
         _current?.Attempt.Dispose();
@@ -157,10 +157,11 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
         };
     }
 
-    /// <param name="Number">What its reports are known by.</param>
+    /// <summary>A handshake in progress.</summary>
+    /// <param name="Number">The attempt number that tags its callbacks.</param>
     /// <param name="Kind">The kind of link.</param>
-    /// <param name="Attempt">What the transport does.</param>
-    /// <param name="Taken">The offer that is being answered; null: the offer is ours.</param>
+    /// <param name="Attempt">The transport's connection attempt.</param>
+    /// <param name="Taken">The remote offer being answered, or null if this peer made the offer.</param>
     private sealed record Handshake(int Number, string Kind, ILinkAttempt Attempt, RawJson? Taken)
     {
         public bool IsOffer => Taken is null;

@@ -5,19 +5,19 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Everything that goes over the link, by priority: control frames, then messages, then streams.</summary>
+/// <summary>Schedules all outgoing frames of a link by priority: control frames, then messages, then streams.</summary>
 /// <remarks>
 /// A link is first in, first out, so it gets only a <see cref="SendWindow"/> at a time and the rest waits here, where it can be overtaken.
 /// Routed frames and broadcasts take turns. Streams keep their own queues, and send when <see cref="Writable"/> is raised.
 /// </remarks>
-/// <param name="mesh">How much may wait, and for how long.</param>
-/// <param name="remote">Has the link.</param>
-/// <param name="router">Hears whether the link keeps up.</param>
-/// <param name="clock">When to try again.</param>
-/// <param name="end">Ends the link.</param>
+/// <param name="mesh">Provides the queue limits and timeouts.</param>
+/// <param name="remote">Holds the link.</param>
+/// <param name="router">Is notified of congestion.</param>
+/// <param name="clock">Schedules the polling of a busy link.</param>
+/// <param name="end">Closes the link.</param>
 internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef router, IActorClock clock, Action<LinkEnding> end)
 {
-    // Beyond the window, so that the chunk of a stream which filled it does not keep messages out: a usual chunk, and the largest.
+    // Allowed beyond the window, so that a stream chunk that filled it does not block messages. Sized for a typical chunk and for the largest.
     private const long BroadcastHeadroom = 24 * 1024, RoutedHeadroom = 96 * 1024;
     private const long BlockingBytes = 256 * 1024;
 
@@ -35,13 +35,13 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
     private bool _isBehind;
     private bool _isLeaving;
 
-    /// <summary>The link took a frame of so many bytes, and it is none between neighbours.</summary>
+    /// <summary>Raised with the size of each text frame written to the link, except control frames.</summary>
     public event Action<int>? Sent;
 
-    /// <summary>Frames that waited were dropped to make room.</summary>
+    /// <summary>Raised when queued frames were dropped to make room.</summary>
     public event Action? Shed;
 
-    /// <summary>Nothing else waits: a stream that was refused may try again.</summary>
+    /// <summary>Raised when the queues are empty, so that a refused stream can try again.</summary>
     public event Action? Writable;
 
     /// <summary>Bytes that the link has sent while more waited. It grows only as long as the neighbour acknowledges data.</summary>
@@ -49,8 +49,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     private bool HasFrames => !_controls.IsEmpty || !_routed.IsEmpty || _messages.Count > 0;
 
-    /// <summary>Sends a control frame or a routed one, or lets it wait.</summary>
-    /// <returns>Whether the link has the frame, or it waits for the link.</returns>
+    /// <summary>Sends or queues a control frame or a routed frame.</summary>
+    /// <returns>Whether the frame was written or queued.</returns>
     public bool Send(ReadOnlyMemory<byte> utf8, bool isControl)
     {
         if (LinkFor(utf8) is not { } link)
@@ -72,15 +72,15 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
     public void Say(LinkControl control) => Send(control.Encode(), isControl: true);
 
-    /// <summary>Sends a broadcast, or lets it wait.</summary>
+    /// <summary>Sends or queues a broadcast.</summary>
     public void SendBroadcast(ReadOnlyMemory<byte> utf8)
     {
         if (LinkFor(utf8) is { } link)
             SendMessage(link, new(null, utf8));
     }
 
-    /// <summary>Sends a header and its binary frame as a message, or lets them wait.</summary>
-    /// <returns><see cref="SendOutcome.Full"/> if they would exceed the link's send limit, together with what waits.</returns>
+    /// <summary>Sends or queues a binary message: a header and its binary frame.</summary>
+    /// <returns><see cref="SendOutcome.Full"/> if it would exceed the link's send limit, counting the queued data.</returns>
     public SendOutcome SendBinary(byte[] header, ReadOnlyMemory<byte> bytes)
     {
         var message = new Message(header, bytes);
@@ -115,10 +115,10 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             Drain(link);
     }
 
-    /// <summary>The neighbour does not keep up with what the link takes, or does again.</summary>
+    /// <summary>Sets whether the neighbour reads more slowly than the link accepts data.</summary>
     public void OnBehind(bool isBehind) => SetCongestion(_isFull, isBehind);
 
-    /// <summary>Leaves the network: ends the link after every frame that was taken for it, or when that takes too long.</summary>
+    /// <summary>Leaves the network: closes the link after all queued frames are written, or after a timeout.</summary>
     public void Leave()
     {
         if (remote.Link is null)
@@ -129,16 +129,16 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             SayGoodbyeAndEnd();
     }
 
-    /// <summary>Says why the link ends, ahead of what waits, which is dropped with the link.</summary>
-    /// <remarks>So short a frame often fits where the next one of those does not.</remarks>
+    /// <summary>Sends a goodbye with the reason for closing. It bypasses the queues, which are dropped with the link.</summary>
+    /// <remarks>This short frame often fits even when the next queued frame does not.</remarks>
     public void SayGoodbye(string reason)
     {
         if (remote.IsNative)
             remote.Link?.TrySend(new(new LinkControl.Goodbye(reason).Encode(), IsBinary: false));
     }
 
-    /// <summary>The link ended. What waited for it is dropped.</summary>
-    /// <param name="isReplaced">Whether another takes its place. If we were leaving, we leave that one.</param>
+    /// <summary>Drops the queued frames when the link has closed.</summary>
+    /// <param name="isReplaced">Whether a new link replaces it. A leave in progress then applies to the new link.</param>
     public void OnLinkEnded(bool isReplaced)
     {
         if (!isReplaced)
@@ -181,7 +181,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return SendOutcome.Sent;
     }
 
-    // Whoever leaves has no time for priorities.
+    // While leaving, the window is ignored so that everything is written quickly.
     private bool HasRoom(ILink link, long headroom) => Observe(link) <= _window.Bytes + headroom || _isLeaving;
 
     private long Observe(ILink link)
@@ -199,7 +199,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             : WritePair(link, header, message.Bytes);
         if (outcome == SendOutcome.Sent)
         {
-            _unsent += message.Bytes.Length;      // what is missing of this at the next look has been sent
+            _unsent += message.Bytes.Length;      // the next Observe counts any decrease as sent
             if (!isControl && message.Header is null)
                 Sent?.Invoke(message.Bytes.Length);
         }
@@ -322,7 +322,8 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         router.Tell(wasCongested ? new NetworkRouterProtocol.LinkClear(remote.Id) : new NetworkRouterProtocol.LinkCongested(remote.Id));
     }
 
-    /// <param name="Header">Announces a binary frame; null: the bytes are text.</param>
+    /// <summary>An outgoing text frame, or a binary frame with its header.</summary>
+    /// <param name="Header">The header of a binary frame, or null for a text frame.</param>
     /// <param name="Bytes">The frame.</param>
     private readonly record struct Message(byte[]? Header, ReadOnlyMemory<byte> Bytes)
     {

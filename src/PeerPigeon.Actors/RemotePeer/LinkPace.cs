@@ -3,17 +3,17 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// Finds out whether the neighbour keeps up. A socket takes megabytes that nobody has read yet, so a ping goes along with the frames: when its
-/// pong takes much longer than the link needs, frames queue up on the way.
+/// Detects when the neighbour falls behind. A socket can buffer megabytes of unread data, so pings are interleaved with the frames. A pong that takes
+/// much longer than the minimum round trip shows that frames are queuing on the path.
 /// </summary>
 /// <param name="ping">Sends a ping behind all frames that were sent before.</param>
 /// <param name="clock">The time.</param>
-/// <param name="behind">Hears whether the neighbour is behind, when that changes.</param>
+/// <param name="behind">Called when the neighbour falls behind or catches up.</param>
 internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock, Action<bool> behind)
 {
     private const int BytesPerPing = 16 * 1024;
 
-    // Apart from the nonces of probes, which begin at 1.
+    // Separate from the nonces of probes, which begin at 1.
     private const long FirstNonce = 1L << 40;
 
     private const int MostAsked = 64;
@@ -22,18 +22,18 @@ internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock,
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    // An answer may be lost. Nobody is held up for longer than this by one that never comes.
+    // A pong may be lost. A missing one marks the neighbour as behind for at most this long.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
     private readonly Queue<(long Nonce, DateTimeOffset SentAt)> _asked = [];
-    private TimeSpan? _fastest;      // null: it has not answered yet, and perhaps never will
+    private TimeSpan? _fastest;      // minimum round trip; null until the first pong, which may never come
     private TimeSpan _fastestOfPeriod = TimeSpan.MaxValue;
     private DateTimeOffset _periodStart;
     private long _nonce = FirstNonce;
     private int _bytes;
     private bool _isBehind;
 
-    /// <summary>A frame went out to a neighbour that answers pings.</summary>
+    /// <summary>Counts a frame sent to a neighbour that answers pings, and sends a ping when one is due.</summary>
     public void OnSent(int bytes)
     {
         _bytes += bytes;
@@ -58,7 +58,7 @@ internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock,
         Check();
     }
 
-    /// <summary>Nobody answers any more.</summary>
+    /// <summary>Resets the state when the link closes.</summary>
     public void Stop()
     {
         clock.Cancel("pace");
@@ -67,7 +67,7 @@ internal sealed class LinkPace(Action<LinkControl.Ping> ping, IActorClock clock,
         Tell(isBehind: false);
     }
 
-    // The minimum of the last one or two periods, because a path can become longer for good.
+    // The minimum of the last one or two periods, because a path can become permanently longer.
     private void Measure(TimeSpan took)
     {
         if (_fastest is null)

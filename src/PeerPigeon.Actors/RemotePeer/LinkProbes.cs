@@ -3,15 +3,15 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Finds out whether the neighbour is still there, and ends the link if it is not.</summary>
-/// <param name="timeout">How long the neighbour may say nothing.</param>
-/// <param name="remote">The neighbour; without a link it is not asked.</param>
-/// <param name="output">Asks the neighbour.</param>
-/// <param name="clock">When to look for the answer.</param>
-/// <param name="end">Ends the link.</param>
+/// <summary>Checks with a ping whether the neighbour is alive, and closes the link if it is not.</summary>
+/// <param name="timeout">How long to wait for any frame from the neighbour.</param>
+/// <param name="remote">The neighbour. It is not probed while there is no link.</param>
+/// <param name="output">Sends the pings.</param>
+/// <param name="clock">Schedules the timeout.</param>
+/// <param name="end">Closes the link.</param>
 internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput output, IActorClock clock, Action<LinkEnding> end)
 {
-    // More than a transport takes without hearing from the other side.
+    // More than a transport sends without an acknowledgement from the other side.
     private const long ProofBytes = 8 * 1024;
 
     private long _nonce;
@@ -21,7 +21,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private long _progress;
     private bool _isPresumedDead;
 
-    /// <summary>Asks the neighbour, unless it is being asked.</summary>
+    /// <summary>Starts a probe, unless one is in progress.</summary>
     /// <param name="hasLeftHub">Whether its hub session ended.</param>
     public void Probe(bool hasLeftHub = false)
     {
@@ -35,7 +35,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
         Wait();
     }
 
-    /// <summary>The neighbour said something, whatever it was.</summary>
+    /// <summary>Records that a frame of any kind has arrived.</summary>
     public void OnHeard() => _isHeard = true;
 
     /// <summary>A signal of the neighbour arrived. If its hub session ended, it has a new one, as after a change of address.</summary>
@@ -47,7 +47,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
             Stop();
     }
 
-    /// <summary>No answer is awaited any more.</summary>
+    /// <summary>Ends the current probe.</summary>
     public void Stop()
     {
         _isProbing = _isPresumedDead = false;
@@ -75,7 +75,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
         _isProbing = false;
         if (_isHeard)
-            Probe();          // who is busy answers late
+            Probe();          // alive but busy, so the pong is late
         else
             end(new("no answer to a probe"));
     }

@@ -5,8 +5,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The answer to an offer that is declined: for any kind of link, the members that the mesh itself reads.</summary>
-/// <remarks>The type is the offer's: <c>{"type":"direct-answer","attempt":…,"accepted":false,"reason":…,"try":[ids]}</c>.</remarks>
+/// <summary>The answer that declines an offer, with a reason and other peers to try. Its fields are the same for every kind of link.</summary>
+/// <remarks>The type is derived from the offer's: <c>{"type":"direct-answer","attempt":…,"accepted":false,"reason":…,"try":[ids]}</c>.</remarks>
 internal sealed record LinkRefusal(string Reason, ImmutableArray<PeerId> Try)
 {
     private const int TryAtMost = 8;

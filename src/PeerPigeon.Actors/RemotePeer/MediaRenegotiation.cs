@@ -6,18 +6,19 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// A browser that starts or stops media changes the session over the link. Left without an answer for ten seconds it closes the link.
+/// Answers the SDP renegotiation offers that a browser sends over the link when it starts or stops media. Without an answer, the browser closes the
+/// link after ten seconds.
 /// </summary>
-/// <param name="mesh">Who answers.</param>
+/// <param name="mesh">Provides the local id and the counters.</param>
 /// <param name="remote">The browser.</param>
 /// <param name="output">Sends the answer.</param>
 /// <param name="self">Gets <see cref="Answered"/>, from any thread.</param>
-/// <param name="clock">The time, which an answer carries.</param>
-/// <param name="log">Says why an offer is refused.</param>
+/// <param name="clock">Provides the answer's timestamp.</param>
+/// <param name="log">Logs why an offer is refused.</param>
 internal sealed class MediaRenegotiation(
     MeshContext mesh, RemoteEnd remote, LinkOutput output, IActorRef self, IActorClock clock, ILoggingAdapter log)
 {
-    /// <summary>A signal came over the link itself.</summary>
+    /// <summary>Handles a signal that arrived over the link instead of through the hub.</summary>
     public void Take(SignalMessage? signal)
     {
         if (signal is not { Kind: SignalKind.RenegotiationOffer } || remote.Link is not IRenegotiable session)
@@ -37,7 +38,7 @@ internal sealed class MediaRenegotiation(
             Refuse(fault);
     }
 
-    /// <summary>The link has an answer.</summary>
+    /// <summary>Sends the SDP answer that the link has produced.</summary>
     public void OnAnswered(Answered answered)
     {
         if (answered.Link != remote.LinkNumber)
@@ -52,7 +53,8 @@ internal sealed class MediaRenegotiation(
         log.Debug("Renegotiation of {Peer} refused: {Reason}", remote.Id, reason);
     }
 
+    /// <summary>The link has produced an SDP answer.</summary>
     /// <param name="Link">The number of the link.</param>
-    /// <param name="Sdp">What it answers.</param>
+    /// <param name="Sdp">The SDP answer.</param>
     public sealed record Answered(int Link, string Sdp) : IDeadLetterSuppression;
 }

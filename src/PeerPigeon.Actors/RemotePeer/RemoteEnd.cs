@@ -4,7 +4,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The peer at the other end, and the link to it while one stands.</summary>
+/// <summary>
+/// The state shared by the parts of a <see cref="RemotePeerActor"/>: the remote peer's id and capabilities, and the open link, if any.
+/// </summary>
 /// <param name="id">Its id.</param>
 /// <param name="network">The network of every link to it.</param>
 internal sealed class RemoteEnd(PeerId id, NetworkName network)
@@ -13,20 +15,20 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
 
     public NetworkName Network => network;
 
-    /// <summary>Whether it showed that it is a native peer. A legacy peer gets nothing that 1.1.3 does not understand.</summary>
+    /// <summary>Whether the peer has identified itself as native. A legacy peer is sent only frames that 1.1.3 understands.</summary>
     public bool IsNative { get; private set; }
 
-    /// <summary>Whether it takes streams that resume and are confirmed.</summary>
+    /// <summary>Whether the peer supports transfers: resumable, acknowledged streams.</summary>
     public bool TakesTransfers { get; private set; }
 
     public ILink? Link { get; private set; }
 
-    /// <summary>The number of the handshake that the link came of. What belongs to another number comes too late. 0: there is no link.</summary>
+    /// <summary>The attempt number of the handshake that opened the link, or 0 without a link. Link events with another number are stale.</summary>
     public int LinkNumber { get; private set; }
 
     public void MarkNative() => IsNative = true;
 
-    /// <summary>The peer declares what it understands.</summary>
+    /// <summary>Stores the peer's declared capabilities.</summary>
     public void Learn(ImmutableArray<string> capabilities)
     {
         IsNative |= capabilities.Contains(Capabilities.Topology);

@@ -8,43 +8,43 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the actor of one remote peer in one network is told, and what it tells its network actor.</summary>
+/// <summary>The commands that <see cref="RemotePeerActor"/> receives, and the events that it sends to its network actor.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemotePeerProtocol
 {
-    /// <summary>Asks for a change.</summary>
+    /// <summary>A command to the actor.</summary>
     public interface ICommand;
 
-    /// <summary>A fact.</summary>
+    /// <summary>An event for the network actor.</summary>
     public interface IEvent
     {
         /// <summary>The remote peer.</summary>
         PeerId Peer { get; }
     }
 
-    /// <summary>Make an offer.</summary>
+    /// <summary>Starts a handshake by sending an offer.</summary>
     public sealed record MakeOffer(LinkNeed Need, PeerId Component, ImmutableArray<string> Capabilities) : ICommand
     {
         /// <summary>The kind of link that failed last with this peer; null if none did.</summary>
         internal string? FailedKind { get; init; }
     }
 
-    /// <summary>Take an offer up.</summary>
+    /// <summary>Accepts the remote peer's offer and answers it.</summary>
     public sealed record TakeOffer(ILinkTransport Transport, RawJson Offer, PeerId Component, ImmutableArray<string> Capabilities) : ICommand;
 
     /// <summary>An answer or a candidate arrived through the hub.</summary>
     public sealed record TakeSignal(SignalKind Kind, RawJson Data) : ICommand;
 
-    /// <summary>Give the handshake up.</summary>
+    /// <summary>Abandons the handshake in progress.</summary>
     public sealed record AbandonHandshake(string Reason) : ICommand;
 
     /// <summary>End the link, with an eviction notice if <paramref name="Notify"/>.</summary>
     public sealed record CloseLink(string Reason, bool Notify) : ICommand;
 
-    /// <summary>We leave the network: goodbye and the end of the link, after every frame that was taken for it.</summary>
+    /// <summary>This peer is leaving the network: send all queued frames and a goodbye, then close the link.</summary>
     public sealed record LeaveLink : ICommand;
 
-    /// <summary>Put a frame on the link.</summary>
+    /// <summary>Sends a frame on the link.</summary>
     public sealed record SendFrame(ReadOnlyMemory<byte> Utf8) : ICommand
     {
         /// <summary>Whether it is a control frame, which overtakes whatever waits for the link.</summary>
@@ -59,23 +59,23 @@ public static class RemotePeerProtocol
     internal sealed record BacklogFetched(bool IsBlocked) : IDeadLetterSuppression;
 
     /// <summary>
-    /// Put a message on the link, and find out whether the neighbour, a legacy peer, gets it: <see cref="NetworkRouterProtocol.MessageReceived"/>.
+    /// Sends a direct message to a legacy neighbour, and reports its receipt with <see cref="NetworkRouterProtocol.MessageReceived"/>.
     /// </summary>
     /// <param name="Utf8">The frame.</param>
-    /// <param name="Message">The message in it.</param>
+    /// <param name="Message">The id of the message in the frame.</param>
     public sealed record SendForReceipt(ReadOnlyMemory<byte> Utf8, FrameId Message) : ICommand;
 
     /// <summary>Put a header and its binary frame on the link; answered with <see cref="BinaryTaken"/>.</summary>
     public sealed record SendBinary(ReadOnlyMemory<byte> Bytes) : ICommand;
 
     /// <summary>Begin a stream; answered with <see cref="StreamTaken"/> or <see cref="MeshProtocol.Refused"/>.</summary>
-    /// <param name="Init">Its first frame, given its name and the time.</param>
+    /// <param name="Init">Creates the first frame from the stream id and a timestamp.</param>
     public sealed record OpenStream(Func<string, long, StreamFrame.Init> Init) : ICommand
     {
-        /// <summary>What is sent instead, if the neighbour takes transfers.</summary>
+        /// <summary>The frame to send instead if the neighbour supports transfers.</summary>
         internal LinkControl.TransferOpen? Transfer { get; init; }
 
-        /// <summary>Whether it began as a transfer, and cannot go on as anything else.</summary>
+        /// <summary>Whether this resumes a transfer, which cannot continue as a legacy stream.</summary>
         internal bool IsResumed { get; init; }
     }
 
@@ -85,65 +85,65 @@ public static class RemotePeerProtocol
     /// <summary>End a stream whose chunks were all taken; answered as a chunk is.</summary>
     public sealed record EndStream(string StreamId, long Chunks) : ICommand;
 
-    /// <summary>Give up a stream to the neighbour.</summary>
+    /// <summary>Aborts an outgoing stream.</summary>
     public sealed record AbortStream(string StreamId, string Reason) : ICommand;
 
-    /// <summary>Take no more of a stream of the neighbour.</summary>
+    /// <summary>Rejects the rest of an incoming stream.</summary>
     public sealed record RefuseStream(MeshStream Stream, string Reason) : ICommand;
 
-    /// <summary>A stream has begun.</summary>
-    /// <param name="StreamId">Its name.</param>
-    /// <param name="Peer">Takes its chunks.</param>
-    /// <param name="Broken">Completes with the reason if the stream is over before its end; the peer's actor may be gone by then.</param>
+    /// <summary>Reply to <see cref="OpenStream"/>: the stream has started.</summary>
+    /// <param name="StreamId">The stream's id.</param>
+    /// <param name="Peer">The actor to send the chunks to.</param>
+    /// <param name="Broken">Completes with the reason if the stream fails, even if the peer's actor has stopped by then.</param>
     public sealed record StreamTaken(string StreamId, IActorRef Peer, Task<string> Broken)
     {
-        /// <summary>What becomes of a transfer on this link; null for a stream of 1.1.3.</summary>
+        /// <summary>The status updates of a transfer on this link, or null for a legacy stream.</summary>
         internal ChannelReader<TransferStatus>? Status { get; init; }
 
         /// <summary>The network of a transfer.</summary>
         internal NetworkName Network { get; init; }
     }
 
-    /// <summary>The link took what was to be sent.</summary>
+    /// <summary>The link has accepted the chunk or the end of the stream.</summary>
     public sealed record ChunkTaken;
 
-    /// <summary>The stream is over before its end; <see cref="StreamTaken.Broken"/> says why.</summary>
+    /// <summary>The stream has failed; <see cref="StreamTaken.Broken"/> has the reason.</summary>
     public sealed record StreamBroken;
 
-    /// <summary>Ask the neighbour to link with others in place of us.</summary>
+    /// <summary>Asks the neighbour to link with the given peers instead of this one.</summary>
     public sealed record HandOver(ImmutableArray<PeerId> Peers) : ICommand;
 
-    /// <summary>Tell the neighbour how many links we have.</summary>
+    /// <summary>Sends the neighbour a hello with this peer's number of links.</summary>
     public sealed record TellLinks(int Links) : ICommand;
 
-    /// <summary>Say this to the neighbour, which said that it understands it.</summary>
+    /// <summary>Sends a control frame. The neighbour must have declared support for it.</summary>
     public sealed record Say(LinkControl Control) : ICommand;
 
-    /// <summary>Find out whether the neighbour is still there.</summary>
+    /// <summary>Checks whether the neighbour is alive.</summary>
     public sealed record Probe : ICommand
     {
         /// <summary>Whether the reason is that its hub session ended, which makes it likely that its process did too.</summary>
         internal bool HasLeftHub { get; init; }
     }
 
-    /// <summary>Whether the link took the bytes.</summary>
+    /// <summary>Reply to <see cref="SendBinary"/>: whether the link accepted the bytes.</summary>
     public sealed record BinaryTaken(SendOutcome Outcome);
 
-    /// <summary>To be sent to the peer through the hub.</summary>
+    /// <summary>A signal to send to the remote peer through the hub.</summary>
     public sealed record SignalReady(PeerId Peer, SignalKind Kind, RawJson Data) : IEvent;
 
-    /// <summary>The link stands.</summary>
+    /// <summary>The link has opened.</summary>
     public sealed record LinkOpened(PeerId Peer, ILink Link, bool IsOutgoing) : IEvent;
 
     /// <summary>The link ended.</summary>
     /// <param name="Peer">The remote peer.</param>
     /// <param name="Kind">Kind of link.</param>
-    /// <param name="Reason">In words.</param>
+    /// <param name="Reason">The reason as text.</param>
     /// <param name="OnPurpose">Whether one side chose to end it.</param>
-    /// <param name="LeftNetwork">Whether the remote said goodbye.</param>
+    /// <param name="LeftNetwork">Whether the remote peer announced that it left the network.</param>
     public sealed record LinkClosed(PeerId Peer, string Kind, string Reason, bool OnPurpose, bool LeftNetwork) : IEvent;
 
-    /// <summary>No link came of the handshake.</summary>
+    /// <summary>The handshake has failed.</summary>
     public sealed record HandshakeFailed(PeerId Peer, string Reason, ImmutableArray<PeerId> Try) : IEvent
     {
         /// <summary>Why the peer could not be reached; null if either side chose not to link.</summary>
@@ -153,22 +153,22 @@ public static class RemotePeerProtocol
         internal string? Kind { get; init; }
     }
 
-    /// <summary>The neighbour knows us by a key, and does not hear what we say without.</summary>
+    /// <summary>The neighbour knows a key for this peer's id, and drops this peer's unsigned frames.</summary>
     public sealed record KeyMissed(PeerId Peer) : IEvent;
 
-    /// <summary>The neighbour told about itself.</summary>
+    /// <summary>The neighbour has sent a hello with its agent, capabilities and number of links.</summary>
     public sealed record HelloHeard(PeerId Peer, string Agent, ImmutableArray<string> Capabilities, int Links) : IEvent;
 
-    /// <summary>The neighbour asks us to link with others in place of it.</summary>
+    /// <summary>The neighbour asks this peer to link with the given peers instead of itself.</summary>
     public sealed record HandoverHeard(PeerId Peer, ImmutableArray<PeerId> Peers) : IEvent;
 
-    /// <summary>The neighbour told of members.</summary>
+    /// <summary>The neighbour has sent membership information.</summary>
     public sealed record MembersHeard(PeerId Peer, LinkControl Told) : IEvent;
 
-    /// <summary>The neighbour sent bytes.</summary>
+    /// <summary>The neighbour has sent a binary message.</summary>
     public sealed record BinaryHeard(PeerId Peer, ReadOnlyMemory<byte> Bytes, InboundFrame Frame) : IEvent;
 
-    /// <summary>The neighbour, a legacy peer, stores or asks for a record.</summary>
+    /// <summary>A legacy neighbour has sent a DHT message.</summary>
     public sealed record RecordsHeard(PeerId Peer, DhtMessage Message) : IEvent;
 
     /// <summary>The neighbour began a stream.</summary>

@@ -7,10 +7,10 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One remote peer in one network: its handshake, its link, and what goes over that link.</summary>
+/// <summary>Manages the connection to one remote peer in one network: the handshake, the link, and all traffic on it.</summary>
 /// <remarks>
-/// A handshake may run while a link stands: a peer that lost its end offers again, and the new link replaces the old one.
-/// Frames are decoded here, so that links are decoded side by side; what they mean is for the router.
+/// A handshake may run while a link is open: a peer that lost its end of the link sends a new offer, and the new link replaces the old one. Frames
+/// are decoded here, so that links are decoded in parallel; the router interprets the gossip.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemotePeerActor : GuardedActor, IWithTimers
@@ -34,7 +34,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly TransferFrames _transferFrames;
     private readonly BinaryFrames _binary;
 
-    /// <summary>Starts without handshake or link.</summary>
+    /// <summary>Creates the actor without a handshake or a link.</summary>
     public RemotePeerActor(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) : this(mesh, network, peer, router, ActorRefs.Nobody)
     {
     }
@@ -108,11 +108,11 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the actor's <see cref="Akka.Actor.Props"/>.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router) =>
         ActorFactory<RemotePeerActor>.Props(() => new RemotePeerActor(mesh, network, peer, router));
 
-    /// <summary>The recipe for one whose incoming transfers go to a <see cref="StreamsActor"/>.</summary>
+    /// <summary>Creates the props of an actor that passes incoming transfers to a <see cref="StreamsActor"/>.</summary>
     internal static Props Props(MeshContext mesh, NetworkName network, PeerId peer, IActorRef router, IActorRef streams) =>
         ActorFactory<RemotePeerActor>.Props(() => new RemotePeerActor(mesh, network, peer, router, streams));
 
@@ -120,7 +120,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     protected override void PostStop()
     {
         _handshakes.Stop();
-        // Who hears that we left forgets us. After a fault we are still here, and want the link back.
+        // A neighbour forgets a peer that says it left. After a fault this peer is still a member and wants to reconnect, so it sends no goodbye.
         string reason = HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork;
         EndTraffic(new(reason));
         if (reason == LinkReasons.LeftNetwork)
@@ -286,7 +286,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         Sender.Tell(new BinaryTaken(_output.SendBinary(BinaryHeader.Encode(command.Bytes.Length), command.Bytes)));
     }
 
-    // Only native peers are told: a legacy peer gets nothing that it did not say it understands.
+    // Sent only to native peers: a legacy peer gets no frames that it has not declared support for.
     private void OnTellLinks(TellLinks told)
     {
         _remote.MarkNative();

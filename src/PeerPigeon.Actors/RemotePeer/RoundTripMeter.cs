@@ -18,7 +18,7 @@ internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActor
     private long _nonce = FirstNonce;
     private DateTimeOffset _sentAt;
 
-    /// <summary>A link opened.</summary>
+    /// <summary>Starts measuring when a link opens.</summary>
     public void Start()
     {
         if (remote.Link is not DirectLink)

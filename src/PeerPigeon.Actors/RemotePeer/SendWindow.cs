@@ -1,7 +1,8 @@
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// How many unsent bytes a link may hold: enough to stay busy until it is fed again, and so few that an urgent frame waits about one round trip.
+/// The adaptive limit on a link's unsent bytes: large enough to keep the link busy until the next write, and small enough that an urgent frame waits
+/// about one round trip.
 /// </summary>
 /// <remarks>Congestion control is the transport's job. This only follows the rate that it achieves.</remarks>
 internal sealed class SendWindow
@@ -15,10 +16,10 @@ internal sealed class SendWindow
 
     public long Bytes { get; private set; } = InitialBytes;
 
-    /// <summary>Data has begun to wait for the link.</summary>
+    /// <summary>Starts a measurement when data begins to queue for the link.</summary>
     public void Begin(long sent, DateTimeOffset now) => (_sentBefore, _measuredAt) = (sent, now);
 
-    /// <summary>The link is about to be fed while data waits for it.</summary>
+    /// <summary>Adjusts the window to the measured throughput, before queued data is written.</summary>
     /// <param name="sent">Bytes that it has sent so far.</param>
     /// <param name="ranDry">Whether it has nothing left to send.</param>
     /// <param name="roundTrip">Its round-trip time, if known.</param>

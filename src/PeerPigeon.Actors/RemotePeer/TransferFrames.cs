@@ -4,11 +4,11 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Passes the frames of transfers on: to an outgoing transfer of this link, or to the actor that has the incoming ones.</summary>
+/// <summary>Dispatches received transfer frames to an outgoing transfer of this link, or to the actor that owns the incoming transfers.</summary>
 /// <param name="remote">The neighbour.</param>
-/// <param name="outgoing">The transfers that go to it.</param>
+/// <param name="outgoing">The transfers to the neighbour.</param>
 /// <param name="streams">The network's <see cref="StreamsActor"/>.</param>
-/// <param name="self">The actor of the link, to which it replies.</param>
+/// <param name="self">The link's actor, which receives the replies.</param>
 internal sealed class TransferFrames(RemoteEnd remote, OutgoingTransfers outgoing, IActorRef streams, IActorRef self)
 {
     private bool _hasIncoming;
