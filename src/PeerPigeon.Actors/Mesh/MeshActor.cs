@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Core;
@@ -8,7 +7,9 @@ using static PeerPigeon.Actors.MeshProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>One local peer: identity, options, status; the parent of everything that it is made of (docs/architecture.md).</summary>
+/// <summary>
+/// The root actor of one local peer. It handles the API's commands, owns the status, and supervises the peer's other actors (docs/architecture.md).
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 {
@@ -20,6 +21,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _signaling;
     private readonly IActorRef _networks;
+    private readonly NetworkDispatch _dispatch;
     private readonly IActorRef _fallback;
     private readonly IActorRef _storage;
     private readonly IActorRef _globalRouter;
@@ -32,33 +34,34 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private bool _leaving;
     private bool _isRestarting;
     private bool _beginsAnew;
-    private long _verdicts;     // asked for: whether the global network may be used
-    private long _judged;       // the latest that came
+    private long _verdicts;     // number of the last Allow sent to the fallback supervisor
+    private long _judged;       // number of the last Allow that it confirmed
 
     /// <summary>Starts disconnected.</summary>
-    /// <param name="mesh">Who it is.</param>
-    /// <param name="view">Where its status and its events come out.</param>
+    /// <param name="mesh">The identity and settings of the local peer.</param>
+    /// <param name="view">Exposes the status and raises the events.</param>
     /// <param name="unlisted">Whether hubs leave its home network out of their lists.</param>
-    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new(), new())
+    public MeshActor(MeshContext mesh, MeshView view, bool unlisted) : this(mesh, view, unlisted, new())
     {
     }
 
-    private MeshActor(MeshContext mesh, MeshView view, bool unlisted, RecordSubscriptions subscriptions, StrongBox<BridgedMessages> bridged)
+    private MeshActor(MeshContext mesh, MeshView view, bool unlisted, RetainedState retained)
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(view);
-        _mesh = mesh = mesh.Guarded() with { Home = () => view.Status.OriginalNetworkName };
-        (_view, _unlisted, _subscriptions) = (view, unlisted, subscriptions);
+        mesh = mesh.Guarded();
+        (_view, _unlisted, _subscriptions) = (view, unlisted, retained.Subscriptions);
         view.Count(mesh.Counters);
         view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);
         _report = new(view, _handlers, _log);
-        _deliveries = new(mesh, view, _handlers, bridged.Value ??= new(mesh, Now));
-        _signaling = Context.ActorOf(SignalingActor.Props(mesh), "signaling");
-        _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling), "networks");
-        _storage = Context.ActorOf(StorageActor.Props(mesh, view, _networks), "storage");
-        mesh.Storage.Actor = _storage;
+        _deliveries = new(mesh, view, retained.Bridged ??= new(mesh, Now), _log);
+        _signaling = Context.ActorOf(SignalingActor.Props(mesh, retained.Hub), "signaling");
+        _storage = Context.ActorOf(StorageActor.Props(mesh, view), "storage");
+        _mesh = mesh = mesh with { Storage = _storage };
+        _networks = Context.ActorOf(NetworksActor.Props(mesh, _signaling, retained.Networks), "networks");
+        _dispatch = new(_networks, Self);
         _globalRouter = Context.ActorOf(GlobalRouterActor.Props(mesh, _networks), "global-router");
         _fallback = Context.ActorOf(FallbackSupervisorActor.Props(mesh, _networks, _signaling, _globalRouter), "fallback");
     }
@@ -70,6 +73,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         {
             case NetworkRouterProtocol.Deliver m: _deliveries.Deliver(m, Sender, Now); break;
             case UseStorage m: _storage.Forward(m.Command); break;
+            case NetworkProtocol.ToRouter m: _dispatch.Send(m, Sender); break;
+            case NetworkProtocol.ToDht m: _dispatch.Send(m, Sender); break;
+            case NetworkProtocol.Located m: _dispatch.OnLocated(m); break;
             case ICommand m when MustWait(m): Stash.Stash(); break;
             case SendDirect m: OnSendDirect(m); break;
             case UseDht m: OnUseDht(m); break;
@@ -97,7 +103,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SignalingProtocol.HubLost m: _networks.Tell(new NetworkProtocol.MissHub(IsGone: true)); _fallback.Tell(m); _report.On(m); break;
             case SignalingProtocol.HubLeft: _networks.Tell(new NetworkProtocol.LeaveAll()); break;
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
-            case NetworkProtocol.NetworkReset m: _fallback.Tell(m); _report.Forget(m.Network, m.Reason); break;
+            case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
             case NetworkProtocol.RecordsBegun m: OnRecordsBegun(m.Network); break;
             case NetworkProtocol.PeerJoined m: OnLinks(_view.LinksOf(m.Network).Apply(m, Now)); break;
             case NetworkProtocol.PeerGone m: OnLinks(_view.LinksOf(m.Network).Apply(m)); break;
@@ -123,17 +129,15 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private bool IsConnected => Status.IsActive && !_leaving;
 
-    /// <summary>The recipe for one.</summary>
+    /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, MeshView view, bool unlisted)
     {
-        // These outlive a fault: what the application subscribed to, and what was delivered.
-        RecordSubscriptions subscriptions = new();
-        StrongBox<BridgedMessages> bridged = new();
-        return ActorFactory<MeshActor>.Props(() => new MeshActor(mesh, view, unlisted, subscriptions, bridged));
+        RetainedState retained = new();
+        return ActorFactory<MeshActor>.Props(() => new MeshActor(mesh, view, unlisted, retained));
     }
 
     /// <inheritdoc />
-    /// <remarks>Without its networks the mesh begins anew itself. The other parts do so alone, and know what they were told.</remarks>
+    /// <remarks>A failure of the networks actor restarts the whole mesh. Other children restart on their own and retain their inputs.</remarks>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         error => Sender.Equals(_networks) ? Directive.Escalate : Akka.Actor.SupervisorStrategy.DefaultDecider.Decide(error));
 
@@ -143,13 +147,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     protected override void PreRestart(Exception reason, object message)
     {
         _isRestarting = true;
-        OnAllLeft();      // a disconnection under way is complete: everything below ends now
+        OnAllLeft();      // completes a pending disconnect, since all children stop now
         base.PreRestart(reason, message);
     }
 
     /// <inheritdoc />
-    /// <remarks>What the parts before these said last is still to come, and speaks of
-    /// links that are gone. Orders wait until that is through.</remarks>
+    /// <remarks>
+    /// The mailbox may still hold events from the previous children, about links that are gone. Commands are stashed until those are processed.
+    /// </remarks>
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
@@ -175,12 +180,12 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (!Status.IsActive || Status.SignalingUrl is not { } hub)
             return;
         NetworkName home = Status.OriginalNetworkName;
-        _networks.Tell(new NetworkProtocol.JoinNetwork(home));
+        JoinHome();
         _report.Change(MeshStatusChange.Network, $"begins anew in '{home}': internal fault", AtHome(Status) with { Connected = false });
         Watch(hub);
     }
 
-    // While it is not known whether the global network may be used, nothing is said in either.
+    // Sends are stashed until the supervisor confirms whether the global network may be used.
     private bool MustWait(ICommand command) =>
         _beginsAnew || (_judged < _verdicts && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
 
@@ -216,9 +221,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         Publish(new NetworkRouterProtocol.PublishBroadcast(Subtypes.Encrypted, content, command.Options));
     }
 
-    // Messages go through the home network's router, always; it alone knows whether traffic is escalated.
+    // Messages always go through the home router, because only it knows whether traffic is escalated.
     private void Publish(NetworkRouterProtocol.IPublication publication) =>
-        _networks.Forward(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication));
+        _dispatch.Send(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication), Sender);
 
     private void TellStorage(NetworkName network, object fact)
     {
@@ -233,8 +238,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         _report.On(links);
     }
 
+    private void OnNetworkReset(NetworkProtocol.NetworkReset reset)
+    {
+        if (reset.Network == Status.OriginalNetworkName)
+            _dispatch.Close();
+        _fallback.Tell(reset);
+        _report.Forget(reset.Network, reset.Reason);
+    }
+
     private void OnRecordsBegun(NetworkName network)
     {
+        if (IsConnected && network == Status.OriginalNetworkName)
+            _dispatch.Synchronize(network);
         TellStorage(network, new StorageProtocol.Serve());
         TellAll(_subscriptions.For(network, Status.NetworkName, Status.OriginalNetworkName));
     }
@@ -243,7 +258,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         NetworkName network = Status.NetworkName, home = Status.OriginalNetworkName;
         if (use.Command is DhtProtocol.Unsubscribe ended)
-            TellAll(_subscriptions.End(ended, network, home));      // also while disconnected, or it would be back with the next connection
+            TellAll(_subscriptions.End(ended, network, home));      // also while disconnected, or the next connection would restore the subscription
         else if (!IsConnected)
             Sender.Tell(new Refused(MeshErrors.NotConnected, "the mesh is disconnected; connect first"));
         else if (use.HomeOnly && network != home)
@@ -254,13 +269,13 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         else if (use.Command is DhtProtocol.Subscribe subscribe)
             OnSubscribe(subscribe with { Changed = _handlers.InTurn(subscribe.Changed) }, use.HomeOnly);
         else
-            _networks.Forward(new NetworkProtocol.ToDht(network, use.Command));
+            _dispatch.Send(new NetworkProtocol.ToDht(network, use.Command), Sender);
     }
 
     private void OnSubscribe(DhtProtocol.Subscribe subscribe, bool homeOnly)
     {
         if (_subscriptions.TryAdd(subscribe, homeOnly, _mesh.Settings.Dht.Watches))
-            _networks.Forward(new NetworkProtocol.ToDht(Status.NetworkName, subscribe));
+            _dispatch.Send(new NetworkProtocol.ToDht(Status.NetworkName, subscribe), Sender);
         else
             Sender.Tell(
                 new Refused(MeshErrors.Busy, $"{_mesh.Settings.Dht.Watches} keys (dht.watches) are watched already; end some subscriptions first"));
@@ -269,7 +284,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void TellAll(IEnumerable<NetworkProtocol.ToDht> commands)
     {
         foreach (NetworkProtocol.ToDht command in commands)
-            _networks.Tell(command, ActorRefs.NoSender);
+            _dispatch.Send(command, ActorRefs.NoSender);
     }
 
     private void OnConnect(ConnectMesh command)
@@ -290,12 +305,18 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (!Status.IsActive)
         {
             WarnOfName(Status.OriginalNetworkName);
-            _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
+            JoinHome();
         }
 
         Watch(hub);
         _report.Change(MeshStatusChange.Connecting, $"connecting to {WebSocketSignalingConnector.Describe(hub)}", Status with { SignalingUrl = hub, IsActive = true, Connected = false });
         Sender.Tell(new Done());
+    }
+
+    private void JoinHome()
+    {
+        _networks.Tell(new NetworkProtocol.SetHome(Status.OriginalNetworkName));
+        _networks.Tell(new NetworkProtocol.JoinNetwork(Status.OriginalNetworkName));
     }
 
     private void WarnOfName(NetworkName network)
@@ -306,7 +327,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private void Watch(Uri hub)
     {
-        // What waits in the global network follows the peer home at any moment.
+        // Messages queued in the global network may be carried home at any moment.
         _globalRouter.Tell(new GlobalRouterProtocol.SetHome(Status.OriginalNetworkName));
         _fallback.Tell(new FallbackProtocol.Watch(hub, Status.OriginalNetworkName, _unlisted, Status.AllowGlobalFallback));
     }
@@ -317,6 +338,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         if (_leaving)
             return;
         _leaving = true;
+        _dispatch.Close();
         _fallback.Tell(new FallbackProtocol.Unwatch());
         _signaling.Tell(new SignalingProtocol.Disconnect());
     }
@@ -368,7 +390,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             Status with { AllowGlobalFallback = command.Allow });
         _view.Settle(command.Number);
 
-        // What is published from here on waits for the verdict: nothing more may go out in the global network if it is forbidden.
+        // Later sends wait for the confirmation, so that nothing more goes out in the global network once it is forbidden.
         _fallback.Tell(new FallbackProtocol.Allow(command.Allow) { Number = ++_verdicts });
         Sender.Tell(new Done());
     }
@@ -387,6 +409,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         NetworkName before = Status.NetworkName;
         foreach (NetworkProtocol.ICommand command in switched.Then)
             _networks.Tell(command);
+        // Messages that are accepted from here on must reach the home router behind these commands.
+        _dispatch.Synchronize(Status.OriginalNetworkName);
         if (before != switched.Network)
             TellAll(_subscriptions.Move(before, switched.Network));
         _report.On(switched);
@@ -421,7 +445,19 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             _networks.Tell(new NetworkProtocol.TakeSignal(heard.Message));
     }
 
-    /// <summary>Comes after the last word of the parts that ended with a fault.</summary>
+    /// <summary>State that survives a restart of the mesh actor. Each part is used by one actor at a time: this one or a child.</summary>
+    private sealed class RetainedState
+    {
+        public RecordSubscriptions Subscriptions { get; } = new();
+
+        public HubMemory Hub { get; } = new();
+
+        public NetworkMemories Networks { get; } = new();
+
+        public BridgedMessages? Bridged { get; set; }
+    }
+
+    /// <summary>Sent to self after a restart. It arrives after the last messages of the previous children.</summary>
     private sealed class BeginAnew
     {
         public static readonly BeginAnew Instance = new();
