@@ -12,10 +12,8 @@ internal sealed class RecipientKeys
     private const int Generation = 16_384;
 
     private readonly Lock _gate = new();
-    private Dictionary<PeerIdentity, Announced> _young = [];
-    private Dictionary<PeerIdentity, Announced> _old = [];
-    private Dictionary<PeerIdentity, Announced> _used = [];
-    private Dictionary<PeerIdentity, Announced> _usedBefore = [];
+    private readonly TwoGenerationDictionary<PeerIdentity, Announced> _announced = new(Generation);
+    private readonly TwoGenerationDictionary<PeerIdentity, Announced> _used = new(Generation);
 
     public string? Find(PeerIdentity peer)
     {
@@ -30,7 +28,7 @@ internal sealed class RecipientKeys
         {
             if (FindAny(peer) is not { } key)
                 return null;
-            Add(ref _used, ref _usedBefore, peer, key);
+            _used.Set(peer, key);
             return key.Key;
         }
     }
@@ -48,22 +46,15 @@ internal sealed class RecipientKeys
         Announced key = new(publicKey, announcedAt);
         lock (_gate)
         {
-            Add(ref _young, ref _old, peer, key);
-            if (_used.ContainsKey(peer) || _usedBefore.ContainsKey(peer))
-                Add(ref _used, ref _usedBefore, peer, key);
+            _announced.Set(peer, key);
+            if (_used.TryGetValue(peer, out _))
+                _used.Set(peer, key);
         }
     }
 
     private Announced? FindAny(PeerIdentity peer) =>
-        _used.GetValueOrDefault(peer) ?? _young.GetValueOrDefault(peer) ?? _usedBefore.GetValueOrDefault(peer) ?? _old.GetValueOrDefault(peer);
-
-    private static void Add(
-        ref Dictionary<PeerIdentity, Announced> young, ref Dictionary<PeerIdentity, Announced> old, PeerIdentity peer, Announced key)
-    {
-        if (young.Count >= Generation && !young.ContainsKey(peer))
-            (old, young) = (young, []);
-        young[peer] = key;
-    }
+        _used.Young.GetValueOrDefault(peer) ?? _announced.Young.GetValueOrDefault(peer)
+        ?? _used.Old.GetValueOrDefault(peer) ?? _announced.Old.GetValueOrDefault(peer);
 
     private sealed record Announced(string Key, long At);
 }

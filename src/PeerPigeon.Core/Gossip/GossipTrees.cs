@@ -14,20 +14,18 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipTrees
 {
-    private readonly int _capacity;
-    private Dictionary<PeerIdentity, Tree> _young = [];
-    private Dictionary<PeerIdentity, Tree> _old = [];
+    private readonly TwoGenerationDictionary<PeerIdentity, Tree> _trees;
 
     /// <summary>An empty table.</summary>
     /// <param name="capacity">Origins in one generation, at least 1; twice as many are held at most.</param>
     public GossipTrees(int capacity)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
-        _capacity = capacity;
+        _trees = new(capacity);
     }
 
     /// <summary>Origins held.</summary>
-    public int Count => _young.Count + _old.Count;
+    public int Count => _trees.Count;
 
     /// <summary>The links that get ids of what <paramref name="origin"/> says.</summary>
     public LinkSet LazyFor(PeerId origin) => Find(origin)?.Lazy ?? default;
@@ -50,7 +48,7 @@ public sealed class GossipTrees
     /// <summary>The neighbour has another way: ids will do. Origins that it alone names push out nobody's tree.</summary>
     public void Prune(PeerId origin, int slot)
     {
-        Tree? tree = _young.Count < _capacity ? FindOrAdd(origin) : Find(origin);
+        Tree? tree = _trees.IsYoungFull ? Find(origin) : FindOrAdd(origin);
         if (tree is not null)
             tree.Lazy = tree.Lazy.With(slot);
     }
@@ -117,9 +115,9 @@ public sealed class GossipTrees
     /// <summary>A link is gone; its slot will be another's.</summary>
     public void Forget(int slot)
     {
-        foreach (Tree tree in _young.Values)
+        foreach (Tree tree in _trees.Young.Values)
             tree.Forget(slot);
-        foreach (Tree tree in _old.Values)
+        foreach (Tree tree in _trees.Old.Values)
             tree.Forget(slot);
     }
 
@@ -137,34 +135,15 @@ public sealed class GossipTrees
         return new(slot, LinkSet.None);
     }
 
-    private Tree? Find(PeerId origin)
-    {
-        if (_young.TryGetValue(origin, out Tree? tree))
-            return tree;
-        if (!_old.Remove(origin, out tree))
-            return null;
-        Add(origin, tree);
-        return tree;
-    }
+    private Tree? Find(PeerId origin) => _trees.TryPromote(origin, out Tree? tree) ? tree : null;
 
     private Tree FindOrAdd(PeerId origin)
     {
         if (Find(origin) is { } known)
             return known;
         var tree = new Tree();
-        Add(origin, tree);
+        _trees.Set(origin, tree);
         return tree;
-    }
-
-    private void Add(PeerId origin, Tree tree)
-    {
-        if (_young.Count >= _capacity)
-        {
-            (_old, _young) = (_young, _old);
-            _young.Clear();
-        }
-
-        _young.Add(origin, tree);
     }
 
     private sealed class Tree

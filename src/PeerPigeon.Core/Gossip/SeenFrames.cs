@@ -3,104 +3,87 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>The frame ids that a router has taken, so that each frame is delivered and forwarded once.</summary>
+/// <summary>The ids of the frames that a router has accepted, so that it delivers and forwards each frame once.</summary>
 /// <remarks>
-/// Two generations: ids go into the young one; when it is full or old enough it becomes the old one and the former old one is
-/// forgotten. An id is therefore remembered for at least <c>window</c> after it was added, unless more than <c>capacity</c>
-/// ids come within that time; <see cref="ForgottenEarly"/> counts that. Of origins that prove who they are it is remembered
-/// until when they spoke when their ids were forgotten: what they signed before that is a replay, or too late to tell.
+/// Ids are kept in two generations, which rotate when the young one is full or <c>window</c> has passed. An id is therefore kept for at least
+/// <c>window</c>, unless more than <c>capacity</c> ids arrive in that time; <see cref="ForgottenEarly"/> counts those cases. For each origin
+/// that signs its frames, the latest timestamp among its evicted ids is kept too. A frame signed at or before that time may be a replay.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeenFrames
 {
-    private readonly int _capacity;
-    private readonly int _origins;
     private readonly TimeSpan _window;
-    private HashSet<FrameId> _young = [];
-    private HashSet<FrameId> _old = [];
-    private Dictionary<PeerIdentity, long> _youngMarks = [];
-    private Dictionary<PeerIdentity, long> _oldMarks = [];
-    private Dictionary<PeerIdentity, long> _forgotten = [];
-    private Dictionary<PeerIdentity, long> _forgottenBefore = [];
-    private DateTimeOffset _turned;
+    private readonly TwoGenerationSet<FrameId> _ids;
 
-    /// <summary>An empty set.</summary>
-    /// <param name="capacity">Ids in one generation, at least 1; twice as many are held at most.</param>
-    /// <param name="window">How long an id is remembered at least.</param>
+    // The latest timestamp of each origin. Rotates together with the ids.
+    private readonly TwoGenerations<Dictionary<PeerIdentity, long>, KeyValuePair<PeerIdentity, long>> _timestamps = new();
+    private readonly TwoGenerationDictionary<PeerIdentity, long> _evictedUntil;
+    private DateTimeOffset _rotatedAt;
+
+    /// <summary>Creates an empty set.</summary>
+    /// <param name="capacity">Ids per generation, at least 1. At most twice as many are held.</param>
+    /// <param name="window">The minimum time for which an id is kept.</param>
     /// <param name="now">The time at which the first generation begins.</param>
-    /// <param name="origins">Origins in one generation of those whose ids were forgotten, at least 1; twice as many are held at most.</param>
+    /// <param name="origins">Origins per generation whose latest evicted timestamp is kept, at least 1. At most twice as many are held.</param>
     public SeenFrames(int capacity, TimeSpan window, DateTimeOffset now, int origins = 1)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(origins, 1);
-        _capacity = capacity;
-        _origins = origins;
+        _ids = new(capacity);
+        _evictedUntil = new(origins);
         _window = window;
-        _turned = now;
+        _rotatedAt = now;
     }
 
-    /// <summary>Ids held.</summary>
-    public int Count => _young.Count + _old.Count;
+    /// <summary>The number of ids held.</summary>
+    public int Count => _ids.Count;
 
-    /// <summary>Generations forgotten before their time because ids came too fast, or from too many origins.</summary>
+    /// <summary>The number of generations that were evicted early, because ids arrived too fast or from too many origins.</summary>
     public long ForgottenEarly { get; private set; }
 
     /// <summary>Whether the id was added within the window.</summary>
-    public bool Contains(FrameId id) => _young.Contains(id) || _old.Contains(id);
+    public bool Contains(FrameId id) => _ids.Contains(id);
 
-    /// <summary>Remembers the id; false if it is known already.</summary>
+    /// <summary>Adds the id. Returns false if it is already known.</summary>
     public bool Add(FrameId id, DateTimeOffset now)
     {
-        Turn(now);
-        return !_old.Contains(id) && _young.Add(id);
+        RotateIfDue(now);
+        return !_ids.Old.Contains(id) && _ids.Young.Add(id);
     }
 
-    /// <summary>The origin signed a frame that was added: its time is remembered for when the id is forgotten.</summary>
-    /// <param name="origin">Who proved to have said it.</param>
-    /// <param name="timestamp">When, by its own clock, in milliseconds.</param>
-    public void Mark(PeerId origin, long timestamp) => Raise(_youngMarks, origin, timestamp);
-
-    /// <summary>Whether ids of what the origin said then were forgotten, so that it may well have been taken.</summary>
-    /// <param name="origin">Who is named.</param>
-    /// <param name="timestamp">When it was said, by the origin's own clock, in milliseconds.</param>
-    public bool IsForgotten(PeerId origin, long timestamp) =>
-        (_forgotten.TryGetValue(origin, out long until) || _forgottenBefore.TryGetValue(origin, out until)) && timestamp <= until;
-
-    private void Turn(DateTimeOffset now)
+    /// <summary>Records the timestamp of a signed frame that was added, to detect replays after its id has been evicted.</summary>
+    /// <param name="origin">The peer that signed the frame.</param>
+    /// <param name="timestamp">The frame's time by the origin's clock, in milliseconds.</param>
+    public void Mark(PeerId origin, long timestamp)
     {
-        bool aged = now - _turned >= _window;
-        if (!aged && _young.Count < _capacity)
+        ref long latest = ref CollectionsMarshal.GetValueRefOrAddDefault(_timestamps.Young, origin, out bool exists);
+        latest = exists ? Math.Max(latest, timestamp) : timestamp;
+    }
+
+    /// <summary>Whether the origin's ids of that time have been evicted, so that the frame may have been accepted before.</summary>
+    /// <param name="origin">The origin that the frame names.</param>
+    /// <param name="timestamp">The frame's time by the origin's clock, in milliseconds.</param>
+    public bool IsForgotten(PeerId origin, long timestamp) => _evictedUntil.TryGetValue(origin, out long until) && timestamp <= until;
+
+    private void RotateIfDue(DateTimeOffset now)
+    {
+        bool expired = now - _rotatedAt >= _window;
+        if (!expired && !_ids.IsYoungFull)
             return;
 
-        if (!aged && _old.Count > 0)
+        if (!expired && _ids.Old.Count > 0)
             ForgottenEarly++;
-        (_old, _young) = (_young, _old);
-        _young.Clear();
-        _turned = now;
-        foreach ((PeerIdentity origin, long timestamp) in _oldMarks)
-            Forget(origin.Id, timestamp);
-        (_oldMarks, _youngMarks) = (_youngMarks, _oldMarks);
-        _youngMarks.Clear();
+        foreach ((PeerIdentity origin, long timestamp) in _timestamps.Old)
+            RecordEviction(origin, timestamp);
+        _ids.Rotate();
+        _timestamps.Rotate();
+        _rotatedAt = now;
     }
 
-    private void Forget(PeerId origin, long timestamp)
+    private void RecordEviction(PeerIdentity origin, long timestamp)
     {
-        if (_forgotten.Count >= _origins && !_forgotten.ContainsKey(origin))
-        {
-            if (_forgottenBefore.Count > 0)
-                ForgottenEarly++;
-            (_forgottenBefore, _forgotten) = (_forgotten, _forgottenBefore);
-            _forgotten.Clear();
-        }
-
-        if (_forgottenBefore.TryGetValue(origin, out long before))
-            timestamp = Math.Max(timestamp, before);
-        Raise(_forgotten, origin, timestamp);
-    }
-
-    private static void Raise(Dictionary<PeerIdentity, long> marks, PeerIdentity origin, long timestamp)
-    {
-        ref long mark = ref CollectionsMarshal.GetValueRefOrAddDefault(marks, origin, out bool isThere);
-        mark = isThere ? Math.Max(mark, timestamp) : timestamp;
+        if (_evictedUntil.MakeRoomFor(origin))
+            ForgottenEarly++;
+        _evictedUntil.Young[origin] = _evictedUntil.TryGetValue(origin, out long until) ? Math.Max(until, timestamp) : timestamp;
     }
 }

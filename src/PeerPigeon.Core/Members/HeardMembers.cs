@@ -2,41 +2,38 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Who has announced itself within the last lease or two, remembered by eight bytes each.</summary>
-/// <remarks>Two generations, of which the older is forgotten when the younger is full or a lease old.</remarks>
+/// <summary>The members that announced themselves within the last one or two leases, each identified by eight bytes.</summary>
+/// <remarks>It keeps two generations, which rotate when the young one is full or a lease has passed.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HeardMembers
 {
-    private readonly int _capacity;
-    private HashSet<ulong> _young = [];
-    private HashSet<ulong> _old = [];
-    private DateTimeOffset _turned;
+    private readonly TwoGenerationSet<ulong> _members;
+    private DateTimeOffset _rotatedAt;
 
-    /// <summary>Has heard nobody.</summary>
-    /// <param name="capacity">Members in one generation.</param>
+    /// <summary>Creates an empty set.</summary>
+    /// <param name="capacity">Members per generation.</param>
     /// <param name="now">The time at which the first generation begins.</param>
     public HeardMembers(int capacity, DateTimeOffset now)
     {
-        _capacity = capacity;
-        _turned = now;
+        _members = new(capacity);
+        _rotatedAt = now;
     }
 
-    /// <summary>Notes that a member announced itself.</summary>
-    /// <param name="position">Whose.</param>
-    /// <param name="lease">How long announcements hold here.</param>
-    /// <param name="now">The time.</param>
-    /// <returns>Whether it had not been heard before.</returns>
+    /// <summary>Records that a member announced itself.</summary>
+    /// <param name="position">The member's position on the ring.</param>
+    /// <param name="lease">How long an announcement is valid at this peer.</param>
+    /// <param name="now">The current time.</param>
+    /// <returns>Whether the member was not in the set.</returns>
     public bool Note(RingPosition position, TimeSpan lease, DateTimeOffset now)
     {
-        if (_young.Count >= _capacity || now - _turned >= lease)
+        if (_members.IsYoungFull || now - _rotatedAt >= lease)
         {
-            (_old, _young) = (_young, _old);
-            _young.Clear();
-            if (now - _turned >= 2 * lease)
-                _old.Clear();
-            _turned = now;
+            _members.Rotate();
+            if (now - _rotatedAt >= 2 * lease)
+                _members.Old.Clear();
+            _rotatedAt = now;
         }
 
-        return _young.Add(position.Prefix) && !_old.Contains(position.Prefix);
+        return _members.Young.Add(position.Prefix) && !_members.Old.Contains(position.Prefix);
     }
 }

@@ -6,37 +6,39 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>Verifies P-256 signatures and remembers parsed keys, because parsing costs about as much as verifying.</summary>
+/// <summary>Verifies P-256 signatures and caches parsed keys, because parsing costs about as much as verifying.</summary>
 /// <remarks>
-/// Two generations of at most half of <c>maxKeys</c> each: when the young one is full it becomes the old one, and what was
-/// not used meanwhile is forgotten. So strangers' keys cannot grow it, and a key in use stays.
+/// The cache has two generations of at most half of <c>maxKeys</c> each. A key moves to the young generation when it is used. So unknown
+/// peers cannot grow the cache, and a key in use is not evicted.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EcdsaSignatureVerifier : ISignatureVerifier
 {
-    // A P-256 SubjectPublicKeyInfo has 91 bytes, compressed 59; nothing longer is worth decoding.
+    // A P-256 SubjectPublicKeyInfo has 91 bytes, or 59 if compressed. Longer texts are rejected without decoding.
     private const int MaxKeyText = 160;
     private const int SignatureLength = 64;
 
-    // One for each origin that says much at a time; another origin in the same place costs a check more.
-    private const int SharedKept = 1024;
+    // Slots for signatures that cover a batch of frames. Each busy origin needs one; a collision costs one more verification.
+    private const int SharedSlots = 1024;
 
     private sealed record ParsedKey(PreparedEcdsa Key, PeerId Id);
 
-    private sealed record Shared(string PublicKey, byte[] Data, byte[] Signature);
+    private sealed record SharedSignature(string PublicKey, byte[] Data, byte[] Signature);
 
-    private readonly int _generation;
-    private ConcurrentDictionary<string, ParsedKey> _young = new(StringComparer.Ordinal);
-    private ConcurrentDictionary<string, ParsedKey> _old = new(StringComparer.Ordinal);
+    private readonly int _keysPerGeneration;
+    private readonly Lock _writeGate = new();
+
+    // Read without the lock. A reader that races with a rotation may miss a key, and then parses it again.
+    private readonly TwoGenerations<ConcurrentDictionary<string, ParsedKey>, KeyValuePair<string, ParsedKey>> _keys = new();
     private int _youngCount;
-    private readonly Shared?[] _shared = new Shared?[SharedKept];
+    private readonly SharedSignature?[] _shared = new SharedSignature?[SharedSlots];
 
-    /// <summary>A verifier of its own; share one per process.</summary>
-    /// <param name="maxKeys">Parsed keys kept, at least 2, default 4,096 (about 2 kB each).</param>
+    /// <summary>Creates a verifier with its own cache. Share one in a process.</summary>
+    /// <param name="maxKeys">The maximum number of cached keys, about 2 kB each. At least 2; the default is 4,096.</param>
     public EcdsaSignatureVerifier(int maxKeys = 4096)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxKeys, 2);
-        _generation = maxKeys / 2;
+        _keysPerGeneration = maxKeys / 2;
     }
 
     /// <inheritdoc />
@@ -53,13 +55,13 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
     {
         if (signature.Length != SignatureLength)
             return false;
-        ref Shared? place = ref _shared[BinaryPrimitives.ReadUInt16LittleEndian(signature) % SharedKept];
-        if (Volatile.Read(ref place) is { } known && known.PublicKey == publicKey
+        ref SharedSignature? slot = ref _shared[BinaryPrimitives.ReadUInt16LittleEndian(signature) % SharedSlots];
+        if (Volatile.Read(ref slot) is { } known && known.PublicKey == publicKey
             && signature.SequenceEqual(known.Signature) && data.SequenceEqual(known.Data))
             return true;
         if (!Verify(publicKey, data, signature))
             return false;
-        Volatile.Write(ref place, new(publicKey, data.ToArray(), signature.ToArray()));
+        Volatile.Write(ref slot, new(publicKey, data.ToArray(), signature.ToArray()));
         return true;
     }
 
@@ -82,20 +84,23 @@ public sealed class EcdsaSignatureVerifier : ISignatureVerifier
         parsed = null;
         if (publicKey is null || publicKey.Length > MaxKeyText)
             return false;
-        if (_young.TryGetValue(publicKey, out parsed))
+        if (_keys.Young.TryGetValue(publicKey, out parsed))
             return true;
-        if (!_old.TryGetValue(publicKey, out parsed) && !TryParse(publicKey, out parsed))
+        if (!_keys.Old.TryGetValue(publicKey, out parsed) && !TryParse(publicKey, out parsed))
             return false;
-        Remember(publicKey, parsed);
+        Cache(publicKey, parsed);
         return true;
     }
 
-    private void Remember(string publicKey, ParsedKey parsed)
+    private void Cache(string publicKey, ParsedKey parsed)
     {
-        if (!_young.TryAdd(publicKey, parsed) || Interlocked.Increment(ref _youngCount) < _generation)
-            return;
-        Interlocked.Exchange(ref _youngCount, 0);
-        _old = Interlocked.Exchange(ref _young, new(StringComparer.Ordinal));
+        lock (_writeGate)
+        {
+            if (!_keys.Young.TryAdd(publicKey, parsed) || ++_youngCount < _keysPerGeneration)
+                return;
+            _youngCount = 0;
+            _keys.Rotate();
+        }
     }
 
     private static bool TryParse(string publicKey, [NotNullWhen(true)] out ParsedKey? parsed)
