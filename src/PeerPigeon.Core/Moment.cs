@@ -4,8 +4,6 @@ namespace PeerPigeon.Core;
 /// <remarks>Until then every rule gives the same answer, unless there is news. So nobody has to work out apart when to look again.</remarks>
 internal sealed class Moment(DateTimeOffset now)
 {
-    public DateTimeOffset Now => now;
-
     /// <summary>When an answer changes first; null: none ever does.</summary>
     public DateTimeOffset? NextChange { get; private set; }
 

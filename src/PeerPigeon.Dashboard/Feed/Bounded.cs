@@ -24,16 +24,6 @@ internal sealed class Bounded<T>(int most)
         }
     }
 
-    /// <summary>The youngest item; the default of its type while there is none.</summary>
-    public T? Last
-    {
-        get
-        {
-            lock (_gate)
-                return _count == 0 ? default : _items[Place(_count - 1)];
-        }
-    }
-
     public void Add(T item)
     {
         lock (_gate)

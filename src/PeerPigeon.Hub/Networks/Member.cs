@@ -31,8 +31,6 @@ internal sealed class Member(HubSession session, Announcement announcement)
     /// <summary>Introductions that it is yet to be sent: <see cref="IntroductionPost"/>.</summary>
     public Queue<ReadOnlyMemory<byte>> Introductions { get; } = [];
 
-    public int AcquaintanceCount => _acquaintances.Count;
-
     public ImmutableArray<Member> Acquaintances => [.. _acquaintances.Select(a => a.Other)];
 
     /// <summary>Sends something that may be about whom it was introduced to: it hears of them first.</summary>

@@ -21,8 +21,6 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
     /// <summary>Whether everybody can reach everybody: older values are faults from here on.</summary>
     public bool IsTogether { get; set; }
 
-    public IEnumerable<string> Keys => _written.Keys;
-
     /// <summary>Writes and deletions that somebody began.</summary>
     public int Writes { get; private set; }
 

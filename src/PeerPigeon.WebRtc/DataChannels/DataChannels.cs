@@ -112,9 +112,6 @@ internal sealed class DataChannels : ISctpObserver
         return sent;
     }
 
-    /// <summary>Bytes of one channel queued or not yet acknowledged.</summary>
-    public long BufferedOn(ChannelEnd channel) => channel.Id is { } id ? Association.BufferedOn(id) : 0;
-
     /// <summary>Closes a channel: what is queued goes out first, then both sides are told.</summary>
     public void Close(ChannelEnd channel)
     {

@@ -8,9 +8,7 @@ internal static class PayloadProtocol
 {
     public const uint Dcep = 50;
     public const uint String = 51;
-    public const uint PartialBinary = 52;
     public const uint Binary = 53;
-    public const uint PartialString = 54;
     public const uint EmptyString = 56;
     public const uint EmptyBinary = 57;
 }

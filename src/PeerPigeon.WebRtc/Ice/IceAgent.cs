@@ -73,9 +73,6 @@ internal sealed partial class IceAgent
     /// <summary>Smoothed round trip of <see cref="Selected"/>, microseconds; 0 if unknown.</summary>
     public long RoundTrip => _selection.InUse?.RoundTrip ?? 0;
 
-    /// <summary>When the other side last proved to be there: an authentic check or answer, or <see cref="OnData"/>. Microseconds.</summary>
-    public long LastHeard => _consent.LastHeard;
-
     public IceCounters Counters { get; } = new();
 
     /// <summary>Pairs there are, for status.</summary>

@@ -14,7 +14,7 @@ internal enum RecordState
 }
 
 /// <summary>
-/// What keeps SCTP packets secret: DTLS, or, in simulations, nothing at all (<see cref="PlaintextRecordLayer"/>). No
+/// What keeps SCTP packets secret: DTLS, or, in tests, nothing at all. No
 /// threads, no sockets, no clock: the caller moves datagrams and passes the time.
 /// </summary>
 internal interface IRecordLayer : IDisposable

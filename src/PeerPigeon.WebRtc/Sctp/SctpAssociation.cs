@@ -71,9 +71,6 @@ internal sealed class SctpAssociation
     /// <summary>Messages queued or not yet acknowledged.</summary>
     public int BufferedMessages => _buffer.Messages;
 
-    /// <summary>Payload bytes of one stream, queued or not yet acknowledged.</summary>
-    public long BufferedOn(ushort stream) => _queue.BufferedOn(stream);
-
     /// <summary>Begins the handshake. Both sides may.</summary>
     public void Connect(long now)
     {

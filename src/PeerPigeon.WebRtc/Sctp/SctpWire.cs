@@ -72,7 +72,6 @@ internal static class ResetResult
 /// <summary>Causes inside ERROR and ABORT.</summary>
 internal static class ErrorCause
 {
-    public const ushort InvalidStream = 1;
     public const ushort StaleCookie = 3;
     public const ushort UnrecognizedChunk = 6;
     public const ushort NoUserData = 9;

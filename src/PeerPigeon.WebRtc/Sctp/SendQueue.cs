@@ -19,8 +19,6 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
     /// <summary>Whether no message follows. A reset is none.</summary>
     public bool HasNoMessage => Begun is null && _readyHead is null or { Head.IsReset: true };
 
-    public long BufferedOn(ushort id) => _streams.TryGetValue(id, out OutStream? stream) ? stream.Buffered : 0;
-
     /// <summary>Queues a message; see <see cref="SctpAssociation.TrySend"/>.</summary>
     public SctpSend TryAdd(long now, ushort id, uint ppid, ReadOnlyMemory<byte> bytes, in SctpDelivery delivery, IDisposable? owner)
     {

@@ -49,9 +49,6 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     /// <inheritdoc />
     public long DroppedSends { get; private set; }
 
-    /// <summary>What it uses at the moment for sending.</summary>
-    public DatagramSocketKind Kind => _segmenting ? DatagramSocketKind.Segmented : _batching ? DatagramSocketKind.Batched : DatagramSocketKind.Plain;
-
     /// <inheritdoc />
     public int Receive(IDatagramSink sink, long timeoutMicros)
     {

@@ -1,4 +1,4 @@
-namespace PeerPigeon.WebRtc;
+namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>No secrecy at all: a handshake of one datagram each way, then packets as they are. For simulations.</summary>
 /// <remarks>First byte 22 for the handshake, 23 for a packet, 21 for goodbye, as DTLS numbers them, so that demultiplexing is the same.</remarks>
