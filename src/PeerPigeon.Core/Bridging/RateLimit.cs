@@ -1,44 +1,29 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
-/// <summary>A token bucket that refuses: so many at once, and so many a second in the long run.</summary>
-/// <param name="perSecond">Tokens that come back in a second.</param>
-/// <param name="burst">Tokens at most, and at first.</param>
+/// <summary>A token bucket that rejects requests beyond a burst size and an average rate.</summary>
+/// <param name="perSecond">Tokens added per second.</param>
+/// <param name="burst">The capacity of the bucket, which starts full.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RateLimit(double perSecond, int burst)
 {
-    private double _tokens = burst;
-    private DateTimeOffset _last = DateTimeOffset.MinValue;
+    private readonly int _burst = burst;
+    private TokenBucket _bucket = new(perSecond, burst);
 
     /// <summary>Takes one token, if there is one.</summary>
     public bool TryTake(DateTimeOffset now) => TryTake(1, now);
 
     /// <summary>
-    /// Takes so many tokens, or none. More than the burst are never there together: then a full one is enough, and the rest is owed.
+    /// Takes all the requested tokens or none. A request larger than the burst succeeds when the bucket is full, and leaves it in debt.
     /// </summary>
-    public bool TryTake(double tokens, DateTimeOffset now)
-    {
-        Refill(now);
-        if (_tokens < Math.Min(tokens, burst))
-            return false;
-        _tokens -= tokens;
-        return true;
-    }
+    public bool TryTake(double tokens, DateTimeOffset now) => _bucket.TryTake(now, tokens, Required(tokens));
 
-    /// <summary>How long until there is a token.</summary>
+    /// <summary>The time until one token is available.</summary>
     public TimeSpan Wait(DateTimeOffset now) => Wait(1, now);
 
-    /// <summary>How long until <see cref="TryTake(double, DateTimeOffset)"/> takes so many.</summary>
-    public TimeSpan Wait(double tokens, DateTimeOffset now)
-    {
-        Refill(now);
-        return TimeSpan.FromSeconds(Math.Max(0, Math.Min(tokens, burst) - _tokens) / perSecond);
-    }
+    /// <summary>The time until <see cref="TryTake(double, DateTimeOffset)"/> succeeds for this number of tokens.</summary>
+    public TimeSpan Wait(double tokens, DateTimeOffset now) => _bucket.TimeUntil(now, Required(tokens));
 
-    private void Refill(DateTimeOffset now)
-    {
-        if (now <= _last)
-            return;
-        _tokens = Math.Min(burst, _tokens + ((now - _last).TotalSeconds * perSecond));
-        _last = now;
-    }
+    private double Required(double tokens) => Math.Min(tokens, _burst);
 }

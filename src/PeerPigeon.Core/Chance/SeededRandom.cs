@@ -1,28 +1,29 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>A source of chance that follows from its seed alone: xoshiro256**, seeded by SplitMix64.</summary>
+/// <summary>A deterministic pseudorandom generator: xoshiro256**, seeded by SplitMix64.</summary>
 /// <remarks>Blackman and Vigna, "Scrambled linear pseudorandom number generators" (2021). Not for secrets. Not thread-safe.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeededRandom : Random
 {
     private ulong _s0, _s1, _s2, _s3;
 
-    /// <summary>The same seed gives the same numbers, in every process and on every platform.</summary>
+    /// <summary>Creates a generator. The same seed gives the same numbers in every process and on every platform.</summary>
     public SeededRandom(ulong seed) : base(0)
     {
-        _s0 = SplitMix(ref seed);
-        _s1 = SplitMix(ref seed);
-        _s2 = SplitMix(ref seed);
-        _s3 = SplitMix(ref seed);
+        _s0 = SplitMix64.Next(ref seed);
+        _s1 = SplitMix64.Next(ref seed);
+        _s2 = SplitMix64.Next(ref seed);
+        _s3 = SplitMix64.Next(ref seed);
     }
 
-    /// <summary>An independent source whose numbers follow from this one's state: one for each actor, so that actors do not share one.</summary>
+    /// <summary>Creates an independent generator that is seeded from this one, so that each actor can have its own.</summary>
     public SeededRandom Fork() => new(NextUInt64());
 
-    /// <summary>64 random bits.</summary>
+    /// <summary>Returns 64 random bits.</summary>
     public ulong NextUInt64()
     {
         ulong result = BitOperations.RotateLeft(_s1 * 5, 7) * 9;
@@ -91,12 +92,4 @@ public sealed class SeededRandom : Random
 
     /// <inheritdoc />
     protected override double Sample() => NextDouble();
-
-    private static ulong SplitMix(ref ulong state)
-    {
-        state += 0x9E3779B97F4A7C15UL;
-        ulong z = (state ^ (state >> 30)) * 0xBF58476D1CE4E5B9UL;
-        z = (z ^ (z >> 27)) * 0x94D049BB133111EBUL;
-        return z ^ (z >> 31);
-    }
 }

@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>Everybody at one address together. The book of visits guards it, but for the messages, which sessions charge at any time.</summary>

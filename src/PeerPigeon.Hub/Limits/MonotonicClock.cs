@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Hub;
 
 /// <summary>Time for a <see cref="TokenBucket"/> that never jumps. A wall clock that is set back would stop its refill.</summary>

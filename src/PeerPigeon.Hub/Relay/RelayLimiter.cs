@@ -1,4 +1,5 @@
 using System.Net;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub;
 

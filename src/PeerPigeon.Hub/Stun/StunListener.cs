@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using PeerPigeon.Protocol;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Hub;

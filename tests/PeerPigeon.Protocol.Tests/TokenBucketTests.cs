@@ -1,4 +1,4 @@
-namespace PeerPigeon.Hub.Tests;
+namespace PeerPigeon.Protocol.Tests;
 
 public sealed class TokenBucketTests
 {
@@ -22,6 +22,22 @@ public sealed class TokenBucketTests
         bucket.Charge(Start, 1);
         Assert.Equal(TimeSpan.Zero, bucket.Charge(Start.AddDays(1), 5));
         Assert.True(bucket.Charge(Start.AddDays(1), 1) > TimeSpan.Zero);
+    }
+
+    [Fact]
+    public void TryTake_rejects_a_cost_above_the_balance_and_takes_nothing()
+    {
+        TokenBucket bucket = new(perSecond: 10, burst: 5);
+        Assert.False(bucket.TryTake(Start, 6));
+        Assert.True(bucket.IsFull(Start));
+    }
+
+    [Fact]
+    public void Cost_above_the_required_balance_becomes_a_debt()
+    {
+        TokenBucket bucket = new(perSecond: 10, burst: 5);
+        Assert.True(bucket.TryTake(Start, cost: 9, required: 5));
+        Assert.Equal(TimeSpan.FromMilliseconds(500), bucket.TimeUntil(Start, 1));
     }
 
     [Fact]
