@@ -5,44 +5,44 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What members of a private network tell each other through a hub to make a link: encrypted, so that only they can make one, and the hub learns
-/// neither addresses nor certificates. In other networks it stays as it is.
+/// Encrypts the link signaling that members of a private network exchange through a hub. Only members can then open links, and the hub learns
+/// neither addresses nor certificates. In other networks the data is passed unchanged.
 /// </summary>
 internal sealed class SealedSignals(MeshContext mesh, NetworkName network)
 {
     private readonly NetworkCipher? _cipher = mesh.Ports.Networks?.Find(network);
     private readonly NetworkCipher? _older = mesh.Ports.Networks?.FindForHandshakes(network);
 
-    /// <summary>The data as a hub gets it.</summary>
+    /// <summary>Returns the data to send to the hub.</summary>
     public RawJson Seal(PeerId to, SignalKind kind, RawJson data)
     {
         if (_cipher is null)
             return data;
-        string bound = Bound(kind, mesh.Self, to);
-        RawJson current = _cipher.Seal(data, bound);
+        string associatedData = AssociatedData(kind, mesh.Self, to);
+        RawJson current = _cipher.Seal(data, associatedData);
         if (_older is null)
             return current;
-        // Of two members one may have the file of before the last change, whichever that was.
+        // The recipient may still have the key file from before the last change, so encrypt with the older key too.
         var both = (JObject)current.ToToken();
-        both["older"] = _older.Seal(data, bound).ToToken();
+        both["older"] = _older.Seal(data, associatedData).ToToken();
         return RawJson.From(both);
     }
 
-    /// <summary>Reads what a hub brought.</summary>
-    /// <returns>False: no member of the network said it to us.</returns>
+    /// <summary>Decrypts data received from the hub.</summary>
+    /// <returns>False if no member of the network encrypted it for this peer.</returns>
     public bool TryOpen(SignalKind kind, PeerId from, RawJson data, out RawJson opened)
     {
         opened = data;
-        string bound = Bound(kind, from, mesh.Self);
-        if (_cipher is null || _cipher.TryOpen(data, bound, out opened)
-            || (data.TryGetMember("older", out RawJson older) && _cipher.TryOpen(older, bound, out opened)))
+        string associatedData = AssociatedData(kind, from, mesh.Self);
+        if (_cipher is null || _cipher.TryOpen(data, associatedData, out opened)
+            || (data.TryGetMember("older", out RawJson older) && _cipher.TryOpen(older, associatedData, out opened)))
             return true;
         HasOtherKey |= data.TryGetMember("sealed", out _);
         return false;
     }
 
-    /// <summary>Whether somebody has the network's name by its key, and other message keys.</summary>
+    /// <summary>Whether a peer in this network has sent signals encrypted with a key that this peer does not have.</summary>
     public bool HasOtherKey { get; private set; }
 
-    private static string Bound(SignalKind kind, PeerId from, PeerId to) => $"signal\n{kind}\n{from}\n{to}";
+    private static string AssociatedData(SignalKind kind, PeerId from, PeerId to) => $"signal\n{kind}\n{from}\n{to}";
 }

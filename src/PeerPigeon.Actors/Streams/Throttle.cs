@@ -1,23 +1,23 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>Spaces reads so that they average a rate. Any thread may use it.</summary>
-/// <param name="bytesPerSecond">The rate.</param>
+/// <summary>Paces reads to an average rate by scheduling each one after the previous one. Thread-safe.</summary>
+/// <param name="bytesPerSecond">The average rate.</param>
 internal sealed class Throttle(long bytesPerSecond)
 {
-    // Timers come late; this much of the lost time is made up.
-    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(50);
+    // Timers fire late. The schedule may lag this far behind the clock, so that later reads catch up.
+    private static readonly TimeSpan MaxLag = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
     private DateTimeOffset _nextAt;
 
     public long BytesPerSecond => bytesPerSecond;
 
-    /// <returns>How long to wait before sending so many bytes.</returns>
+    /// <returns>The time to wait before sending these bytes; zero or negative if there is no need to wait.</returns>
     public TimeSpan Take(int bytes, DateTimeOffset now)
     {
         lock (_gate)
         {
-            _nextAt = (_nextAt > now - Burst ? _nextAt : now - Burst) + TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
+            _nextAt = (_nextAt > now - MaxLag ? _nextAt : now - MaxLag) + TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
             return _nextAt - now;
         }
     }

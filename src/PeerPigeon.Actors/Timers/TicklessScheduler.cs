@@ -7,17 +7,17 @@ using Akka.Event;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// A scheduler for <c>akka.scheduler.implementation</c> that sleeps until something is due. Akka.NET's own wakes a hundred times a second, which
-/// takes 2 % of a core in an idle process.
+/// A scheduler for <c>akka.scheduler.implementation</c> that sleeps until work is due. Akka.NET's default scheduler wakes a hundred times a
+/// second, which takes 2 % of a core in an idle process.
 /// </summary>
 /// <remarks>
-/// Whatever is due runs one after the other, in the order of its times. As with Akka.NET's own, a long action holds up the rest, and what has
-/// not been done when the system ends is done then.
+/// Work runs sequentially, in the order of its due times. As with the default scheduler, a long action delays the rest, and work that is still
+/// pending runs when the actor system terminates.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromDays(1);
 
     private readonly TimeProvider _time;
     private readonly long _start;
@@ -26,7 +26,7 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     private readonly ITimer _alarm;
     private long _alarmAt = long.MaxValue;
     private bool _isRunning;
-    private bool _hasEnded;
+    private bool _isDisposed;
 
     /// <summary>Called by Akka.NET.</summary>
     [SuppressMessage("ApiDesign", "RS0030", Justification = "This is where the actors' time comes from.")]
@@ -50,13 +50,13 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     /// <inheritdoc />
     protected override DateTimeOffset TimeNow => _time.GetUtcNow();
 
-    /// <summary>Ends it, and does what was still to be done.</summary>
+    /// <summary>Stops the scheduler and runs all pending work.</summary>
     public void Dispose()
     {
         lock (_gate)
-            _hasEnded = true;
+            _isDisposed = true;
         _alarm.Dispose();
-        while (TakeLeftOver() is { } work)
+        while (TakePending() is { } work)
             Run(work);
     }
 
@@ -89,7 +89,7 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     {
         lock (_gate)
         {
-            if (_hasEnded)
+            if (_isDisposed)
                 throw new SchedulerException("the actor system has ended; nothing can be scheduled any more");
             work.Due = MonotonicClock.Ticks + delay.Ticks;
             work.Interval = interval.Ticks;
@@ -98,13 +98,13 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         }
     }
 
-    // Whoever runs what is due looks at the next one itself.
+    // While RunDue is running, it sets the alarm itself when it finishes.
     private void SetAlarm()
     {
         if (_isRunning || _timers.First is not { } first || first.Due >= _alarmAt)
             return;
         _alarmAt = first.Due;
-        var sleep = new TimeSpan(Math.Clamp(first.Due - MonotonicClock.Ticks, 0, LongestSleep.Ticks));
+        var sleep = new TimeSpan(Math.Clamp(first.Due - MonotonicClock.Ticks, 0, MaxSleep.Ticks));
         _alarm.Change(TimeSpan.FromMilliseconds(Math.Ceiling(sleep.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
     }
 
@@ -112,7 +112,7 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
     {
         lock (_gate)
         {
-            if (_isRunning || _hasEnded)
+            if (_isRunning || _isDisposed)
                 return;
             _isRunning = true;
         }
@@ -126,16 +126,16 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         lock (_gate)
         {
             long now = MonotonicClock.Ticks;
-            if (_hasEnded || _timers.First is not { } first || first.Due > now)
+            if (_isDisposed || _timers.First is not { } first || first.Due > now)
             {
                 _isRunning = false;
                 _alarmAt = long.MaxValue;
-                if (!_hasEnded)
+                if (!_isDisposed)
                     SetAlarm();
                 return null;
             }
 
-            // After a long sleep of the machine it happens once, not as often as it would have.
+            // After the machine was suspended, repeating work runs once and skips the intervals that it missed.
             if (first.Interval > 0)
                 _timers.PutOffFirst(first.Due + first.Interval > now ? first.Due + first.Interval : now + first.Interval);
             else
@@ -144,7 +144,7 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         }
     }
 
-    private ScheduledWork? TakeLeftOver()
+    private ScheduledWork? TakePending()
     {
         lock (_gate)
         {
@@ -161,9 +161,9 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
         {
             work.Run();
         }
-        catch (SchedulerException) when (_hasEnded)
+        catch (SchedulerException) when (_isDisposed)
         {
-            // It wanted to schedule something more.
+            // The work tried to schedule more work during shutdown.
         }
         catch (Exception error)
         {

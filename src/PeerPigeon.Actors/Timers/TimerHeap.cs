@@ -3,43 +3,44 @@ using System.Runtime.InteropServices;
 namespace PeerPigeon.Actors;
 
 /// <summary>
-/// What is due first, in a heap of four children per node. What was taken back leaves when it gets to the front, or when it may be half of the heap.
+/// A 4-ary min-heap of scheduled work, ordered by due time. Cancelled entries are removed lazily: when they reach the root, or in a sweep when
+/// the heap has doubled in size.
 /// </summary>
 internal sealed class TimerHeap
 {
     private const int Arity = 4;
-    private const int LeastSweep = 64;
+    private const int MinSweepSize = 64;
 
     private Entry[] _entries = new Entry[16];
     private long _sequence;
-    private int _sweepAt = LeastSweep;
+    private int _sweepAt = MinSweepSize;
 
-    /// <summary>Entries, some of which may have been taken back.</summary>
+    /// <summary>The number of entries, including cancelled ones that have not been removed yet.</summary>
     public int Count { get; private set; }
 
-    /// <summary>What is due first; null if there is nothing.</summary>
+    /// <summary>The work that is due first, or null if there is none.</summary>
     public ScheduledWork? First
     {
         get
         {
-            while (Count > 0 && !_entries[0].Stands)
+            while (Count > 0 && !_entries[0].IsLive)
                 RemoveFirst();
             return Count > 0 ? _entries[0].Work : null;
         }
     }
 
-    /// <summary>Adds work at its due time; where it stands already, it moves.</summary>
+    /// <summary>Adds work at its due time. Work that is already in the heap is rescheduled.</summary>
     public void Add(ScheduledWork work)
     {
         if (Count >= _sweepAt)
             Sweep();
-        Entry entry = Enter(work);
+        Entry entry = NewEntry(work);
         if (Count == _entries.Length)
             Array.Resize(ref _entries, Count * 2);
         SiftUp(entry, Count++);
     }
 
-    /// <summary>Takes out what is due first.</summary>
+    /// <summary>Removes the work that is due first.</summary>
     public void RemoveFirst()
     {
         _entries[0].Work.Leave(_entries[0].Sequence);
@@ -49,12 +50,12 @@ internal sealed class TimerHeap
             SiftDown(last, 0);
     }
 
-    /// <summary>The first is due later from now on: as if it were taken out and added again.</summary>
+    /// <summary>Postpones the first work item. The effect is the same as removing it and adding it again.</summary>
     public void PutOffFirst(long due)
     {
         ScheduledWork work = _entries[0].Work;
         work.Due = due;
-        SiftDown(Enter(work), 0);
+        SiftDown(NewEntry(work), 0);
     }
 
     private void Sweep()
@@ -62,7 +63,7 @@ internal sealed class TimerHeap
         int kept = 0;
         for (int i = 0; i < Count; i++)
         {
-            if (_entries[i].Stands)
+            if (_entries[i].IsLive)
                 _entries[kept++] = _entries[i];
         }
 
@@ -70,10 +71,10 @@ internal sealed class TimerHeap
         Count = kept;
         for (int i = (kept - 2) / Arity; kept > 1 && i >= 0; i--)
             SiftDown(_entries[i], i);
-        _sweepAt = Math.Max(LeastSweep, kept * 2);
+        _sweepAt = Math.Max(MinSweepSize, kept * 2);
     }
 
-    private Entry Enter(ScheduledWork work)
+    private Entry NewEntry(ScheduledWork work)
     {
         work.Entry = ++_sequence;
         return new(work.Due, _sequence, work);
@@ -117,15 +118,15 @@ internal sealed class TimerHeap
         _entries[index] = entry;
     }
 
-    /// <summary>The order stands beside the work, so that comparing does not go through the memory of every timer.</summary>
-    /// <param name="Due">When.</param>
-    /// <param name="Sequence">Breaks ties: what was scheduled first fires first.</param>
-    /// <param name="Work">What.</param>
+    /// <summary>Holds the sort key inline, so that comparisons do not dereference the work items.</summary>
+    /// <param name="Due">The due time in ticks.</param>
+    /// <param name="Sequence">Breaks ties in the order of scheduling.</param>
+    /// <param name="Work">The work to run.</param>
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Entry(long Due, long Sequence, ScheduledWork Work)
     {
-        /// <summary>Whether it still holds: the work was not taken back, nor entered anew.</summary>
-        public bool Stands => Work.Entry == Sequence && !Work.IsCancelled;
+        /// <summary>Whether the work has been neither cancelled nor rescheduled.</summary>
+        public bool IsLive => Work.Entry == Sequence && !Work.IsCancelled;
 
         public bool IsBefore(in Entry other) => Due < other.Due || (Due == other.Due && Sequence < other.Sequence);
     }

@@ -2,50 +2,50 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>One router's part in the tree of each origin: which links get what that origin says in full, and which get ids.</summary>
+/// <summary>A router's part of each origin's broadcast tree: which links get that origin's frames in full, and which get only ids.</summary>
 /// <remarks>
 /// <para>
-/// A tree per origin (and not one for all, as Plumtree has it) keeps every way as short as the flood's: of the links that brought a
-/// frame, the one with the fewest hops stays, and the others are pruned. Since every parent is nearer to the origin, by the hops that
-/// one frame counted, than its child, no choice made by one frame closes a circle.
+/// Plumtree has one tree for all origins. A tree per origin keeps every path as short as with flooding: of the links that delivered a frame, the
+/// one with the fewest hops is kept and the others are pruned. By the hop counts of one frame, every parent is closer to the origin than its
+/// child, so the choices made for one frame cannot form a cycle.
 /// </para>
-/// <para>An origin of which nothing is known is flooded. Two generations bound the table, as in <see cref="SeenFrames"/>.</para>
+/// <para>Frames of an unknown origin are flooded. The table is bounded by two generations.</para>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipTrees
 {
     private readonly TwoGenerationDictionary<PeerIdentity, Tree> _trees;
 
-    /// <summary>An empty table.</summary>
-    /// <param name="capacity">Origins in one generation, at least 1; twice as many are held at most.</param>
+    /// <summary>Creates an empty table.</summary>
+    /// <param name="capacity">Origins per generation, at least 1. At most twice as many are held.</param>
     public GossipTrees(int capacity)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(capacity, 1);
         _trees = new(capacity);
     }
 
-    /// <summary>Origins held.</summary>
+    /// <summary>The number of origins held.</summary>
     public int Count => _trees.Count;
 
-    /// <summary>The links that get ids of what <paramref name="origin"/> says.</summary>
+    /// <summary>The links that get only the ids of frames from <paramref name="origin"/>.</summary>
     public LinkSet LazyFor(PeerId origin) => Find(origin)?.Lazy ?? default;
 
     /// <summary>
-    /// The links that get ids of what <paramref name="origin"/> announces. Those that opened since it was first heard of get no more until they ask:
-    /// most neighbours have another way by then, and would refuse a frame in full for each origin.
+    /// The links that get only the ids of announcements from <paramref name="origin"/>. This includes links that opened after the origin was first
+    /// seen, until they graft: most neighbours have another path by then, and would prune after one full frame from each origin.
     /// </summary>
-    /// <param name="origin">Who says it.</param>
-    /// <param name="open">All links there are.</param>
-    /// <param name="redundant">Those without which everybody is reached: an origin that is not known yet needs no flood.</param>
+    /// <param name="origin">The peer that sent the announcement.</param>
+    /// <param name="open">All open links.</param>
+    /// <param name="redundant">Links that are not needed to reach every peer. They start lazy, so a new origin is not flooded.</param>
     public LinkSet LazyForAnnouncement(PeerId origin, LinkSet open, LinkSet redundant)
     {
         Tree tree = FindOrAdd(origin);
-        if (tree.Met.IsEmpty)
-            (tree.Met, tree.Lazy) = (open, tree.Lazy.Or(redundant));
-        return open.Except(tree.Met).Or(tree.Lazy);
+        if (tree.Established.IsEmpty)
+            (tree.Established, tree.Lazy) = (open, tree.Lazy.Or(redundant));
+        return open.Except(tree.Established).Or(tree.Lazy);
     }
 
-    /// <summary>The neighbour has another way: ids will do. Origins that it alone names push out nobody's tree.</summary>
+    /// <summary>Makes a link lazy at the neighbour's request. A prune for an unknown origin never evicts other trees.</summary>
     public void Prune(PeerId origin, int slot)
     {
         Tree? tree = _trees.IsYoungFull ? Find(origin) : FindOrAdd(origin);
@@ -53,34 +53,34 @@ public sealed class GossipTrees
             tree.Lazy = tree.Lazy.With(slot);
     }
 
-    /// <summary>The neighbour wants full frames again.</summary>
+    /// <summary>Resumes full frames on a link at the neighbour's request.</summary>
     public void Graft(PeerId origin, int slot)
     {
         if (Find(origin) is not { } tree)
             return;
         tree.Lazy = tree.Lazy.Without(slot);
-        tree.Met = tree.Met.With(slot);
+        tree.Established = tree.Established.With(slot);
     }
 
-    /// <summary>A frame came for the first time.</summary>
-    /// <param name="origin">Who said it.</param>
-    /// <param name="slot">The way that it came.</param>
-    /// <param name="pulled">Whether it had to be asked for: the tree broke, and this way mends it.</param>
+    /// <summary>Records the first arrival of a frame.</summary>
+    /// <param name="origin">The frame's origin.</param>
+    /// <param name="slot">The link on which it arrived.</param>
+    /// <param name="pulled">Whether the frame had to be requested, which means that this link repairs a broken tree.</param>
     public void Came(PeerId origin, int slot, bool pulled)
     {
         Tree tree = FindOrAdd(origin);
-        if (tree.Parent == LinkSet.None || (pulled && tree.Refused.Contains(tree.Parent)))
+        if (tree.Parent == LinkSet.None || (pulled && tree.Pruned.Contains(tree.Parent)))
             tree.Parent = slot;
         if (pulled)
-            tree.Refused = tree.Refused.Without(slot);
+            tree.Pruned = tree.Pruned.Without(slot);
     }
 
-    /// <summary>A frame came again: of two ways here one stays.</summary>
-    /// <param name="origin">Who said it.</param>
-    /// <param name="via">The better way so far; <see cref="LinkSet.None"/> for a neighbour that only floods.</param>
-    /// <param name="viaHops">Links passed on that way.</param>
-    /// <param name="slot">The way that it came now.</param>
-    /// <param name="hops">Links passed on this one.</param>
+    /// <summary>Handles a duplicate frame by keeping one of its two paths.</summary>
+    /// <param name="origin">The frame's origin.</param>
+    /// <param name="via">The best link so far, or <see cref="LinkSet.None"/> for a neighbour that only floods.</param>
+    /// <param name="viaHops">The hop count on that link.</param>
+    /// <param name="slot">The link on which the duplicate arrived.</param>
+    /// <param name="hops">The hop count of the duplicate.</param>
     public TreeMove CameAgain(PeerId origin, int via, int viaHops, int slot, int hops)
     {
         Tree tree = FindOrAdd(origin);
@@ -88,20 +88,20 @@ public sealed class GossipTrees
             return TreeMove.Nothing;
         if (via == LinkSet.None && (tree.Parent == LinkSet.None || tree.Parent == slot))
         {
-            tree.Parent = slot;       // whoever floods may go without a word; one way of ours stays
+            tree.Parent = slot;       // a flooding neighbour may leave without notice, so keep one native path
             return TreeMove.Nothing;
         }
 
-        bool stays = via != LinkSet.None && (hops > viaHops || (hops == viaHops && tree.Parent != slot));
-        return via == LinkSet.None ? Refuse(tree, slot) : stays ? Keep(tree, via, slot) : Keep(tree, slot, via);
+        bool keepsVia = via != LinkSet.None && (hops > viaHops || (hops == viaHops && tree.Parent != slot));
+        return via == LinkSet.None ? Refuse(tree, slot) : keepsVia ? Keep(tree, via, slot) : Keep(tree, slot, via);
     }
 
-    /// <summary>A neighbour that sends ids alone turns out to be nearer to the origin than the way by which frames come.</summary>
-    /// <param name="origin">Who said it.</param>
-    /// <param name="via">The way by which it came.</param>
-    /// <param name="viaHops">Links passed on that way.</param>
-    /// <param name="slot">The neighbour.</param>
-    /// <param name="hops">Links that the frame passed to the neighbour.</param>
+    /// <summary>Switches to a lazy neighbour if its id shows that it has a shorter path from the origin.</summary>
+    /// <param name="origin">The frame's origin.</param>
+    /// <param name="via">The link on which the frame arrived.</param>
+    /// <param name="viaHops">The hop count on that link.</param>
+    /// <param name="slot">The link to the lazy neighbour.</param>
+    /// <param name="hops">The frame's hop count at that neighbour.</param>
     public TreeMove Offered(PeerId origin, int via, int viaHops, int slot, int hops)
     {
         if (via == LinkSet.None || via == slot || hops >= viaHops - 1 || Find(origin) is not { } tree)
@@ -109,10 +109,10 @@ public sealed class GossipTrees
         return Keep(tree, slot, via) with { Graft = slot };
     }
 
-    /// <summary>A frame of our own came back, or one whose way is settled: this link need not bring it.</summary>
+    /// <summary>Prunes a link that returned one of this peer's own frames, or delivered a frame whose path is already chosen.</summary>
     public TreeMove Refuse(PeerId origin, int slot) => Refuse(FindOrAdd(origin), slot);
 
-    /// <summary>A link is gone; its slot will be another's.</summary>
+    /// <summary>Removes a closed link from all trees, so that its slot can be reused.</summary>
     public void Forget(int slot)
     {
         foreach (Tree tree in _trees.Young.Values)
@@ -123,15 +123,15 @@ public sealed class GossipTrees
 
     private static TreeMove Keep(Tree tree, int kept, int pruned)
     {
-        bool wasRefused = tree.Refused.Contains(kept);
+        bool wasPruned = tree.Pruned.Contains(kept);
         tree.Parent = kept;
-        tree.Refused = tree.Refused.Without(kept).With(pruned);
-        return new(pruned, wasRefused ? kept : LinkSet.None);
+        tree.Pruned = tree.Pruned.Without(kept).With(pruned);
+        return new(pruned, wasPruned ? kept : LinkSet.None);
     }
 
     private static TreeMove Refuse(Tree tree, int slot)
     {
-        tree.Refused = tree.Refused.With(slot);
+        tree.Pruned = tree.Pruned.With(slot);
         return new(slot, LinkSet.None);
     }
 
@@ -148,35 +148,35 @@ public sealed class GossipTrees
 
     private sealed class Tree
     {
-        /// <summary>Neighbours that asked for ids alone.</summary>
+        /// <summary>Neighbours that asked for ids only.</summary>
         public LinkSet Lazy { get; set; }
 
-        /// <summary>Neighbours that there were when the origin was first heard of, or that asked for full frames since.</summary>
-        public LinkSet Met { get; set; }
+        /// <summary>Neighbours that were linked when the origin was first seen, or that have grafted since.</summary>
+        public LinkSet Established { get; set; }
 
-        /// <summary>Neighbours that we asked so.</summary>
-        public LinkSet Refused { get; set; }
+        /// <summary>Neighbours that this peer asked for ids only.</summary>
+        public LinkSet Pruned { get; set; }
 
-        /// <summary>The way by which it is to come.</summary>
+        /// <summary>The link on which full frames are expected.</summary>
         public int Parent { get; set; } = LinkSet.None;
 
         public void Forget(int slot)
         {
             Lazy = Lazy.Without(slot);
-            Met = Met.Without(slot);
-            Refused = Refused.Without(slot);
+            Established = Established.Without(slot);
+            Pruned = Pruned.Without(slot);
             if (Parent == slot)
                 Parent = LinkSet.None;
         }
     }
 }
 
-/// <summary>What to tell neighbours of an origin's tree; slots, or <see cref="LinkSet.None"/>.</summary>
-/// <param name="Prune">Is to send ids alone.</param>
-/// <param name="Graft">Is to send full frames again.</param>
+/// <summary>The changes to an origin's tree to send to neighbours. Each is a link slot or <see cref="LinkSet.None"/>.</summary>
+/// <param name="Prune">The neighbour that should send ids only.</param>
+/// <param name="Graft">The neighbour that should send full frames again.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TreeMove(int Prune, int Graft)
 {
-    /// <summary>All stays as it is.</summary>
+    /// <summary>No change.</summary>
     public static TreeMove Nothing { get; } = new(LinkSet.None, LinkSet.None);
 }

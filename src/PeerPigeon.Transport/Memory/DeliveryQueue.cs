@@ -1,16 +1,16 @@
 namespace PeerPigeon.Transport;
 
-/// <summary>Takes what a <see cref="DeliveryQueue{T}"/> delivers, one at a time.</summary>
+/// <summary>Receives the items of a <see cref="DeliveryQueue{T}"/>, one at a time.</summary>
 internal interface IDeliverTo<in T>
 {
-    /// <summary>Asked before each item; when it turns true again, <see cref="DeliveryQueue{T}.Poke"/> is called.</summary>
+    /// <summary>Checked before each item. Call <see cref="DeliveryQueue{T}.Poke"/> when it becomes true again.</summary>
     bool CanTake { get; }
 
     void Take(T item);
 }
 
-/// <summary>Items with a due time, delivered in order of it, then of arrival. One timer, made with the first item.</summary>
-/// <remarks>The lock is there for real clocks, whose timers fire on any thread; under a virtual clock nobody contends for it.</remarks>
+/// <summary>Delivers items in order of due time, then of arrival. Its one timer is created for the first item.</summary>
+/// <remarks>The lock is needed for real clocks, whose timers fire on any thread. Under a virtual clock it is uncontended.</remarks>
 internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliverTo<T> target)
 {
     private readonly Lock _gate = new();
@@ -32,8 +32,8 @@ internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliverTo<T> target)
         }
     }
 
-    /// <summary>Drops what waits and puts one last item in its place, due now.</summary>
-    /// <returns>How many were dropped.</returns>
+    /// <summary>Replaces all queued items with one final item that is due now.</summary>
+    /// <returns>The number of items dropped.</returns>
     public int Replace(T last)
     {
         lock (_gate)
@@ -46,14 +46,14 @@ internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliverTo<T> target)
         }
     }
 
-    /// <summary>The target can take again.</summary>
+    /// <summary>Resumes delivery after the target has become ready again.</summary>
     public void Poke()
     {
         lock (_gate)
             Arm();
     }
 
-    /// <summary>Drops what waits; nothing is delivered any more.</summary>
+    /// <summary>Drops all queued items and stops delivery for good.</summary>
     public void Stop()
     {
         lock (_gate)
