@@ -6,8 +6,6 @@ namespace PeerPigeon.Core;
 /// </remarks>
 internal sealed class Moment(DateTimeOffset now)
 {
-    public DateTimeOffset Now => now;
-
     /// <summary>The earliest future deadline checked so far; null if there is none.</summary>
     public DateTimeOffset? NextChange { get; private set; }
 

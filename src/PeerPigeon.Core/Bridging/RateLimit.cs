@@ -1,3 +1,5 @@
+using PeerPigeon.Protocol;
+
 namespace PeerPigeon.Core;
 
 /// <summary>A token bucket rate limiter that rejects instead of queuing.</summary>
@@ -6,8 +8,8 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RateLimit(double perSecond, int burst)
 {
-    private double _tokens = burst;
-    private DateTimeOffset _last = DateTimeOffset.MinValue;
+    private readonly int _burst = burst;
+    private TokenBucket _bucket = new(perSecond, burst);
 
     /// <summary>Takes one token, if there is one.</summary>
     public bool TryTake(DateTimeOffset now) => TryTake(1, now);
@@ -15,30 +17,13 @@ public sealed class RateLimit(double perSecond, int burst)
     /// <summary>
     /// Takes all the requested tokens or none. A request larger than the capacity succeeds on a full bucket and leaves a negative balance.
     /// </summary>
-    public bool TryTake(double tokens, DateTimeOffset now)
-    {
-        Refill(now);
-        if (_tokens < Math.Min(tokens, burst))
-            return false;
-        _tokens -= tokens;
-        return true;
-    }
+    public bool TryTake(double tokens, DateTimeOffset now) => _bucket.TryTake(now, tokens, Required(tokens));
 
-    /// <summary>How long until there is a token.</summary>
+    /// <summary>The time until one token is available.</summary>
     public TimeSpan Wait(DateTimeOffset now) => Wait(1, now);
 
-    /// <summary>How long until <see cref="TryTake(double, DateTimeOffset)"/> succeeds for this many tokens.</summary>
-    public TimeSpan Wait(double tokens, DateTimeOffset now)
-    {
-        Refill(now);
-        return TimeSpan.FromSeconds(Math.Max(0, Math.Min(tokens, burst) - _tokens) / perSecond);
-    }
+    /// <summary>The time until <see cref="TryTake(double, DateTimeOffset)"/> succeeds for this number of tokens.</summary>
+    public TimeSpan Wait(double tokens, DateTimeOffset now) => _bucket.TimeUntil(now, Required(tokens));
 
-    private void Refill(DateTimeOffset now)
-    {
-        if (now <= _last)
-            return;
-        _tokens = Math.Min(burst, _tokens + ((now - _last).TotalSeconds * perSecond));
-        _last = now;
-    }
+    private double Required(double tokens) => Math.Min(tokens, _burst);
 }

@@ -31,8 +31,6 @@ internal sealed class Member(HubSession session, Announcement announcement)
     /// <summary>The introductions that <see cref="IntroductionPost"/> has queued for it.</summary>
     public Queue<ReadOnlyMemory<byte>> Introductions { get; } = [];
 
-    public int AcquaintanceCount => _acquaintances.Count;
-
     public ImmutableArray<Member> Acquaintances => [.. _acquaintances.Select(a => a.Other)];
 
     /// <summary>Sends a frame, after the queued introductions, because it may refer to one of those peers.</summary>

@@ -24,8 +24,6 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
     /// <summary>Whether all peers can reach each other. Only then is a stale read a violation.</summary>
     public bool IsTogether { get; set; }
 
-    public IEnumerable<string> Keys => _written.Keys;
-
     /// <summary>The number of writes and deletions started.</summary>
     public int Writes { get; private set; }
 

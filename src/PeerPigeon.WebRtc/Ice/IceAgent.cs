@@ -74,9 +74,6 @@ internal sealed partial class IceAgent
     /// <summary>Smoothed round trip of <see cref="Selected"/>, microseconds; 0 if unknown.</summary>
     public long RoundTrip => _selection.InUse?.RoundTrip ?? 0;
 
-    /// <summary>When an authenticated check, response or <see cref="OnData"/> datagram was last received, in microseconds.</summary>
-    public long LastHeard => _consent.LastHeard;
-
     public IceCounters Counters { get; } = new();
 
     /// <summary>The number of candidate pairs.</summary>

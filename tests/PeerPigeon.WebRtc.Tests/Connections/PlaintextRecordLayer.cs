@@ -1,4 +1,4 @@
-namespace PeerPigeon.WebRtc;
+namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>An unencrypted record layer for simulations: a handshake of one datagram each way, then packets as they are.</summary>
 /// <remarks>The first byte is the DTLS content type (22 handshake, 23 data, 21 close), so that demultiplexing works unchanged.</remarks>
