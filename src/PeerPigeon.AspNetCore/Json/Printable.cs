@@ -43,6 +43,12 @@ internal static class Printable
         return Brief(string.Concat(scheme >= 0 && scheme < at ? text.AsSpan(0, scheme + "://".Length) : "", "…", text.AsSpan(at)));
     }
 
+    /// <summary>User input for an error message: <see cref="Address"/> if it may contain credentials, otherwise <see cref="Brief"/>.</summary>
+    public static string Input(string text) =>
+        (text.LastIndexOf('@') is > 0 and var at && text.AsSpan(0, at).Contains(':')) || text.Contains('?', StringComparison.Ordinal)
+            ? Address(text)
+            : Brief(text);
+
     /// <summary>Whether a terminal shows it as it is.</summary>
     public static bool Is(string text) => !text.Any(IsUnsafe);
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Parsing;
+using PeerPigeon.Bench;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
@@ -8,12 +9,9 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Bench;
 
-/// <summary>The arguments of <c>bench</c>.</summary>
+/// <summary>Defines the arguments and the help of <c>pigeon bench</c>.</summary>
 internal static class BenchCommand
 {
-    /// <summary>The process at the other end of <c>bench webrtc</c>; started by it, of no use to people.</summary>
-    public const string Peer = "webrtc-peer";
-
     private const double DefaultSeconds = 2;
     private const double QuickSeconds = 0.3;
 
@@ -104,7 +102,7 @@ internal static class BenchCommand
 
     private static Task<int> RunAsync(ParseResult parsed, Surroundings around)
     {
-        if (parsed.GetValue(Name) == Peer)
+        if (parsed.GetValue(Name) == BenchPeerVerb.Name)
             return BenchPeerVerb.RunAsync(around);
         (Benchmark benchmark, BenchArguments arguments) = Read(parsed);
         return BenchVerb.RunAsync(benchmark, arguments, around);

@@ -9,7 +9,6 @@ using PeerPigeon.Cli.Hub;
 using PeerPigeon.Cli.Join;
 using PeerPigeon.Cli.Keys;
 using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Clients;
 using PeerPigeon.Cli.Networks;
 using PeerPigeon.Cli.Remote;
 using PeerPigeon.Cli.Shell;

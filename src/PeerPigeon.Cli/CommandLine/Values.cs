@@ -195,10 +195,7 @@ internal static class Values
     }
 
     /// <summary>Text for an error line: clipped, safe for a terminal, and without what may be a password before an <c>@</c>.</summary>
-    public static string Shown(string text) =>
-        (text.LastIndexOf('@') is > 0 and var at && text.AsSpan(0, at).Contains(':')) || text.Contains('?', StringComparison.Ordinal)
-            ? Printable.Address(text)
-            : Printable.Brief(text);
+    public static string Shown(string text) => Printable.Input(text);
 
     private static FileInfo? ParseFile(ArgumentResult result, string name) => Parse<FileInfo?>(
         result, text => System.IO.File.Exists(text) ? (new FileInfo(text), null) : (null, $"{name} '{Shown(text)}' is not a file; check the path"));

@@ -2,7 +2,6 @@ using Akka.Configuration;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
-using PeerPigeon.Hub;
 
 namespace PeerPigeon.Cli.Hosting;
 
@@ -12,8 +11,6 @@ internal static class Overlay
     // Goes with the threads that read links: whom they tell something runs there too.
     private static readonly string LocalFirst =
         $"akka.actor.default-dispatcher.type = \"{typeof(LocalFirstDispatcherConfigurator).AssemblyQualifiedName}\"";
-
-    private static readonly KnownSettings Known = new(MeshSettings.Reference.WithFallback(HubConfig.Reference));
 
     /// <summary>What lies over the built-in defaults: the file's settings, and those of the program.</summary>
     /// <exception cref="CliException">The file cannot be read or is not HOCON.</exception>
@@ -52,7 +49,7 @@ internal static class Overlay
     }
 
     /// <summary>Settings of a file that nothing reads: misspelt, or of another version.</summary>
-    internal static IEnumerable<UnknownSetting> Unknown(HoconValue given) => Known.FindUnknown(given);
+    internal static IEnumerable<UnknownSetting> Unknown(HoconValue given) => ProgramSettings.Known.FindUnknown(given);
 
     /// <summary>The error for settings that were read and cannot be used.</summary>
     public static CliException Refused(string verb, FileInfo? file, Exception refused) => new(

@@ -1,16 +1,11 @@
 using System.CommandLine;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab;
 
 namespace PeerPigeon.Cli.Lab;
 
-/// <summary>What <c>lab</c> was asked for.</summary>
-/// <param name="File">The lab file.</param>
-/// <param name="Report">Where to keep what was said; null: nowhere.</param>
-/// <param name="Json">JSON Lines.</param>
-internal sealed record LabArguments(FileInfo File, string? Report, bool Json);
-
-/// <summary>The arguments of <c>lab</c>.</summary>
+/// <summary>Defines the arguments and the help of <c>pigeon lab</c>.</summary>
 internal static class LabCommand
 {
     private static readonly Argument<FileInfo?> File = Values.FileArgument("FILE", "What to play (HOCON); see hocon/lab");

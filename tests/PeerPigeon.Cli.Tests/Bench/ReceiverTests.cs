@@ -1,4 +1,4 @@
-using PeerPigeon.Cli.Bench.Gossip;
+using PeerPigeon.Bench.Gossip;
 
 namespace PeerPigeon.Cli.Tests.Bench;
 

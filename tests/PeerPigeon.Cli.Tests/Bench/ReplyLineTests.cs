@@ -1,4 +1,4 @@
-using PeerPigeon.Cli.Bench.Processes;
+using PeerPigeon.Bench.Processes;
 
 namespace PeerPigeon.Cli.Tests.Bench;
 

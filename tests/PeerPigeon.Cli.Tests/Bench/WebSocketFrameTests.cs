@@ -1,5 +1,5 @@
 using System.Text;
-using PeerPigeon.Cli.Bench.Hub;
+using PeerPigeon.Bench.Hub;
 
 namespace PeerPigeon.Cli.Tests.Bench;
 

@@ -28,7 +28,7 @@ public sealed partial class LogPageTests
 
     [Fact]
     public void No_library_logs_at_information_or_above_without_a_number() => Assert.All(
-        ((string[])["Actors", "Hub", "Transport", "Storage", "WebRtc", "AspNetCore", "Dashboard", "Cli"])
+        ((string[])["Actors", "Hub", "Transport", "Storage", "WebRtc", "AspNetCore", "Dashboard", "Cli", "Cli.Common", "Lab", "Bench"])
             .SelectMany(project => Repository.SourcesOf($"src/PeerPigeon.{project}")),
         path => Assert.False(Bare().IsMatch(File.ReadAllText(path)), $"{path} logs without a number; put the line into MeshLog"));
 

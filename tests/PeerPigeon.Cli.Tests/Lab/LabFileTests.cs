@@ -1,6 +1,6 @@
-using PeerPigeon.Cli.Lab;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Cli.Tests.Docs;
+using PeerPigeon.Lab;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Lab;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using PeerPigeon.Cli.Lab;
 using PeerPigeon.Hocon;
+using PeerPigeon.Lab;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Lab;

@@ -1,5 +1,5 @@
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Cli.Lab;
+using PeerPigeon.Lab;
 
 namespace PeerPigeon.Cli.Tests.Lab;
 

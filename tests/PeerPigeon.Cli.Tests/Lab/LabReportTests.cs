@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Xml;
 using System.Xml.Linq;
-using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Machines;
-using PeerPigeon.Cli.Lab.Report;
 using PeerPigeon.Hocon;
+using PeerPigeon.Lab;
+using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Report;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Lab;

@@ -1,7 +1,7 @@
-using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Report;
-using PeerPigeon.Cli.Lab.Routers;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab;
+using PeerPigeon.Lab.Report;
+using PeerPigeon.Lab.Routers;
 
 namespace PeerPigeon.Cli.Tests.Lab;
 

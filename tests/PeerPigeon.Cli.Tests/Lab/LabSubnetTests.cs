@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Lab;
 

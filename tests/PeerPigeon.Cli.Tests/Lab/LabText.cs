@@ -1,4 +1,4 @@
-using PeerPigeon.Cli.Lab;
+using PeerPigeon.Lab;
 
 namespace PeerPigeon.Cli.Tests.Lab;
 

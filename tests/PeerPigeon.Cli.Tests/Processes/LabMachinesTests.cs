@@ -1,5 +1,5 @@
 using Newtonsoft.Json.Linq;
-using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
-using PeerPigeon.Cli.Lab.Machines;
 using PeerPigeon.Cli.Tests.Docs;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 

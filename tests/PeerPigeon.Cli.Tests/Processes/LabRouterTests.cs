@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Machines;
 using PeerPigeon.Cli.Tests.Lab;
+using PeerPigeon.Lab;
+using PeerPigeon.Lab.Machines;
 using static PeerPigeon.Cli.Tests.Processes.MachineSockets;
 
 namespace PeerPigeon.Cli.Tests.Processes;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 

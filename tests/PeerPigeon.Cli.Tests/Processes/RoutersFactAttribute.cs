@@ -1,5 +1,5 @@
-using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Lab;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 

@@ -1,0 +1,40 @@
+using PeerPigeon.Bench.Gossip;
+using PeerPigeon.Bench.Hub;
+using PeerPigeon.Bench.Records;
+using PeerPigeon.Bench.WebRtc;
+
+namespace PeerPigeon.Bench;
+
+/// <summary>Something that <c>bench</c> can measure.</summary>
+/// <param name="Name">Its name on the command line.</param>
+/// <param name="Subject">What is measured, as a sentence begins with it.</param>
+/// <param name="Summary">What it does, for <c>--list</c>.</param>
+/// <param name="Options">Options that not every benchmark has, and this one does.</param>
+/// <param name="RunAsync">Measures, and shows each figure when it has it.</param>
+internal sealed record Benchmark(
+    string Name, string Subject, string Summary, IReadOnlyList<string> Options, Func<BenchArguments, BenchView, CancellationToken, Task> RunAsync)
+{
+    public const string SecondsOption = "--seconds";
+    public const string SocketsOption = "--sockets";
+    public const string NoChromiumOption = "--no-chromium";
+    public const string ProcessesOption = "--processes";
+
+    public static readonly IReadOnlyList<Benchmark> All =
+    [
+        new(
+            "gossip", "Gossip", "messages of one peer to four others: deliveries, latency, processor time, and whether any is lost",
+            [SecondsOption], (arguments, view, stop) => new GossipBenchmark(arguments, view, stop).RunAsync()),
+        new(
+            "records", "Records", "three members, one of which writes and reads records: rates, latency, processor time, errors",
+            [], (arguments, view, stop) => new RecordsBenchmark(arguments, view, stop).RunAsync()),
+        new(
+            "hub", "A hub", "a hub under lean clients: joins, relays, and memory of idle connections",
+            [SecondsOption, ProcessesOption], (arguments, view, stop) => new HubBenchmark(arguments, view, stop).RunAsync()),
+        new(
+            "webrtc", "WebRTC", "WebRTC data channels: .NET to .NET in two processes, to and from Chromium, and Chromium to Chromium beside them",
+            [SecondsOption, SocketsOption, NoChromiumOption], WebRtcBenchmark.RunAsync),
+    ];
+
+    /// <summary>The names of all, for people.</summary>
+    public static string Names => string.Join(", ", All.Select(benchmark => benchmark.Name));
+}

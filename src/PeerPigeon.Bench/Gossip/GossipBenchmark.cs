@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using PeerPigeon.Bench.Processes;
+
+namespace PeerPigeon.Bench.Gossip;
+
+/// <summary><c>bench gossip</c>: one of five peers sends to all others, first as fast as it can, then at a fixed rate.</summary>
+internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, CancellationToken stop)
+{
+    private const int Peers = 5;
+    private const int FixedRate = 500;
+
+    // Links are still exchanged for better ones, and code is compiled.
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
+
+    // How long none may come before the rest is lost. Members ask one another for what they missed, and that takes seconds.
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(50);
+
+    public async Task RunAsync()
+    {
+        await using LocalMesh mesh = await LocalMesh.StartAsync(stop, [.. Enumerable.Repeat(Array.Empty<string>(), Peers)]);
+        await Task.Delay(Settling, stop);
+        await MeasureAsync(mesh, $"flat out, {Sender.UnderWay} under way", perSecond: null);
+        await MeasureAsync(mesh, $"{FixedRate} messages/s", FixedRate);
+    }
+
+    private async Task MeasureAsync(LocalMesh mesh, string label, int? perSecond)
+    {
+        Receiver[] receivers = [.. mesh.Peers.Skip(1).Select(Listen)];
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task<int> sending = new Sender(mesh.Peers[0], perSecond).RunAsync(enough.Token);
+        await Task.Delay(arguments.Quick ? QuickWarmUp : WarmUp, stop);
+
+        (TimeSpan cpu, long began) = (mesh.Cpu, Stopwatch.GetTimestamp());
+        foreach (Receiver receiver in receivers)
+            receiver.Begin();
+        await Task.Delay(TimeSpan.FromSeconds(arguments.Seconds), stop);
+        double[] millis = [.. receivers.SelectMany(receiver => receiver.End())];
+        (cpu, TimeSpan took) = (mesh.Cpu - cpu, Stopwatch.GetElapsedTime(began));
+
+        await enough.CancelAsync();
+        int due = await sending * receivers.Length;
+        int lost = due - await HeardAsync(mesh, receivers, due), doubled = receivers.Sum(receiver => receiver.Doubled);
+        if (millis.Length == 0)
+            throw new TimeoutException($"{label}: no message arrived within {took.TotalSeconds:0.0} s");
+        view.Add(new("gossip", label, [("peers", Peers), ("messageBytes", NumberedMessage.Length), ("perSecond", perSecond)],
+        [
+            (BenchColumn.DeliveriesPerSecond, millis.Length / took.TotalSeconds),
+            (BenchColumn.MedianMillis, Percentiles.Of(millis, 0.5)),
+            (BenchColumn.SlowMillis, Percentiles.Of(millis, 0.99)),
+            (BenchColumn.CpuEach, cpu.TotalMicroseconds / millis.Length),
+            (BenchColumn.Lost, lost),
+            (BenchColumn.Doubled, doubled),
+        ]));
+        if (lost > 0 || doubled > 0)
+            view.Fault($"{label}: of {due:N0} deliveries {lost:N0} were lost, and {doubled:N0} came twice");
+    }
+
+    private static Receiver Listen(PeerProcess peer)
+    {
+        Receiver receiver = new();
+        peer.MessageHeard = receiver.Take;
+        return receiver;
+    }
+
+    /// <summary>Waits for the last messages.</summary>
+    /// <returns>How many were heard in all.</returns>
+    private async Task<int> HeardAsync(LocalMesh mesh, Receiver[] receivers, int due)
+    {
+        int heard = 0;
+        for (long last = Stopwatch.GetTimestamp(); heard < due && Stopwatch.GetElapsedTime(last) < Silence; await Task.Delay(Glance, stop))
+        {
+            mesh.EnsureAlive();
+            int now = receivers.Sum(receiver => receiver.Count);
+            if (now > heard)
+                last = Stopwatch.GetTimestamp();
+            heard = now;
+        }
+
+        return heard;
+    }
+}

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Net;
+
+namespace PeerPigeon.Bench.Hub;
+
+/// <summary>Many clients of one hub.</summary>
+internal sealed class Crowd : IDisposable
+{
+    // Connections that are opened at the same time.
+    private const int Lanes = 8;
+
+    // How long no introduction may come before the rest is missing.
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(20);
+
+    private readonly LeanClient?[] _clients;
+
+    private Crowd(int count) => _clients = new LeanClient?[count];
+
+    public IReadOnlyList<LeanClient> Clients => _clients!;
+
+    /// <summary>When the last introduction came, a timestamp of <see cref="Stopwatch"/>.</summary>
+    public long IntroducedAt => Clients.Max(client => client.IntroducedAt);
+
+    /// <summary>Connections that the hub has ended.</summary>
+    public int Closed => Clients.Count(client => client.IsClosed);
+
+    /// <summary>Joins, and waits until every client was introduced to those whom it should know.</summary>
+    /// <param name="hubs">Where the processes of the hub listen; clients take one after the other.</param>
+    /// <param name="count">How many clients.</param>
+    /// <param name="networkSize">How many of them share a network.</param>
+    /// <param name="stop">Ends it early.</param>
+    public static async Task<Crowd> JoinAsync(IReadOnlyList<IPEndPoint> hubs, int count, int networkSize, CancellationToken stop)
+    {
+        Crowd crowd = new(count);
+        string run = Guid.NewGuid().ToString("N");
+        try
+        {
+            await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Lanes, CancellationToken = stop }, async (i, ended) =>
+                crowd._clients[i] = await LeanClient.JoinAsync(hubs[i % hubs.Count], $"{run}-{i / networkSize}", ended));
+            await crowd.MeetAsync(networkSize, stop);
+            return crowd;
+        }
+        catch
+        {
+            crowd.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Introductions in a network that so many join: a newcomer is told of some members, and each of those of the newcomer.</summary>
+    internal static int IntroductionsOf(int members) => Enumerable.Range(0, members).Sum(before => 2 * Math.Min(before, BenchHub.Sample));
+
+    public void Dispose()
+    {
+        foreach (LeanClient? client in _clients)
+            client?.Dispose();
+    }
+
+    private async Task MeetAsync(int networkSize, CancellationToken stop)
+    {
+        int due = (_clients.Length / networkSize * IntroductionsOf(networkSize)) + IntroductionsOf(_clients.Length % networkSize);
+        int seen = 0;
+        for (long last = Stopwatch.GetTimestamp(); seen < due; await Task.Delay(Glance, stop))
+        {
+            int now = Clients.Sum(client => client.Introductions);
+            if (now > seen)
+                last = Stopwatch.GetTimestamp();
+            else if (Stopwatch.GetElapsedTime(last) > Silence)
+                throw new TimeoutException($"of {due:N0} introductions among {_clients.Length:N0} clients {now:N0} came; the hub ended {Closed:N0} connections");
+            seen = now;
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Bench.Hub;
+
+/// <summary><c>bench hub</c>: many joins, relays, and connections that idle, each with a fresh hub.</summary>
+internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, CancellationToken stop)
+{
+    private const int Pairs = 8;
+    private const int IdleNetwork = 100;
+    private const int SpareFiles = 300;     // those of the program itself, and the clients of the warm-up that are still being closed
+
+    // A hub looks every second whether a rush is over, and then gives back what it took.
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan RelayWarmUp = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(20);
+
+    private readonly int[] _joins = arguments.Quick ? [50, 250] : [250, 1_000, 4_000];
+    private readonly int _idlers = arguments.Quick ? 500 : 2_000;
+
+    public async Task RunAsync()
+    {
+        OpenFiles.Ensure("bench", Math.Max(_joins[^1], _idlers) + SpareFiles);
+        foreach (int count in _joins)
+            await JoinAsync(count);
+        await RelayAsync();
+        await IdleAsync();
+    }
+
+    private async Task JoinAsync(int count)
+    {
+        await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
+        (TimeSpan cpu, long began) = (hub.Cpu, Stopwatch.GetTimestamp());
+        using Crowd crowd = await Crowd.JoinAsync(hub.Addresses, count, networkSize: count, stop);
+        cpu = hub.Cpu - cpu;
+        double seconds = Stopwatch.GetElapsedTime(began, crowd.IntroducedAt).TotalSeconds;
+        view.Add(new("joins", $"{count:N0} clients", [("clients", count)],
+        [
+            (BenchColumn.Seconds, seconds),
+            (BenchColumn.JoinsPerSecond, count / seconds),
+            (BenchColumn.CpuEach, cpu.TotalMicroseconds / count),
+        ]));
+        CheckOpen(crowd);
+    }
+
+    private async Task RelayAsync()
+    {
+        await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
+        using Crowd crowd = await Crowd.JoinAsync(hub.Addresses, 2 * Pairs, networkSize: 2 * Pairs, stop);
+        RelayPair[] pairs = [.. crowd.Clients.Chunk(2).Select(two => new RelayPair(two[0], two[1]))];
+        foreach (RelayPair pair in pairs)
+            pair.Start();
+        await Task.Delay(arguments.Quick ? QuickWarmUp : RelayWarmUp, stop);
+
+        foreach (RelayPair pair in pairs)
+            pair.TakeMillis();
+        (TimeSpan cpu, long began, long before) = (hub.Cpu, Stopwatch.GetTimestamp(), pairs.Sum(pair => pair.Arrived));
+        await Task.Delay(TimeSpan.FromSeconds(arguments.Seconds), stop);
+        long relayed = pairs.Sum(pair => pair.Arrived) - before;
+        (cpu, TimeSpan took) = (hub.Cpu - cpu, Stopwatch.GetElapsedTime(began));
+        double[] millis = [.. pairs.SelectMany(pair => pair.TakeMillis())];
+        if (relayed == 0 || millis.Length == 0)
+            throw new TimeoutException($"the hub relayed nothing within {took.TotalSeconds:0.0} s");
+        view.Add(new(
+            "relays", $"{Pairs} pairs, {RelayPair.UnderWay} under way each",
+            [("pairs", Pairs), ("underWay", RelayPair.UnderWay), ("messageBytes", RelayPair.MessageBytes)],
+            [
+                (BenchColumn.MessagesPerSecond, relayed / took.TotalSeconds),
+                (BenchColumn.CpuEach, cpu.TotalMicroseconds / relayed),
+                (BenchColumn.MedianMillis, Percentiles.Of(millis, 0.5)),
+                (BenchColumn.SlowMillis, Percentiles.Of(millis, 0.99)),
+            ]));
+        await CheckRelayedAsync(pairs);
+    }
+
+    private async Task IdleAsync()
+    {
+        await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
+        await Task.Delay(Settling, stop);
+        long before = hub.Memory;
+        using Crowd crowd = await Crowd.JoinAsync(hub.Addresses, _idlers, IdleNetwork, stop);
+        await Task.Delay(Settling, stop);
+        view.Add(new(
+            "memory", $"{_idlers:N0} idle connections", [("connections", _idlers)], [(BenchColumn.Rss, (hub.Memory - before) / (double)_idlers)]));
+        CheckOpen(crowd);
+    }
+
+    private void CheckOpen(Crowd crowd)
+    {
+        if (crowd.Closed is > 0 and var closed)
+            view.Fault($"the hub ended {closed:N0} of {crowd.Clients.Count:N0} connections");
+    }
+
+    private async Task CheckRelayedAsync(RelayPair[] pairs)
+    {
+        foreach (RelayPair pair in pairs)
+            pair.Stop();
+        long began = Stopwatch.GetTimestamp();
+        while (pairs.Sum(pair => pair.Missing) > 0 && Stopwatch.GetElapsedTime(began) < Silence)
+            await Task.Delay(Glance, stop);
+        if (pairs.Sum(pair => pair.Missing) is > 0 and var lost)
+            view.Fault($"the hub lost {lost:N0} messages that it should have relayed");
+    }
+}

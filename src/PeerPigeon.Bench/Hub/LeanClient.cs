@@ -1,0 +1,142 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+
+namespace PeerPigeon.Bench.Hub;
+
+/// <summary>
+/// A client of a hub that costs as little as possible, so that the hub is what is measured: it tells messages by how they begin, and reads no JSON.
+/// </summary>
+internal sealed class LeanClient : IDisposable
+{
+    private const int SmallBuffer = 2 * 1024;
+    private const int LargeBuffer = 64 * 1024;
+
+    private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private int _introductions;
+    private long _introducedAt;
+
+    private LeanClient(string id) => Id = id;
+
+    public string Id { get; }
+
+    /// <summary>Peers that it was told of.</summary>
+    public int Introductions => Volatile.Read(ref _introductions);
+
+    /// <summary>When it was told of the last one, a timestamp of <see cref="Stopwatch"/>.</summary>
+    public long IntroducedAt => Volatile.Read(ref _introducedAt);
+
+    /// <summary>Whether the hub has ended the connection.</summary>
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Told how many candidates came at once.</summary>
+    public Action<int>? CandidatesCame { get; set; }
+
+    private static ReadOnlySpan<byte> Introduction => "{\"type\":\"peer-discovered\""u8;
+
+    private static ReadOnlySpan<byte> Candidate => "{\"type\":\"ice-candidate\""u8;
+
+    /// <summary>Connects and announces itself.</summary>
+    public static async Task<LeanClient> JoinAsync(IPEndPoint hub, string network, CancellationToken stop)
+    {
+        byte[] id = new byte[20];
+        Random.Shared.NextBytes(id);
+        LeanClient client = new(Convert.ToHexStringLower(id));
+        try
+        {
+            await client._socket.ConnectAsync(hub, stop);
+            await client.UpgradeAsync(stop);
+            client.Send(WebSocketFrame.Of(
+                $$"""{"type":"announce","data":{"peerId":"{{client.Id}}"},"maxPeers":3,"networkName":"{{network}}"}"""));
+        }
+        catch (Exception broken)
+        {
+            client.Dispose();
+            if (broken is SocketException refused)
+                throw new IOException($"a client cannot connect to the hub: {refused.Message}", refused);
+            throw;
+        }
+
+        _ = client.ReadAsync();
+        return client;
+    }
+
+    public void Send(ReadOnlySpan<byte> frames)
+    {
+        while (!frames.IsEmpty)
+            frames = frames[_socket.Send(frames)..];
+    }
+
+    public void Dispose() => _socket.Dispose();
+
+    private async Task UpgradeAsync(CancellationToken stop)
+    {
+        Send(Encoding.ASCII.GetBytes(
+            $"GET /?peerId={Id} HTTP/1.1\r\nHost: bench\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
+            + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n"));
+
+        // Byte by byte, because the first frame may follow at once.
+        byte[] answer = new byte[1024];
+        int length = 0;
+        while (!answer.AsSpan(0, length).EndsWith("\r\n\r\n"u8))
+        {
+            if (length == answer.Length || await _socket.ReceiveAsync(answer.AsMemory(length, 1), stop) == 0)
+                break;
+            length++;
+        }
+
+        if (!answer.AsSpan().StartsWith("HTTP/1.1 101"u8))
+            throw new IOException($"the hub refused a client: {Encoding.ASCII.GetString(answer, 0, length).Split('\r')[0]}");
+    }
+
+    private async Task ReadAsync()
+    {
+        byte[] buffer = new byte[SmallBuffer];
+        int length = 0;
+        try
+        {
+            while (await _socket.ReceiveAsync(buffer.AsMemory(length)) is var read and > 0)
+            {
+                length += read;
+                int used = Take(buffer.AsSpan(0, length));
+                buffer.AsSpan(used, length - used).CopyTo(buffer);
+                length -= used;
+                if (length == buffer.Length || (CandidatesCame is not null && buffer.Length < LargeBuffer))
+                    Array.Resize(ref buffer, Math.Max(LargeBuffer, 2 * buffer.Length));
+            }
+        }
+        catch (Exception end) when (end is SocketException or ObjectDisposedException)
+        {
+            // The hub has ended, or this client.
+        }
+
+        IsClosed = true;
+    }
+
+    /// <summary>Looks at every whole frame.</summary>
+    /// <returns>Bytes of those frames.</returns>
+    private int Take(ReadOnlySpan<byte> bytes)
+    {
+        int used = 0, introductions = 0, candidates = 0;
+        for (; WebSocketFrame.TryRead(bytes[used..], out WebSocketFrame frame); used += frame.Length)
+        {
+            if (frame.Opcode == WebSocketFrame.Ping)
+                Send(WebSocketFrame.Of(WebSocketFrame.Pong, frame.Payload));
+            else if (frame.Payload.StartsWith(Introduction))
+                introductions++;
+            else if (frame.Payload.StartsWith(Candidate))
+                candidates++;
+        }
+
+        if (introductions > 0)
+        {
+            Volatile.Write(ref _introducedAt, Stopwatch.GetTimestamp());
+            Volatile.Write(ref _introductions, _introductions + introductions);
+        }
+
+        if (candidates > 0)
+            CandidatesCame?.Invoke(candidates);
+        return used;
+    }
+}

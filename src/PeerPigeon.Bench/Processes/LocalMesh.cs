@@ -1,0 +1,67 @@
+using System.Diagnostics;
+
+namespace PeerPigeon.Bench.Processes;
+
+/// <summary>A hub and its peers, all in one network on this machine, each in a process of its own.</summary>
+internal sealed class LocalMesh : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(100);
+
+    private readonly HubProcess _hub;
+
+    private LocalMesh(HubProcess hub, PeerProcess[] peers)
+    {
+        _hub = hub;
+        Peers = peers;
+    }
+
+    public IReadOnlyList<PeerProcess> Peers { get; }
+
+    /// <summary>Processor time of all peers. The hub has nothing to do once they are linked.</summary>
+    public TimeSpan Cpu => Peers.Aggregate(TimeSpan.Zero, (sum, peer) => sum + peer.Cpu);
+
+    /// <summary>Starts the hub and the peers, and waits until each peer knows all others.</summary>
+    /// <param name="stop">Ends it early.</param>
+    /// <param name="options">For each peer, what it is told beside what all are told.</param>
+    public static async Task<LocalMesh> StartAsync(CancellationToken stop, params IReadOnlyList<string[]> options)
+    {
+        HubProcess hub = await HubProcess.StartAsync(stop);
+        LocalMesh mesh = new(hub, [.. options.Select(own => new PeerProcess(hub.Url, own))]);
+        try
+        {
+            await mesh.MeetAsync(stop);
+            return mesh;
+        }
+        catch
+        {
+            await mesh.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Throws if one of them has ended.</summary>
+    public void EnsureAlive()
+    {
+        foreach (PeerProcess peer in Peers)
+            peer.EnsureAlive();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(Peers.Select(peer => peer.DisposeAsync().AsTask()));
+        await _hub.DisposeAsync();
+    }
+
+    private async Task MeetAsync(CancellationToken stop)
+    {
+        long began = Stopwatch.GetTimestamp();
+        while (Peers.Any(peer => peer.Members < Peers.Count - 1))
+        {
+            EnsureAlive();
+            if (Stopwatch.GetElapsedTime(began) > Patience)
+                throw new TimeoutException($"the peers of the benchmark did not all find one another within {Patience.TotalSeconds:0} s");
+            await Task.Delay(Glance, stop);
+        }
+    }
+}

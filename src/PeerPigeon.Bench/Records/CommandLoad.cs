@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using PeerPigeon.Bench.Processes;
+
+namespace PeerPigeon.Bench.Records;
+
+/// <summary>Many commands to one peer.</summary>
+/// <param name="Took">From the first command to the last answer.</param>
+/// <param name="Millis">What each of them took.</param>
+/// <param name="Faults">How many failed, by error code.</param>
+internal sealed record CommandLoad(TimeSpan Took, double[] Millis, IReadOnlyDictionary<string, int> Faults)
+{
+    /// <summary>Commands that wait for their answers at any time.</summary>
+    public const int UnderWay = 32;
+
+    public static async Task<CommandLoad> RunAsync(PeerProcess peer, int count, Func<int, string> command, CancellationToken stop)
+    {
+        double[] millis = new double[count];
+        ConcurrentDictionary<string, int> faults = new(StringComparer.Ordinal);
+        int last = -1;
+        long began = Stopwatch.GetTimestamp();
+        await Task.WhenAll(Enumerable.Range(0, UnderWay).Select(async _ =>
+        {
+            for (int i = Interlocked.Increment(ref last); i < count; i = Interlocked.Increment(ref last))
+            {
+                long asked = Stopwatch.GetTimestamp();
+                if (await peer.AskAsync(command(i)).WaitAsync(stop) is { } fault)
+                    faults.AddOrUpdate(fault, 1, static (_, before) => before + 1);
+                millis[i] = Stopwatch.GetElapsedTime(asked).TotalMilliseconds;
+            }
+        }));
+        return new(Stopwatch.GetElapsedTime(began), millis, faults);
+    }
+}

@@ -1,0 +1,52 @@
+using Newtonsoft.Json.Linq;
+
+namespace PeerPigeon.Bench.WebRtc;
+
+/// <summary>Cases from what was measured.</summary>
+internal static class BenchCases
+{
+    public static BenchCase Throughput(string from, string to, string? sockets, int bytes, (BenchColumn, double?)[] figures) =>
+        Between(from, to, sockets, "throughput", $"{bytes:N0} B", [("messageBytes", bytes)], figures);
+
+    public static BenchCase RoundTrip(
+        string from, string to, string? sockets, string label, (string, JToken)[] terms, double[] micros, double? megabytes) =>
+        Between(from, to, sockets, "round-trip", label, terms,
+        [
+            (BenchColumn.MedianMicros, Percentiles.Of(micros, 0.5)),
+            (BenchColumn.SlowMicros, Percentiles.Of(micros, 0.99)),
+            (BenchColumn.Samples, micros.Length),
+            (BenchColumn.MegabytesPerSecond, megabytes),
+        ]);
+
+    public static BenchCase Connect(string from, string to, string? sockets, double[] millis) => Between(from, to, sockets, "connect", "", [],
+    [
+        (BenchColumn.MedianMillis, Percentiles.Of(millis, 0.5)),
+        (BenchColumn.SlowMillis, Percentiles.Of(millis, 0.99)),
+        (BenchColumn.Samples, millis.Length),
+    ]);
+
+    /// <summary>A case of two sides.</summary>
+    /// <param name="from">One of <see cref="BenchSide"/>: the side that sends, asks or connects.</param>
+    /// <param name="to">The other side.</param>
+    /// <param name="sockets">Those of the .NET side; null where there is none.</param>
+    /// <param name="kind">throughput, round-trip, connect, memory or idle.</param>
+    /// <param name="label">What else was done, for people.</param>
+    /// <param name="terms">The same for scripts.</param>
+    /// <param name="figures">Null for what cannot be told here.</param>
+    public static BenchCase Between(
+        string from, string to, string? sockets, string kind, string label, (string Name, JToken Value)[] terms, (BenchColumn, double?)[] figures) =>
+        new(
+            kind,
+            $"{Name(from)} to {Name(to)}{(sockets is null ? "" : $", {sockets}")}{(label.Length > 0 ? $", {label}" : "")}",
+            [("from", from), ("to", to), ("sockets", sockets), .. terms],
+            figures);
+
+    private static string Name(string side) => side == BenchSide.Dotnet ? ".NET" : "Chromium";
+}
+
+/// <summary>Who a figure is about.</summary>
+internal static class BenchSide
+{
+    public const string Dotnet = "dotnet";
+    public const string Chromium = "chromium";
+}

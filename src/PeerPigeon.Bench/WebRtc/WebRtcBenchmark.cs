@@ -1,0 +1,43 @@
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.WebRtc;
+
+namespace PeerPigeon.Bench.WebRtc;
+
+/// <summary><c>bench webrtc</c>: one case after the other, then Chromium. Whatever it started ends with it.</summary>
+internal static class WebRtcBenchmark
+{
+    public static async Task RunAsync(BenchArguments arguments, BenchView view, CancellationToken stop)
+    {
+        if (!Platform.UsesLinuxFeatures && arguments.Sockets is not (null or DatagramSocketKind.Plain))
+            throw new CliException(ExitCodes.Failed, "pigeon bench: batched and segmented sockets need Linux; use --sockets plain");
+        if (DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.Managed)
+            view.Note("the managed DTLS is measured, not OpenSSL");
+        BenchPlan plan = BenchPlan.Of(arguments);
+        DatagramSocketKind[] kinds = arguments.Sockets is { } one ? [one]
+            : Platform.UsesLinuxFeatures ? [DatagramSocketKind.Segmented, DatagramSocketKind.Plain]
+            : [DatagramSocketKind.Plain];
+        await using (FarProcess far = FarProcess.Start())
+        {
+            foreach (DatagramSocketKind kind in kinds)
+                await new DotnetCases(far, kind, plan, view, stop).RunAsync();
+        }
+
+        if (arguments.Chromium)
+            await ChromiumAsync(kinds[0], plan, view, stop);
+    }
+
+    private static async Task ChromiumAsync(DatagramSocketKind kind, BenchPlan plan, BenchView view, CancellationToken stop)
+    {
+        if (Chromium.Find() is not { } program)
+        {
+            view.Note("Chromium is not on the PATH and was left out; install it (Debian: apt-get install chromium) or say --no-chromium");
+            return;
+        }
+
+        await using PageServer server = await PageServer.StartAsync(stop);
+        await using Chromium chromium = Chromium.Start(program, server.Page);
+        await using FarPage one = await server.PageAsync(chromium, 0, stop);
+        await using FarPage two = await server.PageAsync(chromium, 1, stop);
+        await new ChromiumCases(chromium, one, two, kind, plan, view, stop).RunAsync();
+    }
+}

@@ -1,7 +1,0 @@
-namespace PeerPigeon.Cli.Lab.Clients;
-
-/// <summary>Many clients of the hubs, in one process.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Count">How many clients.</param>
-/// <param name="Networks">How many networks they share.</param>
-internal sealed record LabClients(string Name, int Count, int Networks);

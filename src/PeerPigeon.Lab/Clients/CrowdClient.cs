@@ -1,0 +1,170 @@
+using System.Globalization;
+using System.Net.WebSockets;
+using System.Text;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Lab.Clients;
+
+/// <summary>One client of a hub: knows its id and its network, and has no links.</summary>
+internal sealed class CrowdClient
+{
+    private static readonly TimeSpan ConnectWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(200);
+
+    private static readonly byte[] Ping = SignalCodec.Encode(SignalMessage.Create(SignalKind.Ping));
+
+    private readonly Crowd _crowd;
+    private readonly IReadOnlyList<Uri> _hubs;
+    private readonly byte[] _announce;
+    private int _hub;
+    private long _pingedAt;
+    private ClientWebSocket? _socket;
+    private Task _sending = Task.CompletedTask;
+
+    public CrowdClient(Crowd crowd, IReadOnlyList<Uri> hubs, int number, NetworkName network)
+    {
+        (_crowd, _hub, Network) = (crowd, number % hubs.Count, network);
+        Span<byte> id = stackalloc byte[PeerId.ByteLength];
+        Random.Shared.NextBytes(id);
+        Id = PeerId.FromBytes(id);
+        _hubs = [.. hubs.Select(hub => new UriBuilder(hub) { Scheme = hub.Scheme.Replace("http", "ws", StringComparison.Ordinal), Query = $"peerId={Id}" }.Uri)];
+        AnnounceData data = new(Id) { Capabilities = [Capabilities.Counts] };
+        _announce = SignalCodec.Encode(SignalMessage.Create(SignalKind.Announce, data.ToJson()) with { Network = network });
+    }
+
+    public PeerId Id { get; }
+
+    public NetworkName Network { get; }
+
+    /// <summary>To whom it signals.</summary>
+    public PeerId Neighbour { get; set; }
+
+    /// <summary>How many its network has.</summary>
+    public int Members { get; set; }
+
+    public bool IsConnected { get; private set; }
+
+    /// <summary>When the latest ping was sent that its hub has answered, in milliseconds since 1970.</summary>
+    public long AnsweredAt { get; private set; }
+
+    /// <summary>When the latest signal that it got was sent, in milliseconds since 1970.</summary>
+    public long SignalledAt { get; private set; }
+
+    /// <summary>How many the hub says that its network has.</summary>
+    public int Counted { get; private set; }
+
+    /// <summary>Keeps a connection until it is to stop.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        for (int failures = 0; !stop.IsCancellationRequested; _hub = Another())
+        {
+            using ClientWebSocket socket = new() { Options = { KeepAliveInterval = TimeSpan.FromSeconds(1), KeepAliveTimeout = ConnectWait } };
+            try
+            {
+                await _crowd.ConnectAsync(() => ConnectAsync(socket, stop), stop);
+                failures = 0;
+                await ReadAsync(socket, stop);
+            }
+            catch (Exception lost) when (lost is WebSocketException or OperationCanceledException or IOException)
+            {
+                failures++;
+            }
+
+            IsConnected = false;
+            if (failures >= _hubs.Count && !stop.IsCancellationRequested)
+                await Task.Delay(Round, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Says something to its neighbour, if it can.</summary>
+    public void Signal()
+    {
+        if (!IsConnected || _socket is not { State: WebSocketState.Open } socket || !_sending.IsCompleted)
+            return;
+        long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        string text = string.Create(
+            CultureInfo.InvariantCulture,
+            $$"""{"type":"ice-candidate","data":{"candidate":"{{now}}"},"networkName":"{{Network.WireName}}","targetPeerId":"{{Neighbour}}"}""");
+        _sending = SendAllAsync(socket, [Ping, Encoding.UTF8.GetBytes(text)]);
+        _pingedAt = now;
+    }
+
+    private static async Task SendAllAsync(ClientWebSocket socket, params IReadOnlyList<byte[]> messages)
+    {
+        foreach (byte[] utf8 in messages)
+            await SendAsync(socket, utf8, CancellationToken.None);
+    }
+
+    // Not all of one hub to the same other.
+    private int Another() => _hubs.Count == 1 ? 0 : (_hub + 1 + Random.Shared.Next(_hubs.Count - 1)) % _hubs.Count;
+
+    private async Task ConnectAsync(ClientWebSocket socket, CancellationToken stop)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        patience.CancelAfter(ConnectWait);
+        await socket.ConnectAsync(_hubs[_hub], patience.Token);
+    }
+
+    private async Task ReadAsync(ClientWebSocket socket, CancellationToken stop)
+    {
+        byte[] buffer = new byte[8 * 1024];
+        var length = 0;
+        while (await socket.ReceiveAsync(buffer.AsMemory(length), stop) is var read && read.MessageType != WebSocketMessageType.Close)
+        {
+            length += read.Count;
+            if (read.EndOfMessage)
+            {
+                if (SignalCodec.TryDecode(buffer.AsMemory(0, length).ToArray(), ProtocolLimits.Default, out SignalMessage? message, out _))
+                    await TakeAsync(socket, message);
+                length = 0;
+            }
+            else if (length == buffer.Length)
+                Array.Resize(ref buffer, 2 * buffer.Length);
+        }
+    }
+
+    private async Task TakeAsync(ClientWebSocket socket, SignalMessage message)
+    {
+        switch (message.Kind)
+        {
+            case SignalKind.Connected:
+                _pingedAt = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+                await SendAllAsync(socket, [_announce, Ping]);
+                OnConnected(socket);
+                break;
+            case SignalKind.Pong:
+                AnsweredAt = _pingedAt;
+                break;
+            case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
+                _crowd.Check(this, found.PeerId);
+                break;
+            case SignalKind.NetworkCounts when NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _):
+                Counted = counts.Active;
+                break;
+            case SignalKind.IceCandidate when message.From is { } from:
+                _crowd.Check(this, from);
+                if (message.Data.TryGetMember("candidate", out RawJson said) && said.TryGetString(out string? text)
+                    && long.TryParse(text, CultureInfo.InvariantCulture, out long sentAt))
+                    SignalledAt = Math.Max(SignalledAt, sentAt);
+                break;
+        }
+    }
+
+    private void OnConnected(ClientWebSocket socket)
+    {
+        _socket = socket;
+        IsConnected = true;
+    }
+
+    private static async Task SendAsync(ClientWebSocket socket, byte[] utf8, CancellationToken stop)
+    {
+        try
+        {
+            await socket.SendAsync(utf8, WebSocketMessageType.Text, endOfMessage: true, stop);
+        }
+        catch (Exception lost) when (lost is WebSocketException or ObjectDisposedException or InvalidOperationException or IOException)
+        {
+            // The reader notices it too.
+        }
+    }
+}

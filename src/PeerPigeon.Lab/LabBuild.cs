@@ -1,0 +1,27 @@
+using System.Reflection;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Another build of this program.</summary>
+/// <param name="Path">Its <c>pigeon.dll</c>, or its program.</param>
+/// <param name="Version">Its version; of a program in one file, the file's name.</param>
+internal sealed record LabBuild(string Path, string Version)
+{
+    public static LabBuild? Read(LabFields fields, string name)
+    {
+        if (fields.OptionalText(name) is not { } path)
+            return null;
+        string full = System.IO.Path.GetFullPath(path);
+        try
+        {
+            return !File.Exists(full) ? throw fields.Fault(name, $"'{path}' is no file; name the pigeon.dll, or the program, of another build")
+                : new(full, path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
+                    ? AssemblyName.GetAssemblyName(full).Version!.ToString(3)
+                    : System.IO.Path.GetFileName(full));
+        }
+        catch (Exception refused) when (refused is BadImageFormatException or IOException)
+        {
+            throw fields.Fault(name, $"'{path}' is no build of pigeon: {refused.Message}");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using System.Collections.Immutable;
+using Akka.Configuration;
+using PeerPigeon.Actors;
+using PeerPigeon.Cli.Hosting;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Hocon;
+using PeerPigeon.Hub;
+using PeerPigeon.Lab.Clients;
+using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Routers;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Reads a lab file: all of it is checked before anything starts.</summary>
+internal static class LabFile
+{
+    /// <summary>Peers of one lab at most; each takes some 20 MB of its own.</summary>
+    public const int MaxPeers = 200;
+
+    /// <summary>Steps of one lab at most.</summary>
+    public const int MaxSteps = 1000;
+
+    /// <summary>Hubs of one lab at most.</summary>
+    public const int MaxHubs = 9;
+
+    /// <summary>Clients of one process at most; each has a connection, which is an open file.</summary>
+    public const int MaxClients = 10_000;
+
+    /// <exception cref="CliException">The file cannot be read or means nothing.</exception>
+    public static LabPlan Read(FileInfo file)
+    {
+        try
+        {
+            return Read(file.Name, HoconValue.ParseFile(file.FullName));
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or ConfigurationException)
+        {
+            throw LabFields.Fault(file.Name, "", $"cannot be used: {refused.Message}");
+        }
+    }
+
+    private static LabPlan Read(string file, HoconValue text)
+    {
+        LabFields root = new(
+            file, "lab", text.GetChildObject("lab") ?? throw LabFields.Fault(file, "lab", "is missing; a lab file holds one object of that name"));
+        root.Only("description", "settings", "hubs", "peers", "clients", "routers", "machines", "steps");
+
+        LabNames names = new();
+        ImmutableArray<LabHub> hubs = root.Has("hubs")
+            ? [.. root.Objects("hubs").SelectMany(group => ReadHubs(group.Name, group.Fields, names))]
+            : [.. names.Group(LabPlan.Hub, 1, root, isHubs: true).Select(name => new LabHub(name))];
+        if (hubs.Length is 0 or > MaxHubs)
+            throw root.Fault("hubs", $"are {hubs.Length}; there must be 1 to {MaxHubs}");
+        ImmutableArray<LabPeer> peers = [.. root.Objects("peers").SelectMany(group => ReadPeers(group.Name, group.Fields, names))];
+        if (peers.Length is 0 or > MaxPeers)
+            throw root.Fault("peers", $"are {peers.Length}; there must be 1 to {MaxPeers}");
+        ImmutableArray<LabClients> clients = root.Has("clients")
+            ? [.. root.Objects("clients").Select(group => ReadClients(group.Name, group.Fields, names))]
+            : [];
+        string[] peerNames = [.. peers.Select(peer => peer.Name)];
+        ImmutableArray<LabRouter> routers = LabRouterReader.Read(root);
+        ImmutableArray<LabMachine> machines = LabMachineReader.Read(
+            root, names, peerNames, [.. hubs.Select(hub => hub.Name), .. peerNames, .. clients.Select(group => group.Name)], routers);
+        if (machines.IsEmpty && hubs.FirstOrDefault(hub => hub.Cluster is not null) is { } clustered)
+            throw root.Fault("hubs", $"have {clustered.Name} in a cluster, which needs machines; describe them in lab.machines");
+        if (machines.IsEmpty && hubs.FirstOrDefault(hub => hub.Port is not null) is { } pinned)
+            throw root.Fault("hubs", $"give {pinned.Name} port {pinned.Port}, which needs machines; describe them in lab.machines");
+        HubPlacement placement = new(hubs, machines);
+        placement.Check(root);
+
+        LabStepReader reader = new(names, new(placement, machines, routers));
+        ImmutableArray<LabStep> steps = [.. root.List("steps").Take(MaxSteps + 1).Select(reader.Read)];
+        if (steps.Length is 0 or > MaxSteps)
+            throw root.Fault("steps", $"must hold 1 to {MaxSteps} steps");
+        return new(Path.GetFileNameWithoutExtension(file), root.OptionalText("description") ?? "", ReadSettings(root), peers, steps)
+        {
+            Hubs = hubs, Clients = clients, Machines = machines, Routers = routers
+        };
+    }
+
+    private static IEnumerable<LabHub> ReadHubs(string name, LabFields fields, LabNames names)
+    {
+        fields.Only("count", "cluster", "port");
+        string? cluster = fields.Flag("cluster") ? name : null;
+        int? port = fields.Has("port") ? fields.Number("port", 0, 1, ushort.MaxValue) : null;
+        return names.Group(name, fields.Number("count", 1, 1, MaxHubs), fields, isHubs: true).Select(member => new LabHub(member, cluster, port));
+    }
+
+    private static LabClients ReadClients(string name, LabFields fields, LabNames names)
+    {
+        fields.Only("count", "networks");
+        names.Crowd(name, fields);
+        return new(name, fields.Number("count", 1_000, 2, MaxClients), fields.Number("networks", 10, 1, MaxClients / 2));
+    }
+
+    private static IEnumerable<LabPeer> ReadPeers(string name, LabFields fields, LabNames names)
+    {
+        fields.Only("network", "count", "strict", "max-peers", "link", "state");
+        ImmutableArray<string> members = names.Group(name, fields.Number("count", 1, 1, MaxPeers), fields);
+        string link = fields.OptionalText("link") ?? DirectLinkTransport.KindName;
+        if (link is not (DirectLinkTransport.KindName or WebRtcLinkTransport.KindName))
+            throw fields.Fault("link", $"'{Printable.Input(link)}' is no kind of link; use direct or webrtc");
+        LabPeer peer = new(
+            name, fields.Network("network", NetworkName.Global), fields.Flag("strict"), fields.Number("max-peers", 3, 1, 50), link,
+            fields.Flag("state"));
+        return members.Select(member => peer with { Name = member });
+    }
+
+    // Settings that nothing reads would make a lab prove something else than it says.
+    private static HoconValue ReadSettings(LabFields root)
+    {
+        HoconValue settings = root.Settings("settings") ?? HoconValue.Parse("");
+        if (ProgramSettings.Known.FindUnknown(settings).FirstOrDefault() is { } unknown)
+            throw root.Fault("settings", $"has {unknown.Path}, which is no setting; see docs/settings.md");
+        Config config = settings.ToConfig();
+        MeshSettings.Parse(config, new());
+        HubSettings.From(config);
+        return settings;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Whom the names of a lab file mean: a group of hubs or peers, one of them, or all on a machine.</summary>
+internal sealed class LabNames
+{
+    private const int MaxLength = 40;
+
+    private readonly Dictionary<string, ImmutableArray<string>> _means = new(StringComparer.Ordinal) { [LabPlan.Everybody] = [LabPlan.Everybody] };
+    private readonly HashSet<string> _hubs = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _clients = new(StringComparer.Ordinal);
+    private readonly List<string> _machines = [];
+
+    /// <summary>A group of hubs or peers.</summary>
+    /// <returns>Its members: its own name, or that with numbers.</returns>
+    public ImmutableArray<string> Group(string name, int count, LabFields fields, bool isHubs = false)
+    {
+        ImmutableArray<string> members = count == 1 ? [name] : [.. Enumerable.Range(1, count).Select(number => $"{name}-{number}")];
+        Add(name, members, fields);
+        foreach (string member in members.Where(member => member != name))
+            Add(member, [member], fields);
+        if (isHubs)
+            _hubs.UnionWith(members);
+        return members;
+    }
+
+    /// <summary>Many clients, in one process.</summary>
+    public void Crowd(string name, LabFields fields)
+    {
+        Add(name, [name], fields);
+        _clients.Add(name);
+    }
+
+    /// <summary>A machine, and who runs on it.</summary>
+    public void Machine(string name, ImmutableArray<string> runs, LabFields fields)
+    {
+        Add(name, runs, fields);
+        _machines.Add(name);
+    }
+
+    /// <summary>Those whom a member of an object names.</summary>
+    public ImmutableArray<string> Read(LabFields fields, string name) =>
+        [.. fields.Texts(name)
+            .SelectMany(
+                given => _means.TryGetValue(given, out ImmutableArray<string> means) ? means : throw fields.Unmatched(name, given, _means.Keys))
+            .Distinct(StringComparer.Ordinal)];
+
+    /// <summary>The same, where peers alone can be.</summary>
+    public ImmutableArray<string> Peers(LabFields fields, string name) =>
+        Read(fields, name) is var all && all.FirstOrDefault(other => _hubs.Contains(other) || _clients.Contains(other)) is { } stranger
+            ? throw fields.Fault(name, $"names {stranger}, {(_hubs.Contains(stranger) ? "a hub" : "clients")} and no peer")
+            : all;
+
+    /// <summary>The same, where clients alone can be.</summary>
+    public ImmutableArray<string> Clients(LabFields fields, string name) =>
+        Read(fields, name) is var all && all.FirstOrDefault(other => !_clients.Contains(other)) is { } stranger
+            ? throw fields.Fault(name, $"names {stranger}, which is not in lab.clients")
+            : all;
+
+    /// <summary>The machines that a member of an object names.</summary>
+    public ImmutableArray<string> Machines(LabFields fields, string name) =>
+        _machines.Count == 0 ? throw fields.Fault(name, "needs machines; describe them in lab.machines")
+        : [.. fields.Texts(name).Select(given => _machines.Contains(given) ? given : throw fields.Unmatched(name, given, _machines))];
+
+    /// <summary>All machines but these.</summary>
+    public ImmutableArray<string> Others(ImmutableArray<string> machines) => [.. _machines.Except(machines, StringComparer.Ordinal)];
+
+    /// <summary>Refuses a name that cannot be part of the name of a file or a network namespace.</summary>
+    public static void CheckSpelling(string name, LabFields fields)
+    {
+        if (name.Length is 0 or > MaxLength || !name.All(character => char.IsAsciiLetterOrDigit(character) || character == '-'))
+            throw fields.Fault($"is no name: use 1 to {MaxLength} letters, digits and -");
+    }
+
+    private void Add(string name, ImmutableArray<string> means, LabFields fields)
+    {
+        CheckSpelling(name, fields);
+        if (!_means.TryAdd(name, means))
+            throw fields.Fault($"makes a second '{name}'; choose another name");
+    }
+}

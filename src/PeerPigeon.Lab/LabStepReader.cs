@@ -1,0 +1,131 @@
+using System.Collections.Immutable;
+using PeerPigeon.Lab.Routers;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Reads the steps of a lab file: each an object with one of the verbs below, and what belongs to it.</summary>
+/// <param name="names">Whom a name means.</param>
+/// <param name="routers">Reads the steps that need routers.</param>
+internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
+{
+    /// <summary>Messages or records of one step at most.</summary>
+    public const int MaxCount = 10_000;
+
+    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+
+    /// <summary>
+    /// Verb, further members, seconds that it has unless <c>within</c> says otherwise (0: it takes none), and what it does; also for the help.
+    /// </summary>
+    public static readonly ImmutableArray<(string Verb, string[] Members, int Seconds, string Meaning)> Verbs =
+    [
+        ("start", ["program"], 60, "start = NAMES: processes are started and ready, hubs first; with program = PATH from another build"),
+        ("stop", [], 10, "stop = NAMES: they say goodbye and end"),
+        ("kill", [], 0, "kill = NAMES: SIGKILL, all in one instant"),
+        ("ends", [], 30, "ends = NAMES: they end by themselves, as a process of a hub does that was cut off from the others"),
+        ("freeze", [], 0, "freeze = NAMES: SIGSTOP"),
+        ("thaw", [], 0, "thaw = NAMES: SIGCONT"),
+        ("cut", ["from"], 0, "cut = MACHINES, from = MACHINES: packets between them get lost; without from, those to and from all others"),
+        ("heal", ["from"], 0, "heal = MACHINES, from = MACHINES: they arrive again"),
+        ("move", ["to"], 0, "move = MACHINE, to = ROUTER: the machine changes to that router's LAN and gets new addresses"),
+        ("renumber", [], 0, "renumber = ROUTER: the router gets another external IPv4 address and loses its NAT mappings"),
+        ("wait", [], 0, "wait = TIME"),
+        ("linked", [], 30, "linked = NAMES: all in one network and in one piece"),
+        ("unbroken", [], 0, "unbroken = NAMES: none of these peers has lost a link since it was ready"),
+        ("path", ["between", "lasts"], 30,
+            "path = direct|relay, between = NAMES: every two of these peers have a link on that path, and keep it for lasts = TIME"),
+        ("connected", [], 5, "connected = NAMES: all these clients have a hub"),
+        ("served", [], 5, "served = NAMES: all these clients have a hub, and signal to each other by it"),
+        ("counted", [], 30, "counted = NAMES: all these clients are told how many members their networks have"),
+        ("network", ["of", "lasts"], 30, "network = NETWORK, of = NAMES: they are in it, and stay for lasts = TIME"),
+        ("say", ["from", "heard-by"], 10, "say = TEXT, from = NAMES, heard-by = NAMES: each of these hears each line"),
+        ("talk", ["every"], 0, "talk = NAMES, every = 100 ms: a line every so often, until"),
+        ("hush", ["heard-by", "reaches"], 10, "hush = NAMES, heard-by = NAMES: each of these has heard each line; or reaches = NAMES: at least one of them has"),
+        ("dm", ["from", "to", "count"], 20, "dm = TEXT, from = NAMES, to = NAMES: acknowledged and heard, one for each pair, or count = N over the pairs in turn"),
+        ("put", ["value", "by", "count"], 10, "put = KEY, value = TEXT, by = NAMES: a record is written; with count = N KEY-1 to KEY-N, by these in turn"),
+        ("get", ["is", "by", "count"], 10, "get = KEY, is = TEXT, by = NAMES: each of these finds it; without is, it is not there"),
+    ];
+
+    private static readonly string[] Known = [.. Verbs.Select(known => known.Verb)];
+
+    public LabStep Read(LabFields fields)
+    {
+        string[] verbs = [.. fields.Names.Where(Known.Contains)];
+        if (verbs.Length == 0 && fields.Names.FirstOrDefault() is { } first)
+            throw fields.Unknown(first, Known);
+        if (verbs.Length != 1)
+            throw fields.Fault(
+                $"must have one verb, and has {(verbs.Length == 0 ? "none" : string.Join(" and ", verbs))}; there are {string.Join(", ", Known)}");
+        (string verb, string[] members, int seconds, _) = Verbs.First(known => known.Verb == verbs[0]);
+        fields.Only([verb, .. members, .. seconds > 0 ? ["within"] : Array.Empty<string>()]);
+        string text = string.Join(", ", fields.Names.OrderBy(name => name == verb ? 0 : 1).Select(name => $"{name} {fields.Shown(name)}"));
+        return Read(verb, text, fields) with { Within = Time(fields, "within", TimeSpan.FromSeconds(seconds)) };
+    }
+
+    private LabStep Read(string verb, string text, LabFields fields) => verb switch
+    {
+        "start" => new LabStep.Start(text, names.Read(fields, verb), LabBuild.Read(fields, "program")),
+        "stop" => new LabStep.Stop(text, names.Read(fields, verb)),
+        "kill" => new LabStep.Kill(text, names.Read(fields, verb)),
+        "ends" => new LabStep.Ends(text, names.Read(fields, verb)),
+        "freeze" => new LabStep.Freeze(text, OnUnix(fields, verb)),
+        "thaw" => new LabStep.Thaw(text, OnUnix(fields, verb)),
+        "cut" when Sides(fields, verb) is var (these, those) => new LabStep.Cut(text, these, those),
+        "heal" when Sides(fields, verb) is var (these, those) => new LabStep.Heal(text, these, those),
+        "move" => routers.Move(text, fields),
+        "renumber" => routers.Renumber(text, fields),
+        "wait" => new LabStep.Wait(text, Time(fields, verb, TimeSpan.Zero)),
+        "linked" => new LabStep.Linked(text, names.Peers(fields, verb)),
+        "unbroken" => new LabStep.Unbroken(text, names.Peers(fields, verb)),
+        "path" => new LabStep.Path(
+            text, fields.Choice(verb, [.. LabPaths.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero)),
+        "connected" => new LabStep.Connected(text, names.Clients(fields, verb)),
+        "served" => new LabStep.Served(text, names.Clients(fields, verb)),
+        "counted" => new LabStep.Counted(text, names.Clients(fields, verb)),
+        "network" => new LabStep.Network(
+            text, fields.Network(verb, NetworkName.Global), names.Peers(fields, "of"), Time(fields, "lasts", TimeSpan.Zero)),
+        "say" => new LabStep.Say(text, fields.Text(verb), names.Peers(fields, "from"), names.Peers(fields, "heard-by")),
+        "talk" => new LabStep.Talk(
+            text, names.Peers(fields, verb), fields.Time("every", TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(5), Longest)),
+        "hush" when fields.Has("heard-by") == fields.Has("reaches") => throw fields.Fault(
+            "needs one of heard-by and reaches: who heard what was said"),
+        "hush" => new LabStep.Hush(
+            text, names.Peers(fields, verb), names.Peers(fields, fields.Has("reaches") ? "reaches" : "heard-by"), fields.Has("reaches")),
+        "dm" => new LabStep.Direct(
+            text, fields.Text(verb), names.Peers(fields, "from"), names.Peers(fields, "to"), fields.Has("count") ? Count(fields) : null),
+        "put" => new LabStep.Put(
+            text, [.. Numbered(fields, fields.Text(verb)).Zip(Numbered(fields, fields.Text("value")))], names.Peers(fields, "by")),
+        _ => new LabStep.Get(
+            text,
+            [.. Numbered(fields, fields.Text(verb)).Zip(
+                fields.Has("is") ? Numbered(fields, fields.Text("is")) : Enumerable.Repeat<string?>(null, MaxCount))],
+            names.Peers(fields, "by")),
+    };
+
+    private static TimeSpan Time(LabFields fields, string name, TimeSpan whenAbsent) => fields.Time(name, whenAbsent, TimeSpan.Zero, Longest);
+
+    private static int Count(LabFields fields) => fields.Number("count", 1, 1, MaxCount);
+
+    private static IEnumerable<string> Numbered(LabFields fields, string text) =>
+        fields.Has("count") ? Enumerable.Range(1, Count(fields)).Select(number => $"{text}-{number}") : [text];
+
+    private ImmutableArray<string> LinkEnds(LabFields fields)
+    {
+        ImmutableArray<string> peers = names.Peers(fields, "between");
+        return peers is [not LabPlan.Everybody]
+            ? throw fields.Fault("between", $"names only {peers[0]}, and a link needs two peers; write between = [A, B]")
+            : peers;
+    }
+
+    private ImmutableArray<string> OnUnix(LabFields fields, string verb) =>
+        OperatingSystem.IsWindows()
+            ? throw fields.Fault(verb, "needs Linux or macOS, where a process can be stopped for a while")
+            : names.Read(fields, verb);
+
+    private (ImmutableArray<string> These, ImmutableArray<string> Those) Sides(LabFields fields, string verb)
+    {
+        ImmutableArray<string> these = names.Machines(fields, verb);
+        ImmutableArray<string> those = fields.Has("from") ? names.Machines(fields, "from") : names.Others(these);
+        return those.Except(these, StringComparer.Ordinal).Any() ? (these, those) : throw fields.Fault("names every machine; name those on one side");
+    }
+}

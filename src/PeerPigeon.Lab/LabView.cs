@@ -1,0 +1,50 @@
+using System.Globalization;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Shows steps as they are played: a line each for people, JSON Lines for scripts.</summary>
+internal sealed class LabView(Surroundings around, bool isJson)
+{
+    /// <param name="plan">What is played.</param>
+    /// <param name="linesBy">What makes delay and loss; null: nothing does.</param>
+    public void Begin(LabPlan plan, string? linesBy)
+    {
+        Say($"{plan.Name}{(plan.Description.Length > 0 ? ": " : "")}{Printable.Of(plan.Description)}");
+        string routers = plan.Routers.IsEmpty ? "" : $", {Counted.Of(plan.Routers.Length, "router")}";
+        if (!plan.Machines.IsEmpty)
+            Say($"{Counted.Of(plan.Machines.Length, "machine")}{routers}{(linesBy is null ? "" : $"; delay and loss by {linesBy}")}");
+    }
+
+    public void Add(LabOutcome outcome)
+    {
+        if (isJson)
+            WriteLine(EventLine.Of(around.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
+        Say($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
+        if (outcome.Fault is { } fault)
+            Say($"               {Printable.Of(fault)}");
+    }
+
+    public void End(LabResult result)
+    {
+        if (isJson)
+            WriteLine(EventLine.Of(around.Time, "result", peer: null, result.Fields));
+        foreach (string violation in result.Violations)
+            Say($"FAIL  {Printable.Of(violation)}");
+        Say($"{(result.Held ? "held" : "did not hold")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Lines.Said, "line")}, heard {Counted.Of(result.Lines.Heard, "time")}");
+    }
+
+    private void Say(FormattableString line)
+    {
+        if (!isJson)
+            WriteLine(line.ToString(CultureInfo.InvariantCulture));
+    }
+
+    private void WriteLine(string line)
+    {
+        around.Out.Write(line);
+        around.Out.Write('\n');
+        around.Out.Flush();
+    }
+}

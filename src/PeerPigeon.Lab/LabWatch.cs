@@ -1,0 +1,45 @@
+using System.Diagnostics;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Waits for what is expected, and sees to it that meanwhile nobody is gone whom the lab did not end.</summary>
+internal sealed class LabWatch(LabCast cast, CancellationToken stop)
+{
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Waits until nothing is lacking.</summary>
+    /// <returns>What still is when the time is over; null: nothing.</returns>
+    public Task<string?> UntilAsync(Func<string?> lacking, TimeSpan within) => UntilAsync(() => Task.FromResult(lacking()), within);
+
+    /// <inheritdoc cref="UntilAsync(Func{string?}, TimeSpan)" />
+    public async Task<string?> UntilAsync(Func<Task<string?>> lacking, TimeSpan within)
+    {
+        long start = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            bool isLate = Stopwatch.GetElapsedTime(start) >= within;
+            string? lost = cast.Lost(), fault = lost ?? await lacking();
+            if (fault is null || lost is not null || isLate)
+                return fault;
+            await Task.Delay(Look, stop);
+        }
+    }
+
+    /// <summary>Lets time pass while nothing breaks.</summary>
+    /// <returns>What broke; null: nothing.</returns>
+    public Task<string?> HoldsAsync(Func<string?> broken, TimeSpan lasts) => HoldsAsync(() => Task.FromResult(broken()), lasts);
+
+    /// <inheritdoc cref="HoldsAsync(Func{string?}, TimeSpan)" />
+    public async Task<string?> HoldsAsync(Func<Task<string?>> broken, TimeSpan lasts)
+    {
+        long start = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            TimeSpan left = lasts - Stopwatch.GetElapsedTime(start);
+            string? fault = cast.Lost() ?? await broken();
+            if (fault is not null || left <= TimeSpan.Zero)
+                return fault;
+            await Task.Delay(left < Look ? left : Look, stop);
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using PeerPigeon.Lab.Routers;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>A machine of its own, as far as networks go.</summary>
+/// <param name="Number">Its number, from 1, which determines its address.</param>
+/// <param name="Name">Its name in the lab.</param>
+/// <param name="Runs">The hubs and peers on it.</param>
+/// <param name="Line">What lies between it and all others.</param>
+/// <param name="Router">The router whose LAN it starts in; null in a lab without routers.</param>
+internal sealed record LabMachine(int Number, string Name, ImmutableArray<string> Runs, LabLine Line, LabRouter? Router = null);
+
+/// <summary>What happens to each packet that a machine sends or gets.</summary>
+/// <param name="Delay">How long it is under way; a packet between two machines takes the delays of both.</param>
+/// <param name="Jitter">How much longer or shorter that may be. Packets keep their order.</param>
+/// <param name="Loss">The share of packets that get lost, 0 to 1.</param>
+internal sealed record LabLine(TimeSpan Delay, TimeSpan Jitter, double Loss)
+{
+    /// <summary>Whether packets only pass.</summary>
+    public bool IsPlain => Delay == TimeSpan.Zero && Loss == 0;
+
+    /// <summary><c>40 ms ± 5 ms, 1 % lost</c>.</summary>
+    public override string ToString() => IsPlain ? "plain" : string.Join(", ", Parts());
+
+    private IEnumerable<string> Parts()
+    {
+        if (Delay > TimeSpan.Zero)
+            yield return string.Create(CultureInfo.InvariantCulture, $"{Delay.TotalMilliseconds:0.#} ms{(Jitter > TimeSpan.Zero ? $" ± {Jitter.TotalMilliseconds:0.#} ms" : "")}");
+        if (Loss > 0)
+            yield return string.Create(CultureInfo.InvariantCulture, $"{Loss * 100:0.##} % lost");
+    }
+}

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using PeerPigeon.Lab.Routers;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>Reads the machines of a lab file.</summary>
+internal static class LabMachineReader
+{
+    private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
+
+    /// <param name="root">The lab.</param>
+    /// <param name="names">Whom names mean; machines are added.</param>
+    /// <param name="peers">All peers.</param>
+    /// <param name="processes">All hubs and peers: each runs on one machine.</param>
+    /// <param name="routers">All routers. If there are any, each machine is behind one.</param>
+    public static ImmutableArray<LabMachine> Read(
+        LabFields root, LabNames names, IEnumerable<string> peers, IEnumerable<string> processes, ImmutableArray<LabRouter> routers)
+    {
+        ImmutableArray<LabMachine> machines = [
+            .. root.Objects("machines").Select((machine, index) => Read(index + 1, machine.Name, machine.Fields, names, peers, routers))];
+        if (machines.IsEmpty)
+            return routers.IsEmpty ? machines : throw root.Fault("routers", "need machines behind them; describe those in lab.machines");
+        if (machines.Length > LabMachines.Max)
+            throw root.Fault("machines", $"are {machines.Length}; there must be {LabMachines.Max} at most");
+        foreach (string process in processes)
+        {
+            string[] on = [.. machines.Where(machine => machine.Runs.Contains(process)).Select(machine => machine.Name)];
+            if (on.Length != 1)
+            {
+                throw root.Fault(
+                    "machines", on.Length == 0 ? $"leave out {process}; let one of them run it" : $"run {process} twice, on {on[0]} and {on[1]}");
+            }
+
+        }
+
+        return machines;
+    }
+
+    private static LabMachine Read(
+        int number, string name, LabFields fields, LabNames names, IEnumerable<string> peers, ImmutableArray<LabRouter> routers)
+    {
+        fields.Only("runs", "delay", "jitter", "loss", "behind");
+        ImmutableArray<string> runs = [
+            .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.Everybody ? peers : [one]).Distinct(StringComparer.Ordinal)];
+        names.Machine(name, runs, fields);
+        TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, LongestDelay);
+        LabRouter? router = fields.Has("behind") || !routers.IsEmpty ? LabRouterReader.Named(fields, "behind", routers) : null;
+        return new(number, name, runs, new(delay, fields.Time("jitter", TimeSpan.Zero, TimeSpan.Zero, delay), fields.Percent("loss")), router);
+    }
+}

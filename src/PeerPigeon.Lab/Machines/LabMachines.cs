@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Net;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab.Routers;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>The machines of a lab, each in a network namespace. No interface or route leads from them to the host's own networks.</summary>
+internal sealed class LabMachines : IAsyncDisposable
+{
+    /// <summary>Machines of one lab at most.</summary>
+    public const int Max = 50;
+
+    // A proxy of this machine's environment cannot be reached from there.
+    private static readonly string[] ProxyVariables = ["http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
+
+    private readonly ImmutableArray<LabMachine> _machines;
+    private readonly LabJournal _journal;
+    private readonly LabCables _cables = new();
+    private readonly ILabTopology _topology;
+    private readonly HashSet<(LabMachine From, LabMachine To)> _cuts = [];
+
+    private LabMachines(LabPlan plan, LabJournal journal)
+    {
+        _machines = plan.Machines;
+        _journal = journal;
+        _topology = plan.Routers.IsEmpty ? new SingleLan(_machines, _cables) : new RoutedTopology(plan, _cables);
+    }
+
+    /// <summary>What makes delay and loss; null: no line has any.</summary>
+    public string? LinesBy => _cables.LinesBy;
+
+    /// <summary>The routers; null if the lab has none.</summary>
+    public RoutedTopology? Routers => _topology as RoutedTopology;
+
+    /// <exception cref="CliException">A tool or a permission is missing.</exception>
+    public static async Task<LabMachines> CreateAsync(LabPlan plan, LabJournal journal, CancellationToken stop)
+    {
+        LabMachines machines = new(plan, journal);
+        try
+        {
+            if (!OperatingSystem.IsLinux())
+                throw new LabFault("this is no Linux");
+            await machines._topology.BuildAsync(stop);
+            return machines;
+        }
+        catch (Exception fault) when (fault is LabFault or OperationCanceledException)
+        {
+            await machines.DisposeAsync();
+            stop.ThrowIfCancellationRequested();        // Ctrl+C on a terminal also ends the tool that was running
+            string remedy = plan.Routers.IsEmpty
+                ? "has machines; run it on Linux, as root and with iproute2, or leave out 'machines'"
+                : "has routers; run it on Linux, as root and with iproute2 and nftables, and with conntrack if it has a renumber step";
+            throw new CliException(ExitCodes.Unusable, Printable.Of($"pigeon lab: {plan.Name} {remedy}: {fault.Message}"));
+        }
+    }
+
+    /// <summary>The address of the machine on which a process runs.</summary>
+    public IPAddress AddressOf(string process) => _topology.AddressOf(Of(process));
+
+    /// <summary>The address that a hub listens on.</summary>
+    public IPAddress ListenAddressOf(string hub) => _topology.ListenAddressOf(Of(hub));
+
+    /// <summary>The addresses at which a process reaches a hub, in the order to try them.</summary>
+    public IEnumerable<IPAddress> AddressesOf(string hub, string client) => _topology.AddressesOf(Of(hub), Of(client));
+
+    /// <summary>Has a process start on its machine; its id stays the same.</summary>
+    public void Place(string process, ProcessStartInfo start)
+    {
+        foreach ((int index, string part) in new[] { "netns", "exec", LabNamespaces.Of(Of(process)), start.FileName }.Index())
+            start.ArgumentList.Insert(index, part);
+        start.FileName = "ip";
+        foreach (string variable in ProxyVariables)
+            start.Environment.Remove(variable);
+    }
+
+    /// <summary>From now on packets between these machines and those are dropped silently, or arrive again.</summary>
+    public async Task ConnectAsync(ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected)
+    {
+        (LabMachine From, LabMachine To)[] ways = [
+            .. from one in _machines
+               from other in _machines
+               where one != other && (IsWay(one, other) || IsWay(other, one))
+               select (one, other)];
+        if (isConnected)
+            _cuts.ExceptWith(ways);
+        else
+            _cuts.UnionWith(ways);
+        await Task.WhenAll(ways.Select(way => way.From).Distinct().Select(ApplyCutsAsync));
+
+        bool IsWay(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
+    }
+
+    /// <summary>Removes them; their processes have ended.</summary>
+    public async ValueTask DisposeAsync() => await LabNamespaces.RemoveAsync();
+
+    private async Task ApplyCutsAsync(LabMachine machine)
+    {
+        LabMachine[] lost = [.. _machines.Where(other => _cuts.Contains((machine, other)))];
+        await _topology.IsolateAsync(machine, lost);
+        _journal.Add(machine.Name, lost.Length == 0 ? LabNoteKind.Healed : LabNoteKind.Cut, string.Join(", ", lost.Select(other => other.Name)));
+    }
+
+    private LabMachine Of(string process) => _machines.First(machine => machine.Runs.Contains(process));
+}

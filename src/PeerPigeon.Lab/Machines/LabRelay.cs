@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Microsoft.Win32.SafeHandles;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>
+/// Delay, jitter and loss between two taps, for kernels without netem. It carries Ethernet frames, so TCP and UDP alike.
+/// Its threads end when the taps are deleted.
+/// </summary>
+internal static class LabRelay
+{
+    private const int LongestFrame = 2048;
+
+    // Frames under way in one direction, some 30 MB. More are lost, as in a full router.
+    private const int MaxUnderWay = 20_000;
+
+    public static void Start(SafeFileHandle one, SafeFileHandle other, LabLine line)
+    {
+        StartWay(one, other, line);
+        StartWay(other, one, line);
+    }
+
+    private static void StartWay(SafeFileHandle from, SafeFileHandle to, LabLine line)
+    {
+        BlockingCollection<(long Due, byte[] Frame)> underWay = new(MaxUnderWay);
+        Begin(() => Read(from, underWay, line));
+        Begin(() => Write(to, underWay));
+    }
+
+    private static void Begin(ThreadStart run) => new Thread(run) { IsBackground = true, Name = "pigeon-lab-relay" }.Start();
+
+    private static void Read(SafeFileHandle from, BlockingCollection<(long Due, byte[] Frame)> underWay, LabLine line)
+    {
+        byte[] buffer = new byte[LongestFrame];
+        long last = 0;
+        while (Tap.Read(from, buffer) is { } length)
+        {
+            if (Random.Shared.NextDouble() < line.Loss)
+                continue;
+            TimeSpan delay = line.Delay + line.Jitter * (2 * Random.Shared.NextDouble() - 1);
+            last = Math.Max(last, Stopwatch.GetTimestamp() + (long)(delay.TotalSeconds * Stopwatch.Frequency));
+            underWay.TryAdd((last, buffer[..length]));
+        }
+
+        underWay.CompleteAdding();
+    }
+
+    private static void Write(SafeFileHandle to, BlockingCollection<(long Due, byte[] Frame)> underWay)
+    {
+        foreach ((long due, byte[] frame) in underWay.GetConsumingEnumerable())
+        {
+            while (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due) is var left && left > TimeSpan.Zero)
+                Thread.Sleep((int)Math.Ceiling(left.TotalMilliseconds));
+            Tap.Write(to, frame);
+        }
+    }
+}

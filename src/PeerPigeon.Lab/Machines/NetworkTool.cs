@@ -1,0 +1,46 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>Runs the tools that configure networks on Linux: <c>ip</c>, <c>tc</c>, <c>nft</c> and <c>conntrack</c>.</summary>
+internal static class NetworkTool
+{
+    /// <param name="tool">Its name.</param>
+    /// <param name="arguments">With <paramref name="lines"/>, those before <c>-batch</c>.</param>
+    /// <param name="lines">Commands for one run of it; null: <paramref name="arguments"/> are the command.</param>
+    /// <returns>What it wrote.</returns>
+    /// <exception cref="LabFault">It is missing, or refuses.</exception>
+    public static Task<string> RunAsync(string tool, IReadOnlyList<string> arguments, IReadOnlyList<string>? lines = null) =>
+        PipeAsync(tool, lines is null ? arguments : [.. arguments, "-batch", "-"], string.Concat((lines ?? []).Select(line => $"{line}\n")));
+
+    /// <summary>Runs a tool with <paramref name="text"/> on its standard input.</summary>
+    /// <returns>What it wrote.</returns>
+    /// <exception cref="LabFault">It is missing, or refuses.</exception>
+    public static async Task<string> PipeAsync(string tool, IReadOnlyList<string> arguments, string text)
+    {
+        ProcessStartInfo start = new(tool, arguments)
+        {
+            UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true
+        };
+        try
+        {
+            using Process process = Process.Start(start)!;
+            Task<string> output = process.StandardOutput.ReadToEndAsync(), errors = process.StandardError.ReadToEndAsync();
+            await using (StreamWriter input = process.StandardInput)
+                await input.WriteAsync(text);
+            await process.WaitForExitAsync();
+            return process.ExitCode == 0
+                ? await output
+                : throw new LabFault($"'{string.Join(' ', start.ArgumentList.Prepend(tool))}' says: {(await errors).Trim().ReplaceLineEndings("; ")}");
+        }
+        catch (Win32Exception)
+        {
+            throw new LabFault($"there is no '{tool}' in PATH");
+        }
+        catch (IOException)
+        {
+            throw new LabFault($"'{tool}' ended before it had read its commands");
+        }
+    }
+}

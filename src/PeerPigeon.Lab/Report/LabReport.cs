@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Text;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Cli.Shell;
+
+namespace PeerPigeon.Lab.Report;
+
+/// <summary>The directory behind <c>--report</c>: what each process wrote, and how it went.</summary>
+internal static class LabReport
+{
+    /// <summary>Makes the directory; what an earlier lab left in it must not be mistaken for this one's.</summary>
+    /// <exception cref="CliException">It cannot be made, or is not empty.</exception>
+    public static string Open(string path)
+    {
+        try
+        {
+            string full = Directory.CreateDirectory(path).FullName;
+            return Directory.EnumerateFileSystemEntries(full).Any()
+                ? throw new CliException(
+                    ExitCodes.Unusable,
+                    $"pigeon lab: --report '{Printable.Brief(path)}' is not empty; name a new directory, or empty it (see pigeon lab --help)")
+                : full;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(
+                ExitCodes.Unusable, Printable.Of($"pigeon lab: --report '{Printable.Brief(path)}' cannot be made: {refused.Message}"), refused);
+        }
+    }
+
+    public static void Write(string directory, LabResult result)
+    {
+        JObject json = new();
+        foreach ((string name, JToken? value) in result.Fields)
+            json[name] = value;
+        json["outcomes"] = new JArray(
+            result.Outcomes.Select(outcome => new JObject(LabResult.FieldsOf(outcome).Select(field => new JProperty(field.Name, field.Value)))));
+        Write(directory, "result.json", json.ToString());
+
+        var page = new StringBuilder();
+        page.Append(
+            CultureInfo.InvariantCulture, $"# {result.Plan.Name}: {(result.Held ? "held" : "did not hold")}\n\n{result.Plan.Description}\n\n");
+        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Lines.Said, "line")}, heard {Counted.Of(result.Lines.Heard, "time")}\n\n");
+        if (result.LinesBy is { } means)
+            page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Machines.Length, "machine")}; delay and loss by {means}\n\n");
+        page.Append("| step | | seconds | |\n|---|---|---|---|\n");
+        foreach (LabOutcome outcome in result.Outcomes)
+            page.Append(CultureInfo.InvariantCulture, $"| {outcome.Number} | {Cell(outcome.Text)} | {outcome.Took.TotalSeconds:0.0} | {(outcome.Fault is { } fault ? $"**{Cell(fault)}**" : "ok")} |\n");
+        foreach (string violation in result.Violations)
+            page.Append(CultureInfo.InvariantCulture, $"\n**{violation}**\n");
+        Write(directory, "report.md", page.ToString());
+        Write(directory, "report.html", LabPage.Of(result));
+        LabJUnit.Of(result).Save(Path.Combine(directory, "junit.xml"));
+    }
+
+    // Half a character, which HOCON can write, becomes a replacement.
+    private static void Write(string directory, string name, string text) =>
+        File.WriteAllText(Path.Combine(directory, name), text, new UTF8Encoding(false));
+
+    private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal).Replace('\n', ' ');
+}

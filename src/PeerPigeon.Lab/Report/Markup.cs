@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Text;
+using System.Xml;
+using System.Xml.Linq;
+
+namespace PeerPigeon.Lab.Report;
+
+/// <summary>Elements of HTML and XML. Every text becomes text, whoever wrote it, and never markup.</summary>
+internal static class Markup
+{
+    /// <param name="name">The element's name.</param>
+    /// <param name="content">Texts, attributes, elements, and lists of these two.</param>
+    public static XElement Element(string name, params IEnumerable<object?> content) =>
+        new(name, content.Select(part => part is string text ? Text(text) : part));
+
+    public static XAttribute At(string name, string value) => new(name, Text(value));
+
+    public static XAttribute At(string name, IFormattable value) => new(name, value.ToString(null, CultureInfo.InvariantCulture));
+
+    public static XAttribute Class(string value) => new("class", value);
+
+    /// <summary>With escapes for what a reader would not see, and for what no XML may hold.</summary>
+    public static string Text(string text)
+    {
+        string printable = Printable.Of(text);
+        StringBuilder safe = new(printable.Length);
+        for (var index = 0; index < printable.Length; index++)
+        {
+            char c = printable[index];
+            if (XmlConvert.IsXmlChar(c))
+                safe.Append(c);
+            else if (index + 1 < printable.Length && XmlConvert.IsXmlSurrogatePair(printable[index + 1], c))
+                safe.Append(c).Append(printable[++index]);
+            else
+                safe.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}");
+        }
+
+        return safe.ToString();
+    }
+}
