@@ -73,10 +73,10 @@ internal sealed class LabCast : IAsyncDisposable
 
         async Task<JObject> StartAsync(string name, LabBuild? build, IEnumerable<string> arguments)
         {
-            ProcessStartInfo start = OwnProgram.With(build?.Path, [.. arguments, "--json"]);
+            ProcessStartInfo start = OwnProgram.Supervised(build?.Path, arguments);
             Machines?.Place(name, start);
             _journal.Add(name, LabNoteKind.Starts, build?.Version ?? "");
-            return await (_running[name] = LabProcess.Start(name, start, _report, _ledger.Ear(name), _journal)).ReadyAsync(within, stop);
+            return await (_running[name] = new(name, start, _report, _ledger.Ear(name), _journal)).ReadyAsync(within, stop);
         }
     }
 

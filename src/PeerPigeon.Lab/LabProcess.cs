@@ -1,9 +1,7 @@
 using System.Diagnostics;
-using System.Globalization;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Cli.Hosting;
-using PeerPigeon.Cli.Output;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Lab.Clients;
 
@@ -12,26 +10,31 @@ namespace PeerPigeon.Lab;
 /// <summary>One run of a hub or a peer, as a process with <c>--json</c>.</summary>
 internal sealed class LabProcess : IAsyncDisposable
 {
-    private const int LastErrors = 3;
-
-    private readonly Process _process;
-    private readonly LineWriter _input;
+    private readonly ChildProcess _process;
     private readonly LabOutput _output;
     private readonly LabJournal _journal;
-    private readonly Queue<string> _errors = new();     // the last ones, whole once it has ended
     private readonly Task<int> _end;                    // the exit code, once all that it wrote is read
     private Process? _ice;                              // what keeps it frozen
     private long _commands;
     private LabNoteKind _ending = LabNoteKind.Lost;
 
-    private LabProcess(string name, ProcessStartInfo start, string? report, Action<JObject> heard, LabJournal journal)
+    /// <summary>Starts the process.</summary>
+    /// <param name="name">Its name in the lab.</param>
+    /// <param name="start">The program, from <see cref="OwnProgram.Supervised"/>.</param>
+    /// <param name="report">The directory for its output; null to discard the output.</param>
+    /// <param name="heard">Called for every message that a peer receives.</param>
+    /// <param name="journal">Records its lifecycle events.</param>
+    public LabProcess(string name, ProcessStartInfo start, string? report, Action<JObject> heard, LabJournal journal)
     {
         Name = name;
         _journal = journal;
         _output = new(name, heard, journal);
-        _process = Process.Start(start)!;
-        _input = new(_process.StandardInput);
-        _end = ReadAsync(report);
+        TextWriter outputLog = OpenLog("jsonl"), errorLog = OpenLog("err");
+        _process = new(start, (Action<string>)outputLog.WriteLine + _output.Take, errorLog.WriteLine);
+        _end = AwaitExitAsync(outputLog, errorLog);
+
+        TextWriter OpenLog(string extension) =>
+            report is null ? TextWriter.Null : new StreamWriter(Path.Combine(report, $"{name}.{extension}"), append: true);
     }
 
     /// <summary>Its name in the lab.</summary>
@@ -49,19 +52,6 @@ internal sealed class LabProcess : IAsyncDisposable
     /// <summary>Whether it runs no more.</summary>
     public bool HasEnded => _end.IsCompleted;
 
-    /// <param name="name">Its name in the lab.</param>
-    /// <param name="start">The program, with <c>--json</c>.</param>
-    /// <param name="report">Where its output is kept; null: nowhere.</param>
-    /// <param name="heard">Told of every message that a peer hears.</param>
-    /// <param name="journal">Told of what happens to it.</param>
-    public static LabProcess Start(string name, ProcessStartInfo start, string? report, Action<JObject> heard, LabJournal journal)
-    {
-        start.RedirectStandardError = true;
-        start.StandardErrorEncoding = Surroundings.Utf8;
-        start.Environment[OwnProgram.Parent] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
-        return new(name, start, report, heard, journal);
-    }
-
     /// <summary>What it says when it is ready.</summary>
     /// <exception cref="LabFault">It ended, or took too long.</exception>
     public async Task<JObject> ReadyAsync(TimeSpan within, CancellationToken stop)
@@ -77,7 +67,7 @@ internal sealed class LabProcess : IAsyncDisposable
     {
         long id = Interlocked.Increment(ref _commands);
         Task<JObject> reply = _output.ReplyTo(id);
-        _input.Write(new JObject(fields) { ["id"] = id, ["cmd"] = name }.ToString(Formatting.None));
+        _process.WriteLine(new JObject(fields) { ["id"] = id, ["cmd"] = name }.ToString(Formatting.None));
         await Task.WhenAny(reply, _end, Task.Delay(within, stop));
         _output.Forget(id);
         stop.ThrowIfCancellationRequested();
@@ -91,7 +81,7 @@ internal sealed class LabProcess : IAsyncDisposable
 
     /// <summary>How it ended although the lab did not end it; null: it runs, or was ended.</summary>
     public string? EndedByItself() => _ending != LabNoteKind.Lost || !_end.IsCompletedSuccessfully ? null
-        : $"{Name} ended by itself with {_end.Result}{(_errors.Count > 0 ? $": {string.Join(" | ", _errors)}" : "")}";
+        : $"{Name} ended by itself with {_end.Result}{(_process.LastErrors.Count > 0 ? $": {string.Join(" | ", _process.LastErrors)}" : "")}";
 
     /// <summary>
     /// It stands still until <see cref="Thaw"/>, or until the lab has ended, however that came: a process that stands still could not see that.
@@ -133,7 +123,7 @@ internal sealed class LabProcess : IAsyncDisposable
         Thaw();
         bool isPeer = Node.Id.Length > 0;
         if (isPeer)
-            _input.Write("""{"cmd":"quit"}""");
+            _process.WriteLine("""{"cmd":"quit"}""");
         else if (OperatingSystem.IsWindows())
             _process.Kill();
         else
@@ -161,8 +151,7 @@ internal sealed class LabProcess : IAsyncDisposable
         Kill();
         Thaw();
         await _end;
-        await _input.DisposeAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
     }
 
     // The numbers of signals differ between systems; their names do not.
@@ -172,33 +161,13 @@ internal sealed class LabProcess : IAsyncDisposable
             UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true
         })!;
 
-    private async Task<int> ReadAsync(string? report)
+    private async Task<int> AwaitExitAsync(TextWriter outputLog, TextWriter errorLog)
     {
-        await Task.WhenAll(ReadAsync(_process.StandardOutput, Kept("jsonl"), _output.Take), ReadAsync(_process.StandardError, Kept("err"), OnError));
-        await _process.WaitForExitAsync();
+        await using (outputLog)
+        await using (errorLog)
+            await _process.Exited;
         _journal.Add(Name, _ending);
-        return _process.ExitCode;
-
-        TextWriter Kept(string ending) => report is null ? TextWriter.Null : new StreamWriter(Path.Combine(report, $"{Name}.{ending}"), append: true);
-    }
-
-    private static async Task ReadAsync(StreamReader stream, TextWriter kept, Action<string> take)
-    {
-        await using (kept)
-        {
-            while (await stream.ReadLineAsync() is { } line)
-            {
-                await kept.WriteLineAsync(line);
-                take(line);
-            }
-        }
-    }
-
-    private void OnError(string line)
-    {
-        _errors.Enqueue(line);
-        if (_errors.Count > LastErrors)
-            _errors.Dequeue();
+        return await _process.Exited;
     }
 }
 

@@ -38,7 +38,7 @@ internal static class Suite
             {
                 await benchmark.RunAsync(run);
             }
-            catch (BenchmarkFailedException failure)
+            catch (Exception failure) when (failure is BenchmarkFailedException or IOException)
             {
                 output.WriteLine($"FAILED: {failure.Message}");
                 sound = false;

@@ -33,10 +33,10 @@ internal sealed class BenchHub : IAsyncDisposable
     public IReadOnlyList<IPEndPoint> Addresses => [.. _processes.Select(process => new IPEndPoint(IPAddress.Loopback, new Uri(process.Url).Port))];
 
     /// <summary>Processor time since it was started, of all its processes.</summary>
-    public TimeSpan Cpu => _processes.Aggregate(TimeSpan.Zero, (sum, process) => sum + process.Cpu);
+    public TimeSpan Cpu => _processes.Aggregate(TimeSpan.Zero, (sum, hub) => sum + hub.Process.Cpu);
 
     /// <summary>Bytes of memory that they hold.</summary>
-    public long Memory => _processes.Sum(process => process.Memory);
+    public long Memory => _processes.Sum(hub => hub.Process.Memory);
 
     public static async Task<BenchHub> StartAsync(int processes, CancellationToken stop)
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Bench.Hub;
 
@@ -32,29 +33,53 @@ internal sealed class Crowd : IDisposable
     /// <param name="stop">Ends it early.</param>
     public static async Task<Crowd> JoinAsync(IReadOnlyList<IPEndPoint> hubs, int count, int networkSize, CancellationToken stop)
     {
-        Crowd crowd = new(count);
         string run = Guid.NewGuid().ToString("N");
-        try
-        {
-            await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Lanes, CancellationToken = stop }, async (i, ended) =>
-                crowd._clients[i] = await LeanClient.JoinAsync(hubs[i % hubs.Count], $"{run}-{i / networkSize}", ended));
-            await crowd.MeetAsync(networkSize, stop);
-            return crowd;
-        }
-        catch
-        {
-            crowd.Dispose();
-            throw;
-        }
+        Crowd crowd = await ConnectAsync(hubs, count, i => $"{run}-{i / networkSize}", stop);
+        await crowd.DisposeOnFailureAsync(crowd.MeetAsync(networkSize, stop));
+        return crowd;
     }
 
-    /// <summary>Introductions in a network that so many join: a newcomer is told of some members, and each of those of the newcomer.</summary>
-    internal static int IntroductionsOf(int members) => Enumerable.Range(0, members).Sum(before => 2 * Math.Min(before, BenchHub.Sample));
+    /// <summary>Connects clients without waiting for their introductions.</summary>
+    /// <param name="hubs">The addresses of the hub's processes, which clients use round-robin.</param>
+    /// <param name="count">The number of clients.</param>
+    /// <param name="networkOf">The network that the client with this index joins; null for none.</param>
+    /// <param name="stop">Cancels the operation.</param>
+    public static async Task<Crowd> ConnectAsync(IReadOnlyList<IPEndPoint> hubs, int count, Func<int, string?> networkOf, CancellationToken stop)
+    {
+        Crowd crowd = new(count);
+        ParallelOptions options = new() { MaxDegreeOfParallelism = Lanes, CancellationToken = stop };
+        await crowd.DisposeOnFailureAsync(Parallel.ForAsync(0, count, options, async (i, ended) =>
+            crowd._clients[i] = await LeanClient.ConnectAsync(hubs[i % hubs.Count], RandomId(), networkOf(i), ended)));
+        return crowd;
+    }
 
     public void Dispose()
     {
         foreach (LeanClient? client in _clients)
             client?.Dispose();
+    }
+
+    private static string RandomId()
+    {
+        byte[] id = new byte[PeerId.ByteLength];
+        Random.Shared.NextBytes(id);
+        return Convert.ToHexStringLower(id);
+    }
+
+    // The hub introduces each new client to a sample of the members, and each of those members to the new client.
+    private static int IntroductionsOf(int members) => Enumerable.Range(0, members).Sum(before => 2 * Math.Min(before, BenchHub.Sample));
+
+    private async Task DisposeOnFailureAsync(Task task)
+    {
+        try
+        {
+            await task;
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
     }
 
     private async Task MeetAsync(int networkSize, CancellationToken stop)

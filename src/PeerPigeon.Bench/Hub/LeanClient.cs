@@ -14,12 +14,20 @@ internal sealed class LeanClient : IDisposable
     private const int LargeBuffer = 64 * 1024;
 
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private long _frames;
+    private long _lastFrameAt;
     private int _introductions;
     private long _introducedAt;
 
     private LeanClient(string id) => Id = id;
 
     public string Id { get; }
+
+    /// <summary>The number of text frames received.</summary>
+    public long Frames => Volatile.Read(ref _frames);
+
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the last text frame.</summary>
+    public long LastFrameAt => Volatile.Read(ref _lastFrameAt);
 
     /// <summary>Peers that it was told of.</summary>
     public int Introductions => Volatile.Read(ref _introductions);
@@ -37,18 +45,16 @@ internal sealed class LeanClient : IDisposable
 
     private static ReadOnlySpan<byte> Candidate => "{\"type\":\"ice-candidate\""u8;
 
-    /// <summary>Connects and announces itself.</summary>
-    public static async Task<LeanClient> JoinAsync(IPEndPoint hub, string network, CancellationToken stop)
+    /// <summary>Connects with this peer id and, unless <paramref name="network"/> is null, announces itself in that network.</summary>
+    public static async Task<LeanClient> ConnectAsync(IPEndPoint hub, string id, string? network, CancellationToken stop)
     {
-        byte[] id = new byte[20];
-        Random.Shared.NextBytes(id);
-        LeanClient client = new(Convert.ToHexStringLower(id));
+        LeanClient client = new(id);
         try
         {
             await client._socket.ConnectAsync(hub, stop);
             await client.UpgradeAsync(stop);
-            client.Send(WebSocketFrame.Of(
-                $$"""{"type":"announce","data":{"peerId":"{{client.Id}}"},"maxPeers":3,"networkName":"{{network}}"}"""));
+            if (network is not null)
+                client.Send(WebSocketFrame.Of($$"""{"type":"announce","data":{"peerId":"{{id}}"},"maxPeers":3,"networkName":"{{network}}"}"""));
         }
         catch (Exception broken)
         {
@@ -118,15 +124,23 @@ internal sealed class LeanClient : IDisposable
     /// <returns>Bytes of those frames.</returns>
     private int Take(ReadOnlySpan<byte> bytes)
     {
-        int used = 0, introductions = 0, candidates = 0;
+        int used = 0, frames = 0, introductions = 0, candidates = 0;
         for (; WebSocketFrame.TryRead(bytes[used..], out WebSocketFrame frame); used += frame.Length)
         {
+            if (frame.Opcode == WebSocketFrame.Text)
+                frames++;
             if (frame.Opcode == WebSocketFrame.Ping)
                 Send(WebSocketFrame.Of(WebSocketFrame.Pong, frame.Payload));
             else if (frame.Payload.StartsWith(Introduction))
                 introductions++;
             else if (frame.Payload.StartsWith(Candidate))
                 candidates++;
+        }
+
+        if (frames > 0)
+        {
+            Volatile.Write(ref _lastFrameAt, Stopwatch.GetTimestamp());
+            Volatile.Write(ref _frames, _frames + frames);
         }
 
         if (introductions > 0)

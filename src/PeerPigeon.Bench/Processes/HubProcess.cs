@@ -1,31 +1,31 @@
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Hosting;
+
 namespace PeerPigeon.Bench.Processes;
 
-/// <summary><c>pigeon hub</c> on a free port of loopback.</summary>
-internal sealed class HubProcess : IAsyncDisposable
+/// <summary>A <c>pigeon hub</c> child process that listens on a free loopback port.</summary>
+internal sealed record HubProcess(ChildProcess Process, string Url) : IAsyncDisposable
 {
-    private readonly BenchProcess _process;
-
-    private HubProcess(BenchProcess process, string url)
-    {
-        _process = process;
-        Url = url;
-    }
-
-    /// <summary>Where it listens.</summary>
-    public string Url { get; }
-
-    /// <summary>Processor time since it was started.</summary>
-    public TimeSpan Cpu => _process.Cpu;
-
-    /// <summary>Bytes of memory that it holds.</summary>
-    public long Memory => _process.Memory;
+    private const string ReadyLine = """{"event":"ready",""";
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
     public static async Task<HubProcess> StartAsync(CancellationToken stop, params IEnumerable<string> options)
     {
-        BenchProcess process = new(["hub", "--listen", "http://127.0.0.1:0", .. options], static _ => { }, static _ => { });
+        TaskCompletionSource<string> ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        ChildProcess process = BenchProcess.Start(["hub", "--listen", "http://127.0.0.1:0", .. options], line =>
+        {
+            if (line.StartsWith(ReadyLine, StringComparison.Ordinal))
+                ready.TrySetResult(line);
+        });
         try
         {
-            return new(process, (string)(await process.ReadyAsync(stop))["listen"]![0]!);
+            await Task.WhenAny(ready.Task, process.Exited, Task.Delay(StartTimeout, stop));
+            stop.ThrowIfCancellationRequested();
+            if (ready.Task.IsCompleted)
+                return new(process, (string)JObject.Parse(await ready.Task)["listen"]![0]!);
+            if (process.Exited.IsCompleted)
+                throw await BenchProcess.ExitErrorAsync(process);
+            throw new TimeoutException($"a process of the benchmark was not ready within {StartTimeout.TotalSeconds:0} s");
         }
         catch
         {
@@ -34,5 +34,5 @@ internal sealed class HubProcess : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => _process.DisposeAsync();
+    public ValueTask DisposeAsync() => Process.DisposeAsync();
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Bench.Processes;
 
@@ -9,15 +10,18 @@ internal sealed class PeerProcess : IAsyncDisposable
     private const string MemberLine = """{"event":"member-joined",""";
 
     private readonly ConcurrentDictionary<int, TaskCompletionSource<string?>> _asked = new();
-    private readonly BenchProcess _process;
+    private readonly ChildProcess _process;
     private IOException? _end;
     private int _asks;
     private int _members;
 
     /// <param name="hub">The URL of the hub.</param>
     /// <param name="options">Options of <c>join</c> beside those that every peer of a benchmark has.</param>
-    public PeerProcess(string hub, params IEnumerable<string> options) =>
-        _process = new(["join", hub, "--network", "bench", "--no-fallback", "--link", "direct", .. options], Hear, End);
+    public PeerProcess(string hub, params IEnumerable<string> options)
+    {
+        _process = BenchProcess.Start(["join", hub, "--network", "bench", "--no-fallback", "--link", "direct", .. options], Hear);
+        _ = FailOnExitAsync();
+    }
 
     /// <summary>Told of the line of every message that it hears; set before there are any.</summary>
     public Action<string> MessageHeard { get; set; } = static _ => { };
@@ -37,7 +41,7 @@ internal sealed class PeerProcess : IAsyncDisposable
         TaskCompletionSource<string?> answer = _asked[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         if (Volatile.Read(ref _end) is { } end)
             throw end;
-        _process.Write($$"""{"id":{{id}},{{command}}}""");
+        _process.WriteLine($$"""{"id":{{id}},{{command}}}""");
         return await answer.Task;
     }
 
@@ -60,8 +64,9 @@ internal sealed class PeerProcess : IAsyncDisposable
             asked.SetResult(reply.Fault);
     }
 
-    private void End(IOException why)
+    private async Task FailOnExitAsync()
     {
+        IOException why = await BenchProcess.ExitErrorAsync(_process);
         Volatile.Write(ref _end, why);
         foreach (TaskCompletionSource<string?> asked in _asked.Values)
             asked.TrySetException(why);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Hosting;
 using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
@@ -8,7 +9,6 @@ namespace PeerPigeon.Bench.WebRtc;
 /// <summary>A browser without a window, with a profile of its own; both are gone afterwards.</summary>
 internal sealed class Chromium : IAsyncDisposable
 {
-    private const int KeptLines = 3;
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
     private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome"];
     private static readonly string[] Flags =
@@ -21,27 +21,13 @@ internal sealed class Chromium : IAsyncDisposable
         "--use-fake-device-for-media-stream", "--disable-popup-blocking",
     ];
 
-    private readonly Process _process;
+    private readonly ChildProcess _process;
     private readonly string _profile;
-    private readonly Queue<string> _words = new();
-    private readonly Task _listening;
 
-    private Chromium(Process process, string profile)
-    {
-        _process = process;
-        _profile = profile;
-        _listening = ListenAsync();
-    }
+    private Chromium(ChildProcess process, string profile) => (_process, _profile) = (process, profile);
 
-    /// <summary>What it complained of last.</summary>
-    public string LastWords
-    {
-        get
-        {
-            lock (_words)
-                return string.Join(" | ", _words);
-        }
-    }
+    /// <summary>The last lines of its standard error.</summary>
+    public string LastWords => string.Join(" | ", _process.LastErrors);
 
     /// <summary>Processor time of all its processes; null where the system does not tell.</summary>
     public TimeSpan? Cpu => ProcessTree.Cpu(_process.Id);
@@ -58,31 +44,15 @@ internal sealed class Chromium : IAsyncDisposable
     {
         string profile = Directory.CreateTempSubdirectory("pigeon-bench-").FullName;
         AllowMedia(profile, page);
-        ProcessStartInfo start = new(program, [.. Flags, $"--user-data-dir={profile}", page.AbsoluteUri])
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        return new(Process.Start(start)!, profile);
+        ProcessStartInfo start = new(program, [.. Flags, $"--user-data-dir={profile}", page.AbsoluteUri]) { RedirectStandardError = true };
+        return new(new(start, onOutput: static _ => { }), profile);
     }
 
     public async ValueTask DisposeAsync()
     {
-        using CancellationTokenSource patience = new(Farewell);
-        try
-        {
-            _process.Kill(entireProcessTree: true);
-            await _process.WaitForExitAsync(patience.Token);
-            await _listening.WaitAsync(patience.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // it was killed; the system takes its time
-        }
-
-        _process.Dispose();
+        _process.Kill(entireProcessTree: true);
+        // A helper process that is slow to die keeps the output pipes open.
+        await Task.WhenAny(_process.DisposeAsync().AsTask(), Task.Delay(Farewell));
         await RemoveAsync(_profile);
     }
 
@@ -131,21 +101,6 @@ internal sealed class Chromium : IAsyncDisposable
             catch (Exception inUse) when (tries > 1 && inUse is IOException or UnauthorizedAccessException)
             {
                 await Task.Delay(50);
-            }
-        }
-    }
-
-    private async Task ListenAsync()
-    {
-        _process.OutputDataReceived += static (_, _) => { };
-        _process.BeginOutputReadLine();
-        while (await _process.StandardError.ReadLineAsync() is { } line)
-        {
-            lock (_words)
-            {
-                _words.Enqueue(line);
-                while (_words.Count > KeptLines)
-                    _words.Dequeue();
             }
         }
     }

@@ -26,9 +26,6 @@ internal sealed class FarPage : FarEnd
         _reading = ReadAsync();
     }
 
-    /// <summary>Done when the page is gone or not wanted any more.</summary>
-    public Task Over => _reading;
-
     public override TimeSpan? Cpu => _cpu();
 
     public override async ValueTask DisposeAsync()

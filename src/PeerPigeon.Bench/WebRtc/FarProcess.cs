@@ -1,60 +1,23 @@
-using System.Diagnostics;
 using PeerPigeon.Cli.Hosting;
-using PeerPigeon.Cli.Output;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>A second process of this program. It ends when its input does, so it never outlives this one.</summary>
+/// <summary>The remote side in a second <c>pigeon</c> process. It exits when its standard input closes, so it never outlives this one.</summary>
 internal sealed class FarProcess : FarEnd
 {
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Process _process;
-    private readonly LineWriter _input;
-    private readonly Task _reading;
+    private readonly ChildProcess _process;
 
-    private FarProcess(Process process)
+    public FarProcess()
     {
-        _process = process;
-        _input = new(process.StandardInput);
-        _reading = ReadAsync();
+        _process = new(OwnProgram.With("bench", BenchPeerVerb.Name), Heard);
+        _ = _process.Exited.ContinueWith(_ => Ended("the other process ended"), TaskScheduler.Default);
     }
 
-    public override TimeSpan? Cpu
-    {
-        get
-        {
-            _process.Refresh();
-            return _process.TotalProcessorTime;
-        }
-    }
+    public override TimeSpan? Cpu => _process.Cpu;
 
-    public static FarProcess Start() => new(Process.Start(OwnProgram.With("bench", BenchPeerVerb.Name))!);
+    public override ValueTask DisposeAsync() => _process.CloseAsync(ExitTimeout);
 
-    public override async ValueTask DisposeAsync()
-    {
-        await _input.DisposeAsync();
-        using CancellationTokenSource patience = new(Farewell);
-        try
-        {
-            _process.StandardInput.Close();
-            await _process.WaitForExitAsync(patience.Token);
-        }
-        catch (Exception stuck) when (stuck is OperationCanceledException or IOException)
-        {
-            _process.Kill();
-        }
-
-        await _reading;
-        _process.Dispose();
-    }
-
-    protected override void Write(string line) => _input.Write(line);
-
-    private async Task ReadAsync()
-    {
-        while (await _process.StandardOutput.ReadLineAsync() is { } line)
-            Heard(line);
-        Ended("the other process ended");
-    }
+    protected override void Write(string line) => _process.WriteLine(line);
 }

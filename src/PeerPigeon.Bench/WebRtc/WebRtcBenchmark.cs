@@ -16,7 +16,7 @@ internal static class WebRtcBenchmark
         DatagramSocketKind[] kinds = arguments.Sockets is { } one ? [one]
             : Platform.UsesLinuxFeatures ? [DatagramSocketKind.Segmented, DatagramSocketKind.Plain]
             : [DatagramSocketKind.Plain];
-        await using (FarProcess far = FarProcess.Start())
+        await using (FarProcess far = new())
         {
             foreach (DatagramSocketKind kind in kinds)
                 await new DotnetCases(far, kind, plan, view, stop).RunAsync();

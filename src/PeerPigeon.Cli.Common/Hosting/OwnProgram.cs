@@ -31,6 +31,17 @@ internal static class OwnProgram
         };
     }
 
+    /// <summary>Start info for a verb that writes JSON Lines, has its standard error redirected, and exits when this process does.</summary>
+    /// <inheritdoc cref="With(string?, IEnumerable{string})" path="/param" />
+    public static ProcessStartInfo Supervised(string? program, IEnumerable<string> arguments)
+    {
+        ProcessStartInfo start = With(program, [.. arguments, "--json"]);
+        start.RedirectStandardError = true;
+        start.StandardErrorEncoding = Surroundings.Utf8;
+        start.Environment[Parent] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
+        return start;
+    }
+
     /// <summary>Ends this process when the one that <see cref="Parent"/> names has ended, however that came.</summary>
     public static void EndWithParent(Func<string, string?> variable, Action end)
     {

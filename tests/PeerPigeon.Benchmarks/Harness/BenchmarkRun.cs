@@ -21,7 +21,7 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
     {
         if (npm is null)
             return null;
-        await using NodePeer peer = await NodePeer.StartAsync(npm, arguments, lines);
+        await using NodePeer peer = NodePeer.Start(npm, arguments, lines);
         return await MeasureAsync(
             $"1.1.3 in Node: {name} (baseline)", Unit.PerSecond, timer => peer.RoundAsync(timer, lines.Count, sends), allocation: false);
     }

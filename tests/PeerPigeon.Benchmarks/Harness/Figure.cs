@@ -7,7 +7,6 @@ namespace PeerPigeon.Benchmarks;
 internal sealed record Unit(string Text, bool MoreIsBetter, Func<double, double> From)
 {
     public static readonly Unit PerSecond = new("/s", MoreIsBetter: true, seconds => 1 / seconds);
-    public static readonly Unit MillionPerSecond = new("M/s", MoreIsBetter: true, seconds => 1e-6 / seconds);
     public static readonly Unit Microseconds = new("µs", MoreIsBetter: false, seconds => seconds * 1e6);
     public static readonly Unit Nanoseconds = new("ns", MoreIsBetter: false, seconds => seconds * 1e9);
     public static readonly Unit Bytes = new("B", MoreIsBetter: false, value => value);

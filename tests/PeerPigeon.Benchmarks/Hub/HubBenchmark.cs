@@ -1,3 +1,5 @@
+using PeerPigeon.Bench.Hub;
+
 namespace PeerPigeon.Benchmarks;
 
 /// <summary>The hub in a process of its own, under clients that do next to nothing.</summary>
@@ -29,28 +31,26 @@ internal static class HubBenchmark
         async Task RoundAsync(string kind, RoundTimer timer)
         {
             await using ServerProcess server = await ServerProcess.StartAsync(kind);
-            Clients.Dispose(await Clients.JoinAsync(server.Port, 50, number => kind == Server.Hub ? $"warm-up-{number % 5}" : null));
+            (await ConnectAsync(server, 50, number => kind == Server.Hub ? $"warm-up-{number % 5}" : null)).Dispose();
             timer.Start();
-            LoadClient[] clients = await Clients.JoinAsync(server.Port, joins, _ => kind == Server.Hub ? "bench" : null);
+            using Crowd crowd = await ConnectAsync(server, joins, _ => kind == Server.Hub ? "bench" : null);
             if (kind == Server.Raw)
                 timer.Stop(joins);
             else
             {
-                (frames, long lastAt) = await Clients.SettleAsync(clients);
+                (frames, long lastAt) = await Quiescence.WaitAsync(crowd.Clients);
                 timer.Stop(joins, lastAt);
-                CheckIntroductions(clients);
+                CheckIntroductions(crowd.Clients);
             }
-
-            Clients.Dispose(clients);
         }
     }
 
     // Each is greeted and told of somebody.
-    private static void CheckIntroductions(LoadClient[] clients)
+    private static void CheckIntroductions(IReadOnlyList<LeanClient> clients)
     {
         int alone = clients.Count(client => client.Frames < 2 || client.IsClosed);
         if (alone > 0)
-            throw new BenchmarkFailedException($"{alone} of {clients.Length} clients were dropped or introduced to nobody");
+            throw new BenchmarkFailedException($"{alone} of {clients.Count} clients were dropped or introduced to nobody");
     }
 
     private static async Task RelayAsync(BenchmarkRun run)
@@ -62,7 +62,7 @@ internal static class HubBenchmark
     private static async Task<Figure> MeasureRelaysAsync(BenchmarkRun run, string kind, string name, Figure? baseline)
     {
         await using ServerProcess server = await ServerProcess.StartAsync(kind);
-        await using RelayLoad load = await RelayLoad.ConnectAsync(server.Port, pairs: 8, announce: kind == Server.Hub);
+        using RelayLoad load = await RelayLoad.ConnectAsync(server.Address, pairs: 8, announce: kind == Server.Hub);
         TimeSpan length = run.Size(TimeSpan.FromSeconds(3), TimeSpan.FromMilliseconds(500));
         TimeSpan before = (await server.UseAsync()).Cpu;
         long relayed = 0;
@@ -92,19 +92,21 @@ internal static class HubBenchmark
     private static async Task<Figure> MeasureIdleAsync(BenchmarkRun run, string kind, string name, int sessions, Figure? baseline)
     {
         await using ServerProcess server = await ServerProcess.StartAsync(kind);
-        LoadClient[] warm = await Clients.JoinAsync(server.Port, 200, number => Network(kind, number));
-        await Clients.SettleAsync(warm);
+        using Crowd warm = await ConnectAsync(server, 200, number => Network(kind, number));
+        await Quiescence.WaitAsync(warm.Clients);
         long before = (await server.UseAsync()).WorkingSet;
-        LoadClient[] clients = await Clients.JoinAsync(server.Port, sessions, number => Network(kind, number + 200));
+        using Crowd crowd = await ConnectAsync(server, sessions, number => Network(kind, number + 200));
         if (kind == Server.Hub)
-            await Clients.SettleAsync(clients);
+            await Quiescence.WaitAsync(crowd.Clients);
         double bytes = ((await server.UseAsync()).WorkingSet - before) / (double)sessions;
-        int lost = clients.Count(client => client.IsClosed);
-        Clients.Dispose(warm.Concat(clients));
+        int lost = crowd.Closed;
         if (lost > 0)
             throw new BenchmarkFailedException($"the server closed {lost} of {sessions} idle connections");
         return run.Show(new(name, Unit.Bytes, bytes, bytes), baseline);
     }
+
+    private static Task<Crowd> ConnectAsync(ServerProcess server, int count, Func<int, string?> networkOf) =>
+        Crowd.ConnectAsync([server.Address], count, networkOf, CancellationToken.None);
 
     private static string? Network(string kind, int number) => kind == Server.Hub ? $"network-{number / 100}" : null;
 }

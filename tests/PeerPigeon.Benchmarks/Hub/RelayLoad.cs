@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using System.Net;
+using PeerPigeon.Bench.Hub;
 
 namespace PeerPigeon.Benchmarks;
 
 /// <summary>Pairs of clients of which one sends candidates to the other, with so many under way.</summary>
-internal sealed class RelayLoad : IAsyncDisposable
+internal sealed class RelayLoad : IDisposable
 {
     private const int Burst = 16;
     private const int BurstsUnderWay = 4;
@@ -14,23 +16,19 @@ internal sealed class RelayLoad : IAsyncDisposable
     {
     }
 
-    public static async Task<RelayLoad> ConnectAsync(int port, int pairs, bool announce)
+    public static async Task<RelayLoad> ConnectAsync(IPEndPoint server, int pairs, bool announce)
     {
         var load = new RelayLoad();
         for (var i = 0; i < pairs; i++)
         {
             string from = i.ToString("x39") + "0", to = i.ToString("x39") + "1";
-            var pair = new Pair(await LoadClient.ConnectAsync(port, from), await LoadClient.ConnectAsync(port, to), Candidate(to));
-            load._pairs.Add(pair);
-            if (announce)
-            {
-                await pair.Sender.SendAsync(Clients.Announce(from, Network));
-                await pair.Receiver.SendAsync(Clients.Announce(to, Network));
-            }
+            load._pairs.Add(new(await ClientAsync(from), await ClientAsync(to), Candidate(to)));
         }
 
-        await Clients.SettleAsync([.. load._pairs.SelectMany(pair => new[] { pair.Sender, pair.Receiver })]);
+        await Quiescence.WaitAsync([.. load._pairs.SelectMany(pair => new[] { pair.Sender, pair.Receiver })]);
         return load;
+
+        Task<LeanClient> ClientAsync(string id) => LeanClient.ConnectAsync(server, id, announce ? Network : null, CancellationToken.None);
     }
 
     /// <summary>Sends for so long, then waits for what is under way.</summary>
@@ -41,14 +39,13 @@ internal sealed class RelayLoad : IAsyncDisposable
         return counts.Sum();
     }
 
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         foreach (Pair pair in _pairs)
             pair.Dispose();
-        return ValueTask.CompletedTask;
     }
 
-    private static byte[] Candidate(string to) => LoadClient.Frame(
+    private static byte[] Candidate(string to) => WebSocketFrame.Of(
         """{"type":"ice-candidate","data":{"candidate":"candidate:1 1 udp 2113937151 192.0.2.7 50012 typ host generation 0 ufrag Ab3d network-cost 999","""
         + $$""" "sdpMid":"0","sdpMLineIndex":0,"usernameFragment":"Ab3d"},"maxPeers":3,"networkName":"{{Network}}","targetPeerId":"{{to}}"}""");
 
@@ -57,24 +54,24 @@ internal sealed class RelayLoad : IAsyncDisposable
         private readonly SemaphoreSlim _arrived = new(0);
         private readonly byte[] _burst;
 
-        public Pair(LoadClient sender, LoadClient receiver, byte[] frame)
+        public Pair(LeanClient sender, LeanClient receiver, byte[] frame)
         {
             Sender = sender;
             Receiver = receiver;
             _burst = [.. Enumerable.Repeat(frame, Burst).SelectMany(bytes => bytes)];
         }
 
-        public LoadClient Sender { get; }
+        public LeanClient Sender { get; }
 
-        public LoadClient Receiver { get; }
+        public LeanClient Receiver { get; }
 
         public async Task<long> RunAsync(TimeSpan length)
         {
-            Receiver.Arrived = count => _arrived.Release(count);
+            Receiver.CandidatesCame = count => _arrived.Release(count);
             long start = Stopwatch.GetTimestamp(), sent = 0, received = 0;
             while (Stopwatch.GetElapsedTime(start) < length)
             {
-                await Sender.SendAsync(_burst);
+                Sender.Send(_burst);
                 sent += Burst;
                 for (; sent - received >= Burst * BurstsUnderWay; received++)
                     await OneAsync(sent, received);

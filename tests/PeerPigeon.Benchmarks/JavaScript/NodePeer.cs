@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Benchmarks;
 
@@ -7,9 +7,9 @@ namespace PeerPigeon.Benchmarks;
 internal sealed class NodePeer : IAsyncDisposable
 {
     private const string Version = "1.1.3";
-    private readonly Process _process;
+    private readonly ChildProcess _process;
 
-    private NodePeer(Process process) => _process = process;
+    private NodePeer(ChildProcess process) => _process = process;
 
     /// <summary>Why nothing can be measured with this directory; null: it can.</summary>
     public static string? Fault(string directory)
@@ -19,26 +19,20 @@ internal sealed class NodePeer : IAsyncDisposable
         return version == Version ? null : $"--npm '{directory}' holds {(version is null ? "no peerpigeon" : $"peerpigeon {version}")}; run npm install peerpigeon@{Version} --ignore-scripts there";
     }
 
-    public static async Task<NodePeer> StartAsync(string npm, string[] arguments, IEnumerable<string> lines)
+    public static NodePeer Start(string npm, string[] arguments, IEnumerable<string> lines)
     {
         string script = Path.Combine(AppContext.BaseDirectory, "JavaScript", $"peer-{Version}.mjs");
-        var start = new ProcessStartInfo("node", [script, Path.GetFullPath(npm), .. arguments])
-        {
-            UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true
-        };
-        Process process = Process.Start(start) ?? throw new BenchmarkFailedException("node did not start");
-        foreach (string line in lines)
-            await process.StandardInput.WriteLineAsync(line);
-        await process.StandardInput.WriteLineAsync();
+        ChildProcess process = new(new("node", [script, Path.GetFullPath(npm), .. arguments]));
+        foreach (string line in lines.Append(""))
+            process.WriteLine(line);
         return new(process);
     }
 
     /// <summary>One round over all lines.</summary>
     public async Task RoundAsync(RoundTimer timer, int lines, int sends)
     {
-        await _process.StandardInput.WriteLineAsync("round");
-        await _process.StandardInput.FlushAsync();
-        string answer = await _process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1))
+        _process.WriteLine("round");
+        string answer = await _process.ReadLineAsync().WaitAsync(TimeSpan.FromMinutes(1))
             ?? throw new BenchmarkFailedException("the Node process ended");
         JObject round = JObject.Parse(answer);
         if ((int?)round["delivered"] != lines || (long?)round["sent"] != (long)lines * sends)
@@ -46,10 +40,5 @@ internal sealed class NodePeer : IAsyncDisposable
         timer.Took((double)round["seconds"]!, lines);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        _process.StandardInput.Close();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
-    }
+    public ValueTask DisposeAsync() => _process.CloseAsync(TimeSpan.FromSeconds(15));
 }
