@@ -2,11 +2,11 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Bench;
 
-/// <summary>One line of the benchmark: what was done, and the figures.</summary>
-/// <param name="Kind">Lines of a kind stand in one table, and have the same columns.</param>
-/// <param name="Label">What was done, for people.</param>
-/// <param name="Terms">The same for scripts.</param>
-/// <param name="Figures">Null for what cannot be told here.</param>
+/// <summary>One row of benchmark results: the parameters of a case and its measured values.</summary>
+/// <param name="Kind">The table that the row belongs to. Rows of one kind have the same columns.</param>
+/// <param name="Label">The parameters as text, for the table.</param>
+/// <param name="Terms">The parameters as JSON fields.</param>
+/// <param name="Figures">The measured values; null where this platform cannot measure one.</param>
 internal sealed record BenchCase(
     string Kind, string Label, IReadOnlyList<(string Name, JToken? Value)> Terms, IReadOnlyList<(BenchColumn Column, double? Value)> Figures)
 {

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Bench;
 
-/// <summary>A column of figures.</summary>
+/// <summary>A metric that benchmarks report, as a table column and a JSON field.</summary>
 /// <param name="Field">Its name in JSON.</param>
-/// <param name="Title">Its head in the table, unit included.</param>
-/// <param name="Digits">Places after the point, in the table.</param>
+/// <param name="Title">Its column heading, including the unit.</param>
+/// <param name="Digits">Decimal places in the table.</param>
 internal sealed record BenchColumn(string Field, string Title, int Digits)
 {
     public static readonly BenchColumn MegabytesPerSecond = new("megabytesPerSecond", "MB/s", 1);

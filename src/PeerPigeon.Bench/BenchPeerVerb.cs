@@ -6,9 +6,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Bench;
 
-/// <summary>
-/// The other process of a benchmark: does what its standard input says, and ends with it, whatever became of the one who writes there.
-/// </summary>
+/// <summary>The child process of <c>bench webrtc</c>: executes the commands on its standard input, and exits when that input closes.</summary>
 internal static class BenchPeerVerb
 {
     /// <summary>The hidden benchmark name that starts this process.</summary>

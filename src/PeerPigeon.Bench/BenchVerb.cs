@@ -2,7 +2,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Bench;
 
-/// <summary>Runs one benchmark from its first line to its exit code.</summary>
+/// <summary>Runs one benchmark, handles stop signals, and returns the exit code of <c>pigeon bench</c>.</summary>
 internal static class BenchVerb
 {
     public static async Task<int> RunAsync(Benchmark benchmark, BenchArguments arguments, Surroundings around)
@@ -20,7 +20,7 @@ internal static class BenchVerb
         }
         catch (Exception broken) when (broken is IOException or TimeoutException)
         {
-            // At a terminal Ctrl+C ends the other processes too, and their end may be noticed first.
+            // At a terminal, Ctrl+C also ends the child processes, and their exit may be noticed before the signal.
             return signals.ExitCode ?? throw new CliException(ExitCodes.Failed, $"pigeon bench: {broken.Message}", broken);
         }
 

@@ -4,7 +4,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Bench;
 
-/// <summary>Shows figures as they come: a table for people, JSON Lines for scripts.</summary>
+/// <summary>Prints benchmark results as they arrive, as a table or as JSON Lines.</summary>
 internal sealed class BenchView(Surroundings around, bool isJson)
 {
     private const int LabelWidth = 50;
@@ -13,10 +13,10 @@ internal sealed class BenchView(Surroundings around, bool isJson)
     private readonly JArray _notes = [];
     private string _kind = "";
 
-    /// <summary>Whether everything was done that was measured; what was not is among the notes.</summary>
+    /// <summary>False once a benchmark has reported a failure, such as lost messages. The notes give the details.</summary>
     public bool Held { get; private set; } = true;
 
-    /// <param name="what">What is measured, as a sentence begins with it.</param>
+    /// <param name="what">The benchmark's subject, capitalized to start a sentence.</param>
     public void Begin(string what)
     {
         if (Machine.Load() is { } load)
@@ -47,21 +47,21 @@ internal sealed class BenchView(Surroundings around, bool isJson)
         WriteLine(string.Concat(one.Label.PadRight(LabelWidth), string.Concat(one.Figures.Select(Shown))));
     }
 
-    /// <summary>Something that was left out, and why.</summary>
+    /// <summary>Prints a remark to standard error, such as why a case was skipped, and adds it to the result.</summary>
     public void Note(string text)
     {
         _notes.Add(text);
         around.Error.WriteLine(Printable.Of($"pigeon bench: {text}"));
     }
 
-    /// <summary>Something that should have been done and was not: figures of it say little.</summary>
+    /// <summary>Reports a failure that makes the measured values unreliable.</summary>
     public void Fault(string text)
     {
         Held = false;
         Note(text);
     }
 
-    /// <param name="seconds">How long each figure was measured; null: until a number of things was done.</param>
+    /// <param name="seconds">How long each value was measured; null if the benchmark runs a fixed number of operations.</param>
     public void End(double? seconds)
     {
         if (isJson)

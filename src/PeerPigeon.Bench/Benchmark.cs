@@ -5,12 +5,12 @@ using PeerPigeon.Bench.WebRtc;
 
 namespace PeerPigeon.Bench;
 
-/// <summary>Something that <c>bench</c> can measure.</summary>
+/// <summary>A benchmark that <c>pigeon bench</c> can run; <see cref="All"/> lists them.</summary>
 /// <param name="Name">Its name on the command line.</param>
-/// <param name="Subject">What is measured, as a sentence begins with it.</param>
+/// <param name="Subject">What is measured, capitalized to start a sentence.</param>
 /// <param name="Summary">What it does, for <c>--list</c>.</param>
-/// <param name="Options">Options that not every benchmark has, and this one does.</param>
-/// <param name="RunAsync">Measures, and shows each figure when it has it.</param>
+/// <param name="Options">The benchmark-specific options that it accepts.</param>
+/// <param name="RunAsync">Runs the benchmark and adds each result to the view.</param>
 internal sealed record Benchmark(
     string Name, string Subject, string Summary, IReadOnlyList<string> Options, Func<BenchArguments, BenchView, CancellationToken, Task> RunAsync)
 {
@@ -35,6 +35,6 @@ internal sealed record Benchmark(
             [SecondsOption, SocketsOption, NoChromiumOption], WebRtcBenchmark.RunAsync),
     ];
 
-    /// <summary>The names of all, for people.</summary>
+    /// <summary>The names of all benchmarks, for error messages.</summary>
     public static string Names => string.Join(", ", All.Select(benchmark => benchmark.Name));
 }

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Bench;
 
-/// <summary>Of samples, the middle and the slow end.</summary>
+/// <summary>Computes percentiles by the nearest-rank method.</summary>
 internal static class Percentiles
 {
-    /// <summary>The sample that this share of all does not exceed.</summary>
+    /// <summary>The smallest sample that the given share (0 to 1) of all samples does not exceed.</summary>
     public static double Of(double[] samples, double share)
     {
         double[] sorted = [.. samples.Order()];

@@ -2,9 +2,9 @@ using System.Reflection;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Another build of this program.</summary>
-/// <param name="Path">Its <c>pigeon.dll</c>, or its program.</param>
-/// <param name="Version">Its version; of a program in one file, the file's name.</param>
+/// <summary>Another build of <c>pigeon</c> that a <c>start</c> step runs, for mixed-version labs.</summary>
+/// <param name="Path">Its <c>pigeon.dll</c> or its executable.</param>
+/// <param name="Version">Its version, or the file name of a single-file executable.</param>
 internal sealed record LabBuild(string Path, string Version)
 {
     public static LabBuild? Read(LabFields fields, string name)

@@ -9,10 +9,10 @@ using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>The processes of a lab, by name. A hub that is started again has the address that it had.</summary>
+/// <summary>Starts, finds and stops the processes of a lab by name. A restarted hub keeps its address.</summary>
 internal sealed class LabCast : IAsyncDisposable
 {
-    // More at once only keep one another waiting.
+    // Starting more processes at once only makes them compete for the CPU.
     private static readonly int AtOnce = Math.Max(2, Environment.ProcessorCount);
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(3);
 
@@ -24,11 +24,11 @@ internal sealed class LabCast : IAsyncDisposable
     private readonly ConcurrentDictionary<string, LabProcess> _running = new(StringComparer.Ordinal);
     private readonly LabHubs _hubs;
 
-    /// <param name="plan">Who there is.</param>
-    /// <param name="ledger">Told of what peers hear.</param>
-    /// <param name="journal">Told of what happens to them.</param>
-    /// <param name="machines">Where they run; null: all at the loopback address.</param>
-    /// <param name="report">Where to keep what they write; null: nowhere.</param>
+    /// <param name="plan">Defines the processes.</param>
+    /// <param name="ledger">Records the messages that peers receive.</param>
+    /// <param name="journal">Records the lifecycle events of the processes.</param>
+    /// <param name="machines">The virtual machines; null if all processes use loopback.</param>
+    /// <param name="report">The directory for process output; null to discard it.</param>
     public LabCast(LabPlan plan, LabLedger ledger, LabJournal journal, LabMachines? machines, string? report)
     {
         _plan = plan;
@@ -39,19 +39,19 @@ internal sealed class LabCast : IAsyncDisposable
         _hubs = new(plan, machines, _directory);
     }
 
-    /// <summary>Where they run; null: all at the loopback address.</summary>
+    /// <summary>The virtual machines; null if all processes use loopback.</summary>
     public LabMachines? Machines { get; }
 
-    /// <summary>Those named, who must run.</summary>
-    /// <exception cref="LabFault">One does not run.</exception>
+    /// <summary>The running processes with these names.</summary>
+    /// <exception cref="LabFault">One of them is not running.</exception>
     public IReadOnlyList<LabProcess> Find(IEnumerable<string> names) =>
         [.. Each(names, _running.ContainsKey).Select(
             name => _running.TryGetValue(name, out LabProcess? process) ? process : throw new LabFault($"{name} does not run; start it first"))];
 
-    /// <summary>Who is gone although the lab did not end it; null: nobody.</summary>
+    /// <summary>Describes a process that exited unexpectedly; null if none did.</summary>
     public string? Lost() => _running.Values.Select(process => process.EndedByItself()).FirstOrDefault(fault => fault is not null);
 
-    /// <summary>Starts those named and waits until they are ready: hubs first.</summary>
+    /// <summary>Starts the named processes, hubs first, and waits until they are ready.</summary>
     public async Task StartAsync(IEnumerable<string> names, LabBuild? build, TimeSpan within, CancellationToken stop)
     {
         string[] all = [.. Each(names, _ => true)];
@@ -80,7 +80,7 @@ internal sealed class LabCast : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends them in one instant.</summary>
+    /// <summary>Kills the processes at the same moment.</summary>
     public async Task KillAsync(IReadOnlyList<LabProcess> processes)
     {
         foreach (LabProcess process in processes)
@@ -89,8 +89,8 @@ internal sealed class LabCast : IAsyncDisposable
             await RetireAsync(process);
     }
 
-    /// <summary>Lets one end on purpose, and ends it if it does not.</summary>
-    /// <returns>Why it did not end as it should; null: it did.</returns>
+    /// <summary>Stops a process gracefully, and kills it if it does not exit in time.</summary>
+    /// <returns>The failure; null if it exited as expected.</returns>
     public async Task<string?> StopAsync(LabProcess process, TimeSpan within, CancellationToken stop)
     {
         string? fault = await process.StopAsync(within, stop);
@@ -98,8 +98,8 @@ internal sealed class LabCast : IAsyncDisposable
         return fault;
     }
 
-    /// <summary>Waits until one has ended by itself.</summary>
-    /// <returns>Why that is not so; null: it is.</returns>
+    /// <summary>Waits for a process to exit on its own.</summary>
+    /// <returns>The failure; null if it exited in time.</returns>
     public async Task<string?> AwaitEndAsync(LabProcess process, TimeSpan within, CancellationToken stop)
     {
         if (!await process.HasEndedAsync(within, stop))

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>An authority of this lab alone, and a certificate for each hub. They are files, and go with their directory.</summary>
+/// <summary>Creates a throwaway certificate authority and a certificate for each hub, as PEM files in the lab's temporary directory.</summary>
 internal sealed class LabCertificates
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1", ClientAuthentication = "1.3.6.1.5.5.7.3.2";

@@ -7,9 +7,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>The members of one object of a lab file; a fault names the file, the member, its value and its bounds.</summary>
-/// <param name="file">The file's name, for faults.</param>
-/// <param name="path">Where the object stands.</param>
+/// <summary>Reads and validates the fields of one HOCON object in a lab file. Errors name the file, the field, its value and its bounds.</summary>
+/// <param name="file">The file name, for error messages.</param>
+/// <param name="path">The object's path in the file.</param>
 /// <param name="value">The object.</param>
 internal sealed class LabFields(string file, string path, HoconValue value)
 {
@@ -27,7 +27,7 @@ internal sealed class LabFields(string file, string path, HoconValue value)
 
     public bool Has(string name) => At(name) is not null;
 
-    /// <summary>Refuses members that nothing reads: a slip of the pen.</summary>
+    /// <summary>Rejects unknown fields, which are usually typos.</summary>
     public void Only(params IEnumerable<string> known)
     {
         if (Names.FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal)) is { } unknown)
@@ -36,7 +36,7 @@ internal sealed class LabFields(string file, string path, HoconValue value)
 
     public CliException Unknown(string name, IEnumerable<string> known) => Fault(name, $"is not known here; {Guess(name, known)}");
 
-    /// <summary>A member whose value is none of those known.</summary>
+    /// <summary>The error for a field whose value is not one of the known values.</summary>
     public CliException Unmatched(string name, string value, IEnumerable<string> known) =>
         Fault(name, $"'{Printable.Input(value)}' is not known here; {Guess(value, known)}");
 
@@ -55,7 +55,7 @@ internal sealed class LabFields(string file, string path, HoconValue value)
             : throw Fault(name, $"'{Printable.Input(given)}' is not known here; write one of {string.Join(", ", known)}");
     }
 
-    /// <summary>One text, or a list of them.</summary>
+    /// <summary>Reads a string or a list of strings.</summary>
     public ImmutableArray<string> Texts(string name)
     {
         HoconValue? found = At(name);
@@ -96,7 +96,7 @@ internal sealed class LabFields(string file, string path, HoconValue value)
     public HoconValue? Settings(string name) => At(name) is not { } found ? null
         : found.IsObject() ? found : throw Fault(name, "is not an object; write settings with braces");
 
-    /// <summary>What a member says, on one line.</summary>
+    /// <summary>A field's value as one line of text.</summary>
     public string Shown(string name) => At(name) is { } found && found.IsArray()
         ? string.Join(", ", found.GetArray().Select(item => item.GetString()))
         : At(name)?.GetString() ?? "";

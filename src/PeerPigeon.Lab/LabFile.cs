@@ -13,22 +13,22 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Reads a lab file: all of it is checked before anything starts.</summary>
+/// <summary>Parses a lab file into a <see cref="LabPlan"/>, validating all of it before any process starts.</summary>
 internal static class LabFile
 {
-    /// <summary>Peers of one lab at most; each takes some 20 MB of its own.</summary>
+    /// <summary>The maximum number of peers; each needs about 20 MB of private memory.</summary>
     public const int MaxPeers = 200;
 
-    /// <summary>Steps of one lab at most.</summary>
+    /// <summary>The maximum number of steps.</summary>
     public const int MaxSteps = 1000;
 
-    /// <summary>Hubs of one lab at most.</summary>
+    /// <summary>The maximum number of hubs.</summary>
     public const int MaxHubs = 9;
 
-    /// <summary>Clients of one process at most; each has a connection, which is an open file.</summary>
+    /// <summary>The maximum number of clients per process; each needs a file descriptor.</summary>
     public const int MaxClients = 10_000;
 
-    /// <exception cref="CliException">The file cannot be read or means nothing.</exception>
+    /// <exception cref="CliException">The file cannot be read or is invalid.</exception>
     public static LabPlan Read(FileInfo file)
     {
         try
@@ -108,7 +108,7 @@ internal static class LabFile
         return members.Select(member => peer with { Name = member });
     }
 
-    // Settings that nothing reads would make a lab prove something else than it says.
+    // An unknown setting would be ignored, and the lab would not test what its file says.
     private static HoconValue ReadSettings(LabFields root)
     {
         HoconValue settings = root.Settings("settings") ?? HoconValue.Parse("");

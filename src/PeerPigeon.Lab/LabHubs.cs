@@ -6,10 +6,10 @@ using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>The hubs of a lab: how each is started, and where peers find them. One that is started again has the address that it had.</summary>
+/// <summary>Builds the command line of each hub, and the hub URLs for peers and clients. A restarted hub keeps its address.</summary>
 internal sealed class LabHubs
 {
-    // On machines of their own all ports are free.
+    // Fixed ports are safe, because each machine is a new network namespace.
     private const int FirstPort = 3000, HttpPort = 80, FirstClusterPort = 4053;
 
     private readonly LabPlan _plan;
@@ -17,8 +17,8 @@ internal sealed class LabHubs
     private readonly LabCertificates? _certificates;
     private readonly ConcurrentDictionary<string, string> _urls = new(StringComparer.Ordinal);      // used without machines
 
-    /// <param name="plan">Which there are.</param>
-    /// <param name="machines">Where they run; null: at the loopback address.</param>
+    /// <param name="plan">Defines the hubs.</param>
+    /// <param name="machines">The virtual machines; null if the hubs use loopback.</param>
     /// <param name="directory">For certificates.</param>
     public LabHubs(LabPlan plan, LabMachines? machines, string directory)
     {
@@ -40,15 +40,15 @@ internal sealed class LabHubs
         .. hub.Cluster is null ? [] : Cluster(hub),
     ];
 
-    /// <summary>A hub listens there.</summary>
+    /// <summary>Records the URL that a started hub listens on.</summary>
     public void Listens(LabHub hub, string url) => _urls[hub.Name] = url;
 
-    /// <summary>The hubs that clients are told: all that are known.</summary>
-    /// <exception cref="LabFault">None is known yet.</exception>
+    /// <summary>The URLs of all known hubs, for a group of clients.</summary>
+    /// <exception cref="LabFault">No hub has been started yet.</exception>
     public IEnumerable<string> UrlsFor(LabClients clients) => UrlsFor(clients.Name, first: 0);
 
-    /// <summary>The hubs that a peer is told: all that are known. Where some are one hub together, each peer begins with another.</summary>
-    /// <exception cref="LabFault">None is known yet.</exception>
+    /// <summary>The URLs of all known hubs, for a peer. With a cluster the list is rotated, so that peers spread over its processes.</summary>
+    /// <exception cref="LabFault">No hub has been started yet.</exception>
     public IEnumerable<string> UrlsFor(LabPeer peer) =>
         UrlsFor(peer.Name, _plan.Hubs.Any(hub => hub.Cluster is not null) ? _plan.Peers.IndexOf(peer) % _plan.Hubs.Length : 0);
 

@@ -2,51 +2,51 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>What can happen to a process or a machine of a lab.</summary>
+/// <summary>The lifecycle events of a lab's processes and machines.</summary>
 internal enum LabNoteKind
 {
-    /// <summary>It begins; the detail names another build's version.</summary>
+    /// <summary>The process is starting. The detail is its version if it is another build.</summary>
     Starts,
 
-    /// <summary>It is ready.</summary>
+    /// <summary>The process is ready.</summary>
     Ready,
 
-    /// <summary>A peer is in another network than before; the detail names it.</summary>
+    /// <summary>A peer entered the network that the detail names.</summary>
     Network,
 
-    /// <summary>It stands still.</summary>
+    /// <summary>The process was suspended (SIGSTOP).</summary>
     Frozen,
 
-    /// <summary>It goes on.</summary>
+    /// <summary>The process was resumed (SIGCONT).</summary>
     Thawed,
 
-    /// <summary>It was asked to end, and did.</summary>
+    /// <summary>The process exited on request.</summary>
     Stopped,
 
-    /// <summary>It was killed.</summary>
+    /// <summary>The process was killed.</summary>
     Killed,
 
-    /// <summary>It ended by itself, as a step expects.</summary>
+    /// <summary>The process exited on its own, as a step expected.</summary>
     Ended,
 
-    /// <summary>It ended by itself, and nobody expected that.</summary>
+    /// <summary>The process exited unexpectedly.</summary>
     Lost,
 
-    /// <summary>A machine is cut off from those that the detail names.</summary>
+    /// <summary>A machine was cut off from the machines that the detail names.</summary>
     Cut,
 
     /// <summary>A machine reaches all others again.</summary>
     Healed,
 }
 
-/// <summary>One thing that happened.</summary>
-/// <param name="At">When, from the beginning of the lab.</param>
-/// <param name="Name">To whom.</param>
-/// <param name="Kind">What.</param>
-/// <param name="Detail">A name that belongs to it.</param>
+/// <summary>An entry of the <see cref="LabJournal"/>.</summary>
+/// <param name="At">The time since the start of the lab.</param>
+/// <param name="Name">The process or machine.</param>
+/// <param name="Kind">What happened.</param>
+/// <param name="Detail">Depends on the kind.</param>
 internal sealed record LabNote(TimeSpan At, string Name, LabNoteKind Kind, string Detail = "");
 
-/// <summary>What happened to the processes and machines of a lab, in order.</summary>
+/// <summary>Records the lifecycle events of processes and machines in order, for the report.</summary>
 internal sealed class LabJournal
 {
     private readonly Lock _gate = new();
@@ -66,7 +66,7 @@ internal sealed class LabJournal
         }
     }
 
-    /// <summary>The steps are over: that the lab then ends its processes is no part of the story.</summary>
+    /// <summary>Stops recording and returns the events, so that the final shutdown does not appear in the report.</summary>
     public IReadOnlyList<LabNote> Close()
     {
         lock (_gate)

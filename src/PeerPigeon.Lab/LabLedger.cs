@@ -4,11 +4,11 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Lab;
 
 /// <summary>
-/// Every line that the lab had said, and who heard it: nobody twice, and nobody in another network than the one that it was said in.
+/// Tracks every message that the lab sends and the peers that receive it. Detects duplicate deliveries and deliveries in the wrong network.
 /// </summary>
 internal sealed class LabLedger(LabPlan plan)
 {
-    /// <summary>Lines of one lab at most; each takes some hundred bytes for each who hears it.</summary>
+    /// <summary>The maximum number of messages; each needs about a hundred bytes per receiver.</summary>
     public const int MaxLines = 200_000;
 
     private const int MostShown = 20;
@@ -17,7 +17,7 @@ internal sealed class LabLedger(LabPlan plan)
     private readonly Dictionary<string, Line> _lines = new(StringComparer.Ordinal);
     private readonly Dictionary<string, LabPeer> _peers = plan.Peers.ToDictionary(peer => peer.Name, StringComparer.Ordinal);
 
-    /// <summary>Lines said, and the times that one was heard.</summary>
+    /// <summary>The number of messages sent, and the number of deliveries.</summary>
     public (int Said, int Heard) Totals
     {
         get
@@ -27,8 +27,8 @@ internal sealed class LabLedger(LabPlan plan)
         }
     }
 
-    /// <summary>A line is about to be said; no other one is the same.</summary>
-    /// <exception cref="LabFault">Too many were said.</exception>
+    /// <summary>Registers a message before it is sent. Its text must be unique.</summary>
+    /// <exception cref="LabFault">There are too many messages.</exception>
     public void Begin(string text, string from)
     {
         lock (_gate)
@@ -39,35 +39,38 @@ internal sealed class LabLedger(LabPlan plan)
         }
     }
 
-    /// <summary>It was accepted, in this network.</summary>
+    /// <summary>Records the network in which the sender accepted the message.</summary>
     public void Accept(string text, string network)
     {
         lock (_gate)
             _lines[text].Network = network;
     }
 
-    /// <summary>What one process is to tell of every message that it hears. Who is started again may hear again, and has another ear.</summary>
+    /// <summary>
+    /// Creates the handler for one process's <c>message</c> events. Duplicates count per handler, because a restarted peer may receive a message
+    /// again.
+    /// </summary>
     public Action<JObject> Ear(string name)
     {
         HashSet<string> heard = new(StringComparer.Ordinal);
         return message => Hear(name, heard, message);
     }
 
-    /// <summary>How many of these lines at least one of the named heard.</summary>
+    /// <summary>The number of these messages that at least one of the named peers received.</summary>
     public int Heard(IEnumerable<string> texts, params IReadOnlyCollection<string> by)
     {
         lock (_gate)
             return texts.Count(text => _lines[text].Hearers.Exists(hearer => by.Contains(hearer.By)));
     }
 
-    /// <summary>What must never be, the first of it.</summary>
+    /// <summary>Describes the first violations of the delivery invariants.</summary>
     public IReadOnlyList<string> Violations()
     {
         lock (_gate)
             return [.. _lines.SelectMany(line => Violations(line.Key, line.Value)).Take(MostShown)];
     }
 
-    // What the lab did not have said is none of its business.
+    // Messages that the lab did not send are ignored.
     private void Hear(string name, HashSet<string> heard, JObject message)
     {
         lock (_gate)
@@ -95,7 +98,7 @@ internal sealed class LabLedger(LabPlan plan)
     {
         public string From => from;
 
-        /// <summary>Where it was said; null: it was not accepted, or nobody answered.</summary>
+        /// <summary>The network that it was sent in; null if the sender refused it or did not reply.</summary>
         public string? Network { get; set; }
 
         public List<(string By, string Network, bool IsAgain)> Hearers { get; } = [];

@@ -1,16 +1,16 @@
 namespace PeerPigeon.Lab;
 
-/// <summary>What a peer says of itself.</summary>
+/// <summary>The state of a peer, as its events report it.</summary>
 /// <param name="Name">Its name in the lab.</param>
 /// <param name="Id">Its id.</param>
 /// <param name="Network">The network that it is in.</param>
-/// <param name="Links">The ids with which it has open links there.</param>
+/// <param name="Links">The ids of the peers with which it has open links in that network.</param>
 internal sealed record LabNode(string Name, string Id, string? Network, IReadOnlyCollection<string> Links);
 
-/// <summary>Whether peers are linked with each other.</summary>
+/// <summary>Checks that peers form a connected graph in one network.</summary>
 internal static class LabLinks
 {
-    /// <summary>What keeps them from being in one network and in one piece; null: they are. A link counts if both ends know of it.</summary>
+    /// <summary>Returns the failure, or null if they do. A link counts only if both ends report it.</summary>
     public static string? Lacking(IReadOnlyList<LabNode> peers)
     {
         LabNode first = peers[0];

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Whom the names of a lab file mean: a group of hubs or peers, one of them, or all on a machine.</summary>
+/// <summary>Resolves the names in a lab file to processes. A name can denote a group, one member of a group, or all processes on a machine.</summary>
 internal sealed class LabNames
 {
     private const int MaxLength = 40;
@@ -12,8 +12,8 @@ internal sealed class LabNames
     private readonly HashSet<string> _clients = new(StringComparer.Ordinal);
     private readonly List<string> _machines = [];
 
-    /// <summary>A group of hubs or peers.</summary>
-    /// <returns>Its members: its own name, or that with numbers.</returns>
+    /// <summary>Defines a group of hubs or peers.</summary>
+    /// <returns>The names of its members: the group's name, numbered if there are several.</returns>
     public ImmutableArray<string> Group(string name, int count, LabFields fields, bool isHubs = false)
     {
         ImmutableArray<string> members = count == 1 ? [name] : [.. Enumerable.Range(1, count).Select(number => $"{name}-{number}")];
@@ -25,40 +25,40 @@ internal sealed class LabNames
         return members;
     }
 
-    /// <summary>Many clients, in one process.</summary>
+    /// <summary>Defines a group of clients.</summary>
     public void Crowd(string name, LabFields fields)
     {
         Add(name, [name], fields);
         _clients.Add(name);
     }
 
-    /// <summary>A machine, and who runs on it.</summary>
+    /// <summary>Defines a machine and the processes on it.</summary>
     public void Machine(string name, ImmutableArray<string> runs, LabFields fields)
     {
         Add(name, runs, fields);
         _machines.Add(name);
     }
 
-    /// <summary>Those whom a member of an object names.</summary>
+    /// <summary>Resolves the names in a field.</summary>
     public ImmutableArray<string> Read(LabFields fields, string name) =>
         [.. fields.Texts(name)
             .SelectMany(
                 given => _means.TryGetValue(given, out ImmutableArray<string> means) ? means : throw fields.Unmatched(name, given, _means.Keys))
             .Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The same, where peers alone can be.</summary>
+    /// <summary>Resolves a field that may name only peers.</summary>
     public ImmutableArray<string> Peers(LabFields fields, string name) =>
         Read(fields, name) is var all && all.FirstOrDefault(other => _hubs.Contains(other) || _clients.Contains(other)) is { } stranger
             ? throw fields.Fault(name, $"names {stranger}, {(_hubs.Contains(stranger) ? "a hub" : "clients")} and no peer")
             : all;
 
-    /// <summary>The same, where clients alone can be.</summary>
+    /// <summary>Resolves a field that may name only client groups.</summary>
     public ImmutableArray<string> Clients(LabFields fields, string name) =>
         Read(fields, name) is var all && all.FirstOrDefault(other => !_clients.Contains(other)) is { } stranger
             ? throw fields.Fault(name, $"names {stranger}, which is not in lab.clients")
             : all;
 
-    /// <summary>The machines that a member of an object names.</summary>
+    /// <summary>Reads a field that names machines.</summary>
     public ImmutableArray<string> Machines(LabFields fields, string name) =>
         _machines.Count == 0 ? throw fields.Fault(name, "needs machines; describe them in lab.machines")
         : [.. fields.Texts(name).Select(given => _machines.Contains(given) ? given : throw fields.Unmatched(name, given, _machines))];

@@ -5,10 +5,10 @@ using PeerPigeon.Lab.Clients;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>What one hub or peer said on its standard output (JSON Lines), as far as a lab wants to know it.</summary>
+/// <summary>Parses the JSON Lines on one process's standard output: tracks its state and matches replies to commands.</summary>
 /// <param name="name">Its name in the lab.</param>
-/// <param name="heard">Told of every message that a peer hears.</param>
-/// <param name="journal">Told when it is ready, and of every network that a peer comes to.</param>
+/// <param name="heard">Called for every message that a peer receives.</param>
+/// <param name="journal">Records when the process is ready, and each network that a peer enters.</param>
 internal sealed class LabOutput(string name, Action<JObject> heard, LabJournal journal)
 {
     private readonly Lock _gate = new();
@@ -20,10 +20,10 @@ internal sealed class LabOutput(string name, Action<JObject> heard, LabJournal j
     private string _peer = "";
     private string? _network;
 
-    /// <summary>What it says when it is ready.</summary>
+    /// <summary>Completes with the <c>ready</c> event.</summary>
     public Task<JObject> Ready => _ready.Task;
 
-    /// <summary>What a peer says of itself; of a hub, the name alone.</summary>
+    /// <summary>The peer's current state. For a hub only the name is set.</summary>
     public LabNode Node
     {
         get
@@ -36,16 +36,16 @@ internal sealed class LabOutput(string name, Action<JObject> heard, LabJournal j
     /// <summary>How many of its links a peer has lost.</summary>
     public int LostLinks => Volatile.Read(ref _lostLinks);
 
-    /// <summary>What clients said last; null: nothing yet, or it is no process of clients.</summary>
+    /// <summary>The latest report of a client group; null before the first one, and for other processes.</summary>
     public ClientsReport? Clients => Volatile.Read(ref _clients);
 
-    /// <summary>The reply to the command with this number, now or later.</summary>
+    /// <summary>Registers a command, and returns the task for its reply.</summary>
     public Task<JObject> ReplyTo(long id) => (_replies[id] = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-    /// <summary>That reply is not waited for any more.</summary>
+    /// <summary>Stops waiting for a reply.</summary>
     public void Forget(long id) => _replies.TryRemove(id, out _);
 
-    /// <summary>It wrote a line.</summary>
+    /// <summary>Handles one line of output.</summary>
     public void Take(string line)
     {
         if (Parse(line) is not { } said)
@@ -94,7 +94,7 @@ internal sealed class LabOutput(string name, Action<JObject> heard, LabJournal j
         journal.Add(name, LabNoteKind.Network, network ?? "");
     }
 
-    // Who is killed may leave half a line.
+    // A killed process may leave an incomplete line.
     private static JObject? Parse(string line)
     {
         try

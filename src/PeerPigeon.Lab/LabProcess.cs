@@ -7,14 +7,14 @@ using PeerPigeon.Lab.Clients;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>One run of a hub or a peer, as a process with <c>--json</c>.</summary>
+/// <summary>A running hub, peer or client group of a lab: sends it commands, suspends and stops it, and saves its output.</summary>
 internal sealed class LabProcess : IAsyncDisposable
 {
     private readonly ChildProcess _process;
     private readonly LabOutput _output;
     private readonly LabJournal _journal;
-    private readonly Task<int> _end;                    // the exit code, once all that it wrote is read
-    private Process? _ice;                              // what keeps it frozen
+    private readonly Task<int> _end;                    // the exit code, once all output is saved
+    private Process? _ice;                              // the shell that keeps it suspended
     private long _commands;
     private LabNoteKind _ending = LabNoteKind.Lost;
 
@@ -40,20 +40,20 @@ internal sealed class LabProcess : IAsyncDisposable
     /// <summary>Its name in the lab.</summary>
     public string Name { get; }
 
-    /// <summary>What a peer says of itself.</summary>
+    /// <summary>The peer's current state.</summary>
     public LabNode Node => _output.Node;
 
     /// <summary>How many of its links a peer has lost.</summary>
     public int LostLinks => _output.LostLinks;
 
-    /// <summary>What clients said last; null: nothing yet.</summary>
+    /// <summary>The latest report of a client group; null before the first one.</summary>
     public ClientsReport? Clients => _output.Clients;
 
-    /// <summary>Whether it runs no more.</summary>
+    /// <summary>Whether the process has exited.</summary>
     public bool HasEnded => _end.IsCompleted;
 
-    /// <summary>What it says when it is ready.</summary>
-    /// <exception cref="LabFault">It ended, or took too long.</exception>
+    /// <summary>Waits for the <c>ready</c> event.</summary>
+    /// <exception cref="LabFault">The process exited, or the wait timed out.</exception>
     public async Task<JObject> ReadyAsync(TimeSpan within, CancellationToken stop)
     {
         await Task.WhenAny(_output.Ready, _end, Task.Delay(within, stop));
@@ -61,8 +61,8 @@ internal sealed class LabProcess : IAsyncDisposable
         return _output.Ready.IsCompleted ? await _output.Ready : throw new LabFault(EndedByItself() ?? $"{Name} is not ready");
     }
 
-    /// <summary>One command to a peer.</summary>
-    /// <returns>Its result, or why there is none.</returns>
+    /// <summary>Sends a command to a peer and waits for the reply.</summary>
+    /// <returns>The result, or the failure.</returns>
     public async Task<(JToken? Result, string? Fault)> CommandAsync(string name, JObject fields, TimeSpan within, CancellationToken stop)
     {
         long id = Interlocked.Increment(ref _commands);
@@ -79,12 +79,13 @@ internal sealed class LabProcess : IAsyncDisposable
             : (null, $"{Name} refused {name}: {(string?)answer["error"]!["code"]}: {(string?)answer["error"]!["message"]}");
     }
 
-    /// <summary>How it ended although the lab did not end it; null: it runs, or was ended.</summary>
+    /// <summary>Describes an unexpected exit; null if the process is running or was expected to exit.</summary>
     public string? EndedByItself() => _ending != LabNoteKind.Lost || !_end.IsCompletedSuccessfully ? null
         : $"{Name} ended by itself with {_end.Result}{(_process.LastErrors.Count > 0 ? $": {string.Join(" | ", _process.LastErrors)}" : "")}";
 
     /// <summary>
-    /// It stands still until <see cref="Thaw"/>, or until the lab has ended, however that came: a process that stands still could not see that.
+    /// Suspends the process until <see cref="Thaw"/>. A helper shell also resumes it if the lab dies, because a suspended process cannot notice that
+    /// its parent is gone.
     /// </summary>
     public void Freeze()
     {
@@ -95,7 +96,7 @@ internal sealed class LabProcess : IAsyncDisposable
         _journal.Add(Name, LabNoteKind.Frozen);
     }
 
-    /// <summary>It goes on.</summary>
+    /// <summary>Resumes a suspended process.</summary>
     public void Thaw()
     {
         if (_ice is null)
@@ -107,7 +108,7 @@ internal sealed class LabProcess : IAsyncDisposable
         _journal.Add(Name, LabNoteKind.Thawed);
     }
 
-    /// <summary>Ends it at once, without a word.</summary>
+    /// <summary>Kills the process.</summary>
     public void Kill()
     {
         if (_ending == LabNoteKind.Lost)
@@ -115,8 +116,8 @@ internal sealed class LabProcess : IAsyncDisposable
         _process.Kill();
     }
 
-    /// <summary>Asks it to end: a peer by <c>quit</c>, a hub by SIGTERM.</summary>
-    /// <returns>Why it did not end as it should; null: it did.</returns>
+    /// <summary>Stops the process gracefully: a peer with <c>quit</c>, others with SIGTERM.</summary>
+    /// <returns>The failure; null if it exited in time with the expected code.</returns>
     public async Task<string?> StopAsync(TimeSpan within, CancellationToken stop)
     {
         _ending = LabNoteKind.Stopped;
@@ -136,7 +137,7 @@ internal sealed class LabProcess : IAsyncDisposable
             : null;
     }
 
-    /// <summary>Whether it ends by itself until then; that is expected.</summary>
+    /// <summary>Marks an exit as expected, and returns whether it happens in time.</summary>
     public async Task<bool> HasEndedAsync(TimeSpan within, CancellationToken stop)
     {
         _ending = LabNoteKind.Ended;
@@ -145,7 +146,7 @@ internal sealed class LabProcess : IAsyncDisposable
         return HasEnded;
     }
 
-    /// <summary>Ends it if it runs, and waits until all that it wrote is read.</summary>
+    /// <summary>Kills the process if it is running, and waits until all its output is read.</summary>
     public async ValueTask DisposeAsync()
     {
         Kill();
@@ -154,7 +155,7 @@ internal sealed class LabProcess : IAsyncDisposable
         await _process.DisposeAsync();
     }
 
-    // The numbers of signals differ between systems; their names do not.
+    // Signals are sent by name through a shell, because their numbers differ between systems.
     private static Process Shell(string script) =>
         Process.Start(new ProcessStartInfo("/bin/sh", ["-c", script])
         {
@@ -171,5 +172,5 @@ internal sealed class LabProcess : IAsyncDisposable
     }
 }
 
-/// <summary>What did not hold, in words.</summary>
+/// <summary>A failure of a step or of the lab's setup. The message is shown to the user.</summary>
 internal sealed class LabFault(string message) : Exception(message);

@@ -2,16 +2,16 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>How a lab ended.</summary>
-/// <param name="Plan">What was played.</param>
-/// <param name="Outcomes">The steps that were played.</param>
-/// <param name="Violations">What must never be, and was.</param>
-/// <param name="Lines">How many were said, and how often one was heard.</param>
-/// <param name="Took">How long it took, the end of all processes included.</param>
+/// <summary>The result of a lab run, from which all reports are made.</summary>
+/// <param name="Plan">The plan that was run.</param>
+/// <param name="Outcomes">The outcomes of the steps that were run.</param>
+/// <param name="Violations">The violations of the delivery invariants.</param>
+/// <param name="Lines">The number of messages sent, and the number of deliveries.</param>
+/// <param name="Took">The total duration, including the shutdown of all processes.</param>
 internal sealed record LabResult(
     LabPlan Plan, IReadOnlyList<LabOutcome> Outcomes, IReadOnlyList<string> Violations, (int Said, int Heard) Lines, TimeSpan Took)
 {
-    /// <summary>Whether all held.</summary>
+    /// <summary>Whether every step passed and no invariant was violated.</summary>
     public bool Held => Violations.Count == 0 && Outcomes.Count == Plan.Steps.Length && Outcomes.All(outcome => outcome.Fault is null);
 
     /// <summary>What happened to the processes, in order.</summary>
@@ -20,13 +20,13 @@ internal sealed record LabResult(
     /// <summary>When it began.</summary>
     public DateTimeOffset Began { get; init; }
 
-    /// <summary>What made delay and loss; null: nothing did.</summary>
+    /// <summary>The mechanism that emulated delay and loss; null if there were none.</summary>
     public string? LinesBy { get; init; }
 
     /// <summary>How long its steps took.</summary>
     public TimeSpan Played => Outcomes.Count > 0 ? Outcomes[^1].At + Outcomes[^1].Took : TimeSpan.Zero;
 
-    /// <summary>What has to be true all along.</summary>
+    /// <summary>The invariants of every lab, with their violations.</summary>
     public IReadOnlyList<LabPromise> Promises =>
     [
         new("Nobody hears a line twice, or in another network than the one that it was said in.", Violations),
@@ -50,7 +50,7 @@ internal sealed record LabResult(
     ];
 }
 
-/// <summary>What has to be true all along.</summary>
-/// <param name="Text">In words.</param>
-/// <param name="Broken">Where it was not.</param>
+/// <summary>A condition that must hold during the whole lab.</summary>
+/// <param name="Text">Its description.</param>
+/// <param name="Broken">Its violations.</param>
 internal sealed record LabPromise(string Text, IReadOnlyList<string> Broken);

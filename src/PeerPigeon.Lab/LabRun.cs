@@ -5,15 +5,15 @@ using PeerPigeon.Lab.Clients;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>How a step went.</summary>
-/// <param name="Number">Which one, from 1.</param>
-/// <param name="Text">As the file says it.</param>
-/// <param name="Fault">What did not hold; null: it held.</param>
+/// <summary>The outcome of one step.</summary>
+/// <param name="Number">The step's number, from 1.</param>
+/// <param name="Text">The step as written in the file.</param>
+/// <param name="Fault">The failure; null if the step passed.</param>
 /// <param name="At">When it began, from the beginning of the lab.</param>
 /// <param name="Took">How long it took.</param>
 internal sealed record LabOutcome(int Number, string Text, string? Fault, TimeSpan At, TimeSpan Took);
 
-/// <summary>Plays the steps of a lab on its processes.</summary>
+/// <summary>Executes the steps of a lab against its processes and machines.</summary>
 internal sealed class LabRun
 {
     private readonly LabCast _cast;
@@ -31,8 +31,8 @@ internal sealed class LabRun
         _stop = stop;
     }
 
-    /// <summary>Plays one step.</summary>
-    /// <exception cref="OperationCanceledException">The lab is to stop.</exception>
+    /// <summary>Executes one step.</summary>
+    /// <exception cref="OperationCanceledException">The lab was cancelled.</exception>
     public async Task<LabOutcome> PlayAsync(int number, LabStep step)
     {
         TimeSpan begins = _journal.Now;
@@ -50,7 +50,7 @@ internal sealed class LabRun
         return new(number, step.Text, fault, begins, _journal.Now - begins);
     }
 
-    /// <summary>What did not hold, the first of it; null: all held.</summary>
+    /// <summary>Joins the first few failures into one message; null if there are none.</summary>
     public static string? Joined(IEnumerable<string?> faults) => faults.OfType<string>().ToArray() is { Length: > 0 } some
         ? string.Join("; ", some.Take(3)) + (some.Length > 3 ? $"; and {some.Length - 3} more" : "")
         : null;
@@ -141,7 +141,7 @@ internal sealed class LabRun
     private async Task<string?> PutAsync(LabProcess peer, (string Key, string Value) record, TimeSpan within) =>
         (await peer.CommandAsync("dhtPut", new() { ["key"] = record.Key, ["value"] = record.Value }, within, _stop)).Fault;
 
-    // One after the other: a peer that asks for all at once finds out how much its neighbours take, and not whether the records are there.
+    // Sequential, because concurrent reads would test the neighbours' rate limits instead of the presence of the records.
     private async Task<string?> GetAsync(LabProcess peer, LabStep.Get step)
     {
         long start = Stopwatch.GetTimestamp();

@@ -2,7 +2,10 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>The steps in which peers speak. Every line is unlike all others, so that the ledger knows it again.</summary>
+/// <summary>
+/// Executes the steps that send messages: <c>say</c>, <c>talk</c>, <c>hush</c> and <c>dm</c>. Each message has a unique text, by which the
+/// <see cref="LabLedger"/> identifies it.
+/// </summary>
 internal sealed class LabSpeech(LabCast cast, LabLedger ledger, LabWatch watch, CancellationToken stop)
 {
     private static readonly TimeSpan Answer = TimeSpan.FromSeconds(75);     // a message waits a minute for a link
@@ -48,7 +51,7 @@ internal sealed class LabSpeech(LabCast cast, LabLedger ledger, LabWatch watch, 
     public async Task<string?> PlayAsync(LabStep.Direct step, int number)
     {
         IReadOnlyList<LabProcess> from = cast.Find(step.From), to = cast.Find(step.To);
-        // Round by round everybody writes to somebody else, so that also a part of all pairs has every peer in it.
+        // In each round every sender has a different recipient, so that even a prefix of the pairs involves every peer.
         (LabProcess From, LabProcess To)[] pairs = [
             .. to.SelectMany((_, round) => from.Select((peer, index) => (peer, to[(index + round) % to.Count])))
             .Where(pair => pair.Item1 != pair.Item2)];

@@ -4,19 +4,17 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Reads the steps of a lab file: each an object with one of the verbs below, and what belongs to it.</summary>
-/// <param name="names">Whom a name means.</param>
+/// <summary>Parses the steps of a lab file. Each step is an object with one verb and that verb's fields.</summary>
+/// <param name="names">Resolves names to processes.</param>
 /// <param name="routers">Reads the steps that need routers.</param>
 internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
 {
-    /// <summary>Messages or records of one step at most.</summary>
+    /// <summary>The maximum number of messages or records in one step.</summary>
     public const int MaxCount = 10_000;
 
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
 
-    /// <summary>
-    /// Verb, further members, seconds that it has unless <c>within</c> says otherwise (0: it takes none), and what it does; also for the help.
-    /// </summary>
+    /// <summary>Each verb with its other fields, its default timeout in seconds (0 if it accepts no <c>within</c>), and its help text.</summary>
     public static readonly ImmutableArray<(string Verb, string[] Members, int Seconds, string Meaning)> Verbs =
     [
         ("start", ["program"], 60, "start = NAMES: processes are started and ready, hubs first; with program = PATH from another build"),

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Lab;
 
-/// <summary>A peer that says a line every so often, whether or not the earlier ones were answered, until it is hushed or ends.</summary>
+/// <summary>Makes a peer broadcast at an interval, without waiting for replies, until it is stopped or the peer exits.</summary>
 internal sealed class LabTalker
 {
     private readonly CancellationTokenSource _hush;
@@ -8,20 +8,20 @@ internal sealed class LabTalker
     private readonly List<Task> _answers = [];
     private readonly Task _talking;
 
-    /// <param name="peer">Who talks.</param>
-    /// <param name="every">The pause between two lines.</param>
-    /// <param name="say">Says one and waits for the answer.</param>
-    /// <param name="step">The step's number, which makes lines unlike all others.</param>
-    /// <param name="stop">Ends it without waiting for answers.</param>
+    /// <param name="peer">The sending peer.</param>
+    /// <param name="every">The interval between messages.</param>
+    /// <param name="say">Sends one message and waits for the reply.</param>
+    /// <param name="step">The step's number, which makes the texts unique.</param>
+    /// <param name="stop">Cancels sending without waiting for replies.</param>
     public LabTalker(LabProcess peer, TimeSpan every, Func<string, Task> say, int step, CancellationToken stop)
     {
         _hush = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _talking = TalkAsync(peer, every, say, step);
     }
 
-    /// <summary>Ends it, and waits for the answers to what was said.</summary>
-    /// <returns>The lines.</returns>
-    /// <exception cref="LabFault">It had to say too much.</exception>
+    /// <summary>Stops sending, and waits for the outstanding replies.</summary>
+    /// <returns>The texts of all messages sent.</returns>
+    /// <exception cref="LabFault">The lab's message limit was exceeded.</exception>
     public async Task<IReadOnlyList<string>> HushAsync()
     {
         await _hush.CancelAsync();

@@ -4,7 +4,7 @@ using PeerPigeon.Lab.Report;
 
 namespace PeerPigeon.Lab;
 
-/// <summary><c>lab</c>: starts the processes that a file describes, plays its steps, and ends them again.</summary>
+/// <summary>Runs <c>pigeon lab</c>: reads the lab file, executes its steps, stops all processes, and writes the reports.</summary>
 internal static class LabVerb
 {
     public static async Task<int> RunAsync(LabArguments arguments, Surroundings around)
@@ -28,7 +28,7 @@ internal static class LabVerb
         {
             using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
             LabRun run = new(cast, ledger, journal, over.Token);
-            // What follows a step that did not hold would prove nothing.
+            // Stops at the first failed step, because later steps depend on it.
             for (var index = 0; index < plan.Steps.Length && outcomes.All(outcome => outcome.Fault is null); index++)
             {
                 outcomes.Add(await run.PlayAsync(index + 1, plan.Steps[index]));
@@ -36,7 +36,7 @@ internal static class LabVerb
             }
 
             notes = journal.Close();
-            await over.CancelAsync();       // whoever still talks
+            await over.CancelAsync();       // stops the periodic senders that are still running
         }
 
         LabResult result = new(plan, outcomes, ledger.Violations(), ledger.Totals, journal.Now)

@@ -4,11 +4,11 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Shows steps as they are played: a line each for people, JSON Lines for scripts.</summary>
+/// <summary>Prints the outcome of each step and the final result, as text or as JSON Lines.</summary>
 internal sealed class LabView(Surroundings around, bool isJson)
 {
-    /// <param name="plan">What is played.</param>
-    /// <param name="linesBy">What makes delay and loss; null: nothing does.</param>
+    /// <param name="plan">The plan that is about to run.</param>
+    /// <param name="linesBy">The mechanism that emulates delay and loss; null if there are none.</param>
     public void Begin(LabPlan plan, string? linesBy)
     {
         Say($"{plan.Name}{(plan.Description.Length > 0 ? ": " : "")}{Printable.Of(plan.Description)}");

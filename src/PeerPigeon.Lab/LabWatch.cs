@@ -2,13 +2,15 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Lab;
 
-/// <summary>Waits for what is expected, and sees to it that meanwhile nobody is gone whom the lab did not end.</summary>
+/// <summary>
+/// Polls the conditions that steps expect, and fails early if a process exits unexpectedly. A check returns its failure, or null if it passes.
+/// </summary>
 internal sealed class LabWatch(LabCast cast, CancellationToken stop)
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Waits until nothing is lacking.</summary>
-    /// <returns>What still is when the time is over; null: nothing.</returns>
+    /// <summary>Waits until the check passes.</summary>
+    /// <returns>The failure at the timeout; null if the check passed.</returns>
     public Task<string?> UntilAsync(Func<string?> lacking, TimeSpan within) => UntilAsync(() => Task.FromResult(lacking()), within);
 
     /// <inheritdoc cref="UntilAsync(Func{string?}, TimeSpan)" />
@@ -25,8 +27,8 @@ internal sealed class LabWatch(LabCast cast, CancellationToken stop)
         }
     }
 
-    /// <summary>Lets time pass while nothing breaks.</summary>
-    /// <returns>What broke; null: nothing.</returns>
+    /// <summary>Verifies that the check keeps passing for the given time.</summary>
+    /// <returns>The first failure; null if there was none.</returns>
     public Task<string?> HoldsAsync(Func<string?> broken, TimeSpan lasts) => HoldsAsync(() => Task.FromResult(broken()), lasts);
 
     /// <inheritdoc cref="HoldsAsync(Func{string?}, TimeSpan)" />

@@ -21,7 +21,7 @@ internal static class Suite
         new("simulation", "virtual seconds per second of the mesh scenario", SimulationBenchmark.RunAsync),
     ];
 
-    /// <returns>Whether every benchmark kept its promises: all messages there, all runs alike.</returns>
+    /// <returns>Whether every benchmark passed its correctness checks.</returns>
     public static async Task<bool> RunAsync(IReadOnlyCollection<string> names, bool quick, string? npm, TextWriter output)
     {
         var watch = Stopwatch.StartNew();
@@ -50,7 +50,7 @@ internal static class Suite
         return sound;
     }
 
-    // The mean number of runnable threads in the last minute: above the number of cores, figures are worth little.
+    // The one-minute load average. Results are unreliable when it exceeds the number of cores.
     private static string Load() =>
         File.Exists("/proc/loadavg") ? File.ReadAllText("/proc/loadavg").Split(' ')[0] : "unknown";
 }

@@ -9,12 +9,12 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
     private const int Peers = 5;
     private const int FixedRate = 500;
 
-    // Links are still exchanged for better ones, and code is compiled.
+    // Right after the start, peers still replace links with better ones, and the JIT compiler is busy.
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
 
-    // How long none may come before the rest is lost. Members ask one another for what they missed, and that takes seconds.
+    // Outstanding messages count as lost after this long without a delivery. Peers request missed messages, which takes seconds.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(50);
 
@@ -66,7 +66,7 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
     }
 
     /// <summary>Waits for the last messages.</summary>
-    /// <returns>How many were heard in all.</returns>
+    /// <returns>The total number of deliveries.</returns>
     private async Task<int> HeardAsync(LocalMesh mesh, Receiver[] receivers, int due)
     {
         int heard = 0;

@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Bench.Gossip;
 
-/// <summary>What one peer hears of the messages, each of which it should hear once.</summary>
+/// <summary>Counts the messages that one peer receives, detects duplicates, and samples latency.</summary>
 internal sealed class Receiver
 {
     private readonly Lock _gate = new();
     private readonly HashSet<int> _heard = [];
     private List<double>? _millis;
 
-    /// <summary>Different messages so far.</summary>
+    /// <summary>The number of distinct messages received.</summary>
     public int Count
     {
         get
@@ -19,10 +19,10 @@ internal sealed class Receiver
         }
     }
 
-    /// <summary>Messages that came again.</summary>
+    /// <summary>The number of duplicate deliveries.</summary>
     public int Doubled { get; private set; }
 
-    /// <summary>It wrote the line of a message.</summary>
+    /// <summary>Records a <c>message</c> event from the peer's output.</summary>
     public void Take(string line)
     {
         long now = Stopwatch.GetTimestamp();
@@ -35,14 +35,14 @@ internal sealed class Receiver
         }
     }
 
-    /// <summary>From now on latencies are kept.</summary>
+    /// <summary>Starts recording latencies.</summary>
     public void Begin()
     {
         lock (_gate)
             _millis = [];
     }
 
-    /// <summary>The milliseconds that each message took which came since <see cref="Begin"/>.</summary>
+    /// <summary>Stops recording, and returns the latency in milliseconds of each message since <see cref="Begin"/>.</summary>
     public IReadOnlyList<double> End()
     {
         lock (_gate)

@@ -3,17 +3,17 @@ using PeerPigeon.Bench.Processes;
 
 namespace PeerPigeon.Bench.Gossip;
 
-/// <summary>Has a peer send messages to everybody.</summary>
-/// <param name="peer">Who sends.</param>
+/// <summary>Makes a peer broadcast numbered messages, at a fixed rate or as fast as possible.</summary>
+/// <param name="peer">The sending peer.</param>
 /// <param name="perSecond">Messages a second; null: as fast as the peer accepts them.</param>
 internal sealed class Sender(PeerProcess peer, int? perSecond)
 {
-    /// <summary>Messages that may be under way to the peer and not yet accepted.</summary>
+    /// <summary>The maximum number of send commands that await a reply.</summary>
     public const int UnderWay = 128;
 
     private readonly long _began = Stopwatch.GetTimestamp();
 
-    /// <summary>Sends until it is told to stop, and then waits for the last answer.</summary>
+    /// <summary>Sends until it is cancelled, and then waits for the outstanding replies.</summary>
     /// <returns>How many messages were sent.</returns>
     public async Task<int> RunAsync(CancellationToken enough)
     {
@@ -31,7 +31,7 @@ internal sealed class Sender(PeerProcess peer, int? perSecond)
         return number;
     }
 
-    // Who is late has kept messages waiting, and their latency counts from when they were due. A timer that woke late is not the peer's fault.
+    // If the sender is behind schedule, latency counts from the due time (no coordinated omission). A late timer is not charged to the peer.
     private async Task<long> DueAsync(int number, int rate)
     {
         long due = _began + (long)(number / (double)rate * Stopwatch.Frequency);
@@ -42,7 +42,7 @@ internal sealed class Sender(PeerProcess peer, int? perSecond)
         return Stopwatch.GetTimestamp();
     }
 
-    // A message that is refused is one that nobody hears, and is counted there.
+    // The reply is ignored: a refused message is never delivered, so it is counted as lost.
     private async Task SendAsync(NumberedMessage message, SemaphoreSlim free)
     {
         try
@@ -51,7 +51,7 @@ internal sealed class Sender(PeerProcess peer, int? perSecond)
         }
         catch (IOException)
         {
-            // The peer has ended. Whoever waits for the messages finds out.
+            // The peer has exited. The benchmark detects that while it waits for the deliveries.
         }
         finally
         {

@@ -4,16 +4,16 @@ using PeerPigeon.Bench.Processes;
 
 namespace PeerPigeon.Bench.Hub;
 
-/// <summary>A fresh hub whose code has run before anything is measured.</summary>
+/// <summary>A newly started and warmed-up hub of one or more processes, with its rate limits lifted.</summary>
 internal sealed class BenchHub : IAsyncDisposable
 {
-    /// <summary>Members that a newcomer is told of: the default of a hub.</summary>
+    /// <summary>The number of members that the hub introduces to a new client; equal to the hub's default.</summary>
     public const int Sample = 20;
 
     private const int WarmUp = 200;
     private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(100);
 
-    // A client may send faster than users do, all are at one address, and they hear only of newcomers. All else is as by default.
+    // Load clients send faster than real ones and share one address. Top-up introductions are off, so that the expected count is exact.
     private static readonly string Settings =
         $$"""
         peerpigeon.hub {
@@ -32,10 +32,10 @@ internal sealed class BenchHub : IAsyncDisposable
     /// <summary>Where its processes listen.</summary>
     public IReadOnlyList<IPEndPoint> Addresses => [.. _processes.Select(process => new IPEndPoint(IPAddress.Loopback, new Uri(process.Url).Port))];
 
-    /// <summary>Processor time since it was started, of all its processes.</summary>
+    /// <summary>Total CPU time of its processes since their start.</summary>
     public TimeSpan Cpu => _processes.Aggregate(TimeSpan.Zero, (sum, hub) => sum + hub.Process.Cpu);
 
-    /// <summary>Bytes of memory that they hold.</summary>
+    /// <summary>Total working set of its processes, in bytes.</summary>
     public long Memory => _processes.Sum(hub => hub.Process.Memory);
 
     public static async Task<BenchHub> StartAsync(int processes, CancellationToken stop)
@@ -52,7 +52,7 @@ internal sealed class BenchHub : IAsyncDisposable
                 started.Add(await HubProcess.StartAsync(stop, ["--config", settings, .. Cluster(ports, i)]));
             await hub.JoinAsync(stop);
             (await Crowd.JoinAsync(hub.Addresses, WarmUp, networkSize: WarmUp, stop)).Dispose();
-            // The hub says goodbye to those who left.
+            // Lets the hub finish removing the warm-up clients.
             await Task.Delay(TimeSpan.FromSeconds(1), stop);
             return hub;
         }
@@ -83,7 +83,7 @@ internal sealed class BenchHub : IAsyncDisposable
         return ports;
     }
 
-    // A process takes clients when it has joined the others.
+    // A process accepts clients only after it has joined the cluster.
     private async Task JoinAsync(CancellationToken stop)
     {
         using HttpClient http = new();

@@ -4,13 +4,13 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Bench.Hub;
 
-/// <summary>Many clients of one hub.</summary>
+/// <summary>Connects and owns many <see cref="LeanClient"/> instances.</summary>
 internal sealed class Crowd : IDisposable
 {
     // Connections that are opened at the same time.
     private const int Lanes = 8;
 
-    // How long no introduction may come before the rest is missing.
+    // Outstanding introductions count as missing after this long without a new one.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(20);
 
@@ -20,17 +20,17 @@ internal sealed class Crowd : IDisposable
 
     public IReadOnlyList<LeanClient> Clients => _clients!;
 
-    /// <summary>When the last introduction came, a timestamp of <see cref="Stopwatch"/>.</summary>
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the last introduction.</summary>
     public long IntroducedAt => Clients.Max(client => client.IntroducedAt);
 
-    /// <summary>Connections that the hub has ended.</summary>
+    /// <summary>The number of connections that the hub has closed.</summary>
     public int Closed => Clients.Count(client => client.IsClosed);
 
-    /// <summary>Joins, and waits until every client was introduced to those whom it should know.</summary>
-    /// <param name="hubs">Where the processes of the hub listen; clients take one after the other.</param>
-    /// <param name="count">How many clients.</param>
-    /// <param name="networkSize">How many of them share a network.</param>
-    /// <param name="stop">Ends it early.</param>
+    /// <summary>Connects clients, and waits until the hub has sent all expected introductions.</summary>
+    /// <param name="hubs">The addresses of the hub's processes, which clients use round-robin.</param>
+    /// <param name="count">The number of clients.</param>
+    /// <param name="networkSize">The number of clients per network.</param>
+    /// <param name="stop">Cancels the operation.</param>
     public static async Task<Crowd> JoinAsync(IReadOnlyList<IPEndPoint> hubs, int count, int networkSize, CancellationToken stop)
     {
         string run = Guid.NewGuid().ToString("N");

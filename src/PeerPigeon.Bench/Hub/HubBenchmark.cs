@@ -3,14 +3,14 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Bench.Hub;
 
-/// <summary><c>bench hub</c>: many joins, relays, and connections that idle, each with a fresh hub.</summary>
+/// <summary><c>bench hub</c>: measures joins, relayed signals and the memory of idle connections, each on a new hub.</summary>
 internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, CancellationToken stop)
 {
     private const int Pairs = 8;
     private const int IdleNetwork = 100;
-    private const int SpareFiles = 300;     // those of the program itself, and the clients of the warm-up that are still being closed
+    private const int SpareFiles = 300;     // for the program's own files, and for warm-up clients that are still closing
 
-    // A hub looks every second whether a rush is over, and then gives back what it took.
+    // The hub checks every second whether a burst of load is over, and then releases memory.
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan RelayWarmUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);

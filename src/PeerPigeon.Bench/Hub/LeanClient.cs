@@ -6,7 +6,8 @@ using System.Text;
 namespace PeerPigeon.Bench.Hub;
 
 /// <summary>
-/// A client of a hub that costs as little as possible, so that the hub is what is measured: it tells messages by how they begin, and reads no JSON.
+/// A minimal hub client on a raw socket, for generating load. It classifies messages by their prefix and parses no JSON, so that the hub dominates
+/// the measurement.
 /// </summary>
 internal sealed class LeanClient : IDisposable
 {
@@ -29,16 +30,16 @@ internal sealed class LeanClient : IDisposable
     /// <summary>The <see cref="Stopwatch"/> timestamp of the last text frame.</summary>
     public long LastFrameAt => Volatile.Read(ref _lastFrameAt);
 
-    /// <summary>Peers that it was told of.</summary>
+    /// <summary>The number of <c>peer-discovered</c> messages received.</summary>
     public int Introductions => Volatile.Read(ref _introductions);
 
-    /// <summary>When it was told of the last one, a timestamp of <see cref="Stopwatch"/>.</summary>
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the last introduction.</summary>
     public long IntroducedAt => Volatile.Read(ref _introducedAt);
 
     /// <summary>Whether the hub has ended the connection.</summary>
     public bool IsClosed { get; private set; }
 
-    /// <summary>Told how many candidates came at once.</summary>
+    /// <summary>Called with the number of ICE candidates in each read from the socket.</summary>
     public Action<int>? CandidatesCame { get; set; }
 
     private static ReadOnlySpan<byte> Introduction => "{\"type\":\"peer-discovered\""u8;
@@ -114,14 +115,14 @@ internal sealed class LeanClient : IDisposable
         }
         catch (Exception end) when (end is SocketException or ObjectDisposedException)
         {
-            // The hub has ended, or this client.
+            // The hub closed the connection, or this client was disposed.
         }
 
         IsClosed = true;
     }
 
-    /// <summary>Looks at every whole frame.</summary>
-    /// <returns>Bytes of those frames.</returns>
+    /// <summary>Processes every complete frame.</summary>
+    /// <returns>The number of bytes consumed.</returns>
     private int Take(ReadOnlySpan<byte> bytes)
     {
         int used = 0, frames = 0, introductions = 0, candidates = 0;

@@ -2,16 +2,16 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Bench.Hub;
 
-/// <summary>Two clients of which one sends candidates to the other through the hub, always with the same number under way.</summary>
+/// <summary>Two clients, one of which sends ICE candidates to the other through the hub, keeping a fixed number in flight.</summary>
 internal sealed class RelayPair
 {
-    /// <summary>Candidates under way.</summary>
+    /// <summary>The number of candidates in flight.</summary>
     public const int UnderWay = 64;
 
-    /// <summary>Bytes of a message, about what a candidate of a browser takes with all that it carries.</summary>
+    /// <summary>The message size: about that of a browser's candidate with all its fields.</summary>
     public const int MessageBytes = 560;
 
-    private readonly Lock _gate = new();      // answers to the first burst may come before it is all written
+    private readonly Lock _gate = new();      // the first burst may start to arrive before it is completely written
     private readonly List<double> _millis = [];
     private readonly LeanClient _from;
     private readonly byte[] _burst;
@@ -31,10 +31,10 @@ internal sealed class RelayPair
         to.CandidatesCame = OnArrived;
     }
 
-    /// <summary>Candidates that came through.</summary>
+    /// <summary>The number of candidates received.</summary>
     public long Arrived => Volatile.Read(ref _arrived);
 
-    /// <summary>How long candidates took since the last call: one of each few, as a sample.</summary>
+    /// <summary>Returns and clears the sampled latencies, in milliseconds.</summary>
     public double[] TakeMillis()
     {
         lock (_millis)
@@ -45,17 +45,17 @@ internal sealed class RelayPair
         }
     }
 
-    /// <summary>Candidates that did not come yet.</summary>
+    /// <summary>The number of candidates sent but not yet received.</summary>
     public long Missing => Volatile.Read(ref _sent) - Arrived;
 
     public void Start() => Send(UnderWay);
 
-    /// <summary>Sends nothing more; what is under way still comes.</summary>
+    /// <summary>Stops sending. Candidates in flight still arrive.</summary>
     public void Stop() => _isEnough = true;
 
     private void OnArrived(int count)
     {
-        // They come in the order in which they were sent. Only one is timed at once.
+        // Candidates arrive in order, and only one is timed at a time.
         if (Volatile.Read(ref _timed) is var timed and > 0 && _arrived + count >= timed)
         {
             lock (_millis)

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace PeerPigeon.Bench.Hub;
 
-/// <summary>A WebSocket frame (RFC 6455) as a hub sends it: whole, without a mask, and below 64 KiB.</summary>
+/// <summary>A WebSocket frame (RFC 6455) as a hub sends it: unfragmented, unmasked and below 64 KiB.</summary>
 /// <param name="opcode">What it is: <see cref="Text"/>, <see cref="Ping"/>, …</param>
 /// <param name="payload">What it carries.</param>
-/// <param name="length">Its bytes, header included.</param>
+/// <param name="length">The frame length in bytes, including the header.</param>
 internal readonly ref struct WebSocketFrame(int opcode, ReadOnlySpan<byte> payload, int length)
 {
     public const int Text = 1;
@@ -24,7 +24,7 @@ internal readonly ref struct WebSocketFrame(int opcode, ReadOnlySpan<byte> paylo
 
     public int Length { get; } = length;
 
-    /// <summary>Reads the first frame; false: it has not arrived whole.</summary>
+    /// <summary>Reads the first frame; returns false if it is incomplete.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out WebSocketFrame frame)
     {
         frame = default;
@@ -45,10 +45,10 @@ internal readonly ref struct WebSocketFrame(int opcode, ReadOnlySpan<byte> paylo
         return true;
     }
 
-    /// <summary>A text as a client sends it.</summary>
+    /// <summary>Encodes a client's text frame.</summary>
     public static byte[] Of(string text) => Of(Text, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>A frame as a client sends it: with a mask, which is zero and changes nothing.</summary>
+    /// <summary>Encodes a client's frame. The mandatory mask is zero, so the payload is unchanged.</summary>
     public static byte[] Of(int opcode, ReadOnlySpan<byte> payload)
     {
         bool isLong = payload.Length >= LongLength;

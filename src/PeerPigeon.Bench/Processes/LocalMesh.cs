@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Bench.Processes;
 
-/// <summary>A hub and its peers, all in one network on this machine, each in a process of its own.</summary>
+/// <summary>A hub and the peers of one network, each in a child process on this machine.</summary>
 internal sealed class LocalMesh : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -18,12 +18,12 @@ internal sealed class LocalMesh : IAsyncDisposable
 
     public IReadOnlyList<PeerProcess> Peers { get; }
 
-    /// <summary>Processor time of all peers. The hub has nothing to do once they are linked.</summary>
+    /// <summary>Total CPU time of the peers. The hub is idle once they are linked.</summary>
     public TimeSpan Cpu => Peers.Aggregate(TimeSpan.Zero, (sum, peer) => sum + peer.Cpu);
 
     /// <summary>Starts the hub and the peers, and waits until each peer knows all others.</summary>
-    /// <param name="stop">Ends it early.</param>
-    /// <param name="options">For each peer, what it is told beside what all are told.</param>
+    /// <param name="stop">Cancels the operation.</param>
+    /// <param name="options">The additional command-line options of each peer.</param>
     public static async Task<LocalMesh> StartAsync(CancellationToken stop, params IReadOnlyList<string[]> options)
     {
         HubProcess hub = await HubProcess.StartAsync(stop);
@@ -40,7 +40,7 @@ internal sealed class LocalMesh : IAsyncDisposable
         }
     }
 
-    /// <summary>Throws if one of them has ended.</summary>
+    /// <summary>Throws if a peer has exited.</summary>
     public void EnsureAlive()
     {
         foreach (PeerProcess peer in Peers)

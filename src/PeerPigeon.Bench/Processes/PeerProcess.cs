@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Bench.Processes;
 
-/// <summary><c>pigeon join</c>: does commands, and says what it hears.</summary>
+/// <summary>A <c>pigeon join</c> child process: sends it commands, and reads its replies and events.</summary>
 internal sealed class PeerProcess : IAsyncDisposable
 {
     private const string MessageLine = """{"event":"message",""";
@@ -16,25 +16,25 @@ internal sealed class PeerProcess : IAsyncDisposable
     private int _members;
 
     /// <param name="hub">The URL of the hub.</param>
-    /// <param name="options">Options of <c>join</c> beside those that every peer of a benchmark has.</param>
+    /// <param name="options">Additional options for <c>join</c>.</param>
     public PeerProcess(string hub, params IEnumerable<string> options)
     {
         _process = BenchProcess.Start(["join", hub, "--network", "bench", "--no-fallback", "--link", "direct", .. options], Hear);
         _ = FailOnExitAsync();
     }
 
-    /// <summary>Told of the line of every message that it hears; set before there are any.</summary>
+    /// <summary>Called with the line of each <c>message</c> event. Set it before messages are sent.</summary>
     public Action<string> MessageHeard { get; set; } = static _ => { };
 
-    /// <summary>Other members that it has heard of.</summary>
+    /// <summary>The number of other members that the peer has seen join.</summary>
     public int Members => Volatile.Read(ref _members);
 
-    /// <summary>Processor time since it was started.</summary>
+    /// <summary>CPU time since the start.</summary>
     public TimeSpan Cpu => _process.Cpu;
 
-    /// <summary>Lets it do something.</summary>
-    /// <param name="command">The members of the command in JSON, without its id.</param>
-    /// <returns>Why it was not done, an error code; null: it was.</returns>
+    /// <summary>Sends a command and waits for the reply.</summary>
+    /// <param name="command">The JSON fields of the command, without braces and id.</param>
+    /// <returns>The error code; null on success.</returns>
     public async Task<string?> AskAsync(string command)
     {
         int id = Interlocked.Increment(ref _asks);
@@ -45,7 +45,7 @@ internal sealed class PeerProcess : IAsyncDisposable
         return await answer.Task;
     }
 
-    /// <summary>Throws if it has ended.</summary>
+    /// <summary>Throws if the process has exited.</summary>
     public void EnsureAlive()
     {
         if (Volatile.Read(ref _end) is { } end)

@@ -3,13 +3,13 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Bench.Processes;
 
-/// <summary>What <c>join --json</c> answers to a command.</summary>
+/// <summary>The reply of <c>join --json</c> to a command.</summary>
 /// <param name="Id">The number of the command.</param>
-/// <param name="Fault">Why it was not done, an error code; null: it was.</param>
-/// <remarks>Read without parsing the line: who measures must not take the processors from those who are measured.</remarks>
+/// <param name="Fault">The error code; null on success.</param>
+/// <remarks>Successful replies are read without a JSON parser, so that the benchmark takes little CPU time from the peers.</remarks>
 internal readonly record struct ReplyLine(int Id, string? Fault)
 {
-    /// <summary>Stands for the code where a record was read that is not there.</summary>
+    /// <summary>The error code used when a read succeeds but finds no record.</summary>
     public const string NotFound = "not_found";
 
     private const string Begin = """{"event":"reply",""";

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Bench.Processes;
 
-/// <summary>A directory for what processes of a benchmark read or write; it is gone afterwards.</summary>
+/// <summary>A temporary directory for the files of child processes. Disposing it deletes the directory.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("pigeon-bench-").FullName;

@@ -4,13 +4,13 @@ using PeerPigeon.Bench.Processes;
 
 namespace PeerPigeon.Bench.Records;
 
-/// <summary>Many commands to one peer.</summary>
+/// <summary>Runs many commands concurrently on one peer, and holds their latencies and errors.</summary>
 /// <param name="Took">From the first command to the last answer.</param>
-/// <param name="Millis">What each of them took.</param>
+/// <param name="Millis">The latency of each command.</param>
 /// <param name="Faults">How many failed, by error code.</param>
 internal sealed record CommandLoad(TimeSpan Took, double[] Millis, IReadOnlyDictionary<string, int> Faults)
 {
-    /// <summary>Commands that wait for their answers at any time.</summary>
+    /// <summary>The number of commands in flight.</summary>
     public const int UnderWay = 32;
 
     public static async Task<CommandLoad> RunAsync(PeerProcess peer, int count, Func<int, string> command, CancellationToken stop)

@@ -3,13 +3,13 @@ using PeerPigeon.Bench.Processes;
 
 namespace PeerPigeon.Bench.Records;
 
-/// <summary><c>bench records</c>: one of three members writes records and reads them again, ten times as many each time.</summary>
+/// <summary><c>bench records</c>: one of three peers writes records and reads them back, in series that grow tenfold.</summary>
 internal sealed class RecordsBenchmark(BenchArguments arguments, BenchView view, CancellationToken stop)
 {
     private const int Members = 3;
     private const int ValueBytes = 200;
 
-    // After 2,000 the compiler was still busy, and the smallest series cost twice as much for each record as the others.
+    // After 2,000 records the JIT compiler was still busy, and the smallest series cost twice as much per record as the others.
     private const int WarmUp = 10_000;
     private const int QuickWarmUp = 200;
 
@@ -19,7 +19,7 @@ internal sealed class RecordsBenchmark(BenchArguments arguments, BenchView view,
     public async Task RunAsync()
     {
         using TemporaryDirectory state = new();
-        // The one that writes keeps its records on disk, as a service does.
+        // The writing peer keeps its records on disk, as a service does.
         await using LocalMesh mesh = await LocalMesh.StartAsync(stop, [["--state", state.Path], .. Enumerable.Repeat(Array.Empty<string>(), Members - 1)]);
         int warmUp = arguments.Quick ? QuickWarmUp : WarmUp;
         await CommandLoad.RunAsync(mesh.Peers[0], warmUp, Put("warm-up"), stop);

@@ -2,7 +2,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>Cases from what was measured.</summary>
+/// <summary>Builds the result rows of the WebRTC benchmark.</summary>
 internal static class BenchCases
 {
     public static BenchCase Throughput(string from, string to, string? sockets, int bytes, (BenchColumn, double?)[] figures) =>
@@ -25,14 +25,14 @@ internal static class BenchCases
         (BenchColumn.Samples, millis.Length),
     ]);
 
-    /// <summary>A case of two sides.</summary>
-    /// <param name="from">One of <see cref="BenchSide"/>: the side that sends, asks or connects.</param>
+    /// <summary>A result row for a connection between two sides.</summary>
+    /// <param name="from">One of <see cref="BenchSide"/>: the side that sends, pings or connects.</param>
     /// <param name="to">The other side.</param>
-    /// <param name="sockets">Those of the .NET side; null where there is none.</param>
+    /// <param name="sockets">The socket type of the .NET side; null if both sides are Chromium.</param>
     /// <param name="kind">throughput, round-trip, connect, memory or idle.</param>
-    /// <param name="label">What else was done, for people.</param>
-    /// <param name="terms">The same for scripts.</param>
-    /// <param name="figures">Null for what cannot be told here.</param>
+    /// <param name="label">Further parameters as text, for the table.</param>
+    /// <param name="terms">The same parameters as JSON fields.</param>
+    /// <param name="figures">The measured values; null where this platform cannot measure one.</param>
     public static BenchCase Between(
         string from, string to, string? sockets, string kind, string label, (string Name, JToken Value)[] terms, (BenchColumn, double?)[] figures) =>
         new(
@@ -44,7 +44,7 @@ internal static class BenchCases
     private static string Name(string side) => side == BenchSide.Dotnet ? ".NET" : "Chromium";
 }
 
-/// <summary>Who a figure is about.</summary>
+/// <summary>The WebRTC implementations that can be at either end of a connection, as named in JSON.</summary>
 internal static class BenchSide
 {
     public const string Dotnet = "dotnet";

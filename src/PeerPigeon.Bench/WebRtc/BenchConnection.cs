@@ -5,7 +5,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Bench.WebRtc;
 
 /// <summary>
-/// One end of a measured connection. What a channel is for is its label: <see cref="Echo"/> is sent back, <see cref="Bulk"/> is counted.
+/// One end of a measured WebRTC connection. It echoes messages on the channel <see cref="Echo"/> and counts those on <see cref="Bulk"/>.
 /// </summary>
 internal sealed class BenchConnection : IPeerConnectionObserver
 {
@@ -42,7 +42,7 @@ internal sealed class BenchConnection : IPeerConnectionObserver
 
     public Task Closed => _closed.Task;
 
-    /// <summary>Connects; done when the channels are open.</summary>
+    /// <summary>Sends an offer, and completes when the channels are open.</summary>
     public Task OpenAsync(params string[] labels)
     {
         _isOffering = true;
@@ -54,7 +54,7 @@ internal sealed class BenchConnection : IPeerConnectionObserver
         return _opened.Task.WaitAsync(Patience);
     }
 
-    /// <summary>Takes what the other side says of itself.</summary>
+    /// <summary>Applies an offer, an answer or an ICE candidate from the other side.</summary>
     public void Hear(JObject signal)
     {
         string? fault = null;
@@ -69,7 +69,7 @@ internal sealed class BenchConnection : IPeerConnectionObserver
             _opened.TrySetException(new IOException(fault));
     }
 
-    /// <summary>Sends messages of one length as fast as they are taken.</summary>
+    /// <summary>Sends messages of one length as fast as the channel accepts them.</summary>
     public async Task FloodAsync(int bytes, CancellationToken stop)
     {
         byte[] message = new byte[bytes];
@@ -80,11 +80,11 @@ internal sealed class BenchConnection : IPeerConnectionObserver
         }
         catch (OperationCanceledException)
         {
-            // that was long enough
+            // Cancellation is the normal end.
         }
     }
 
-    /// <summary>Sends a message, waits for it to come back, and so on, all on the connection's own thread.</summary>
+    /// <summary>Sends one echo message after another for the given time, on the connection's own thread.</summary>
     /// <returns>Round trips in microseconds.</returns>
     public Task<double[]> PingAsync(TimeSpan duration)
     {
@@ -141,12 +141,12 @@ internal sealed class BenchConnection : IPeerConnectionObserver
 
     void IPeerConnectionObserver.OnBufferedLow(PeerConnection connection)
     {
-        // the senders wait for room themselves
+        // SendAsync already waits for buffer space.
     }
 
     void IPeerConnectionObserver.OnChannelClosed(DataChannel channel)
     {
-        // connections are closed as a whole
+        // Only whole connections are closed.
     }
 
     void IPeerConnectionObserver.OnClosed(string reason)

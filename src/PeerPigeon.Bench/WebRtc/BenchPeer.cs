@@ -7,7 +7,9 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>The connections of one process, and what it does with them when told by the other. Every command has an answer with its number.</summary>
+/// <summary>
+/// Runs in the child process of the WebRTC benchmark: owns its connections, executes the parent's commands, and replies to each by number.
+/// </summary>
 internal sealed class BenchPeer(Action<JObject> write) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<int, BenchConnection> _connections = new();
@@ -22,7 +24,7 @@ internal sealed class BenchPeer(Action<JObject> write) : IAsyncDisposable
         LowWater = sendLimit / 4,
     };
 
-    /// <summary>A signal for one of the connections, or a command.</summary>
+    /// <summary>Handles a signaling message for one of the connections, or a command.</summary>
     public async Task HearAsync(JObject json)
     {
         if ((int?)json["signal"] is { } id)

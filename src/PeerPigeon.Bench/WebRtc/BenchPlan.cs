@@ -1,22 +1,22 @@
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>How much of everything is measured.</summary>
-/// <param name="Measure">Time of one figure, after a warm-up that does not count.</param>
-/// <param name="WarmUp">That warm-up.</param>
+/// <summary>The durations and sizes of the WebRTC benchmark.</summary>
+/// <param name="Measure">How long each value is measured.</param>
+/// <param name="WarmUp">The warm-up before each measurement.</param>
 /// <param name="Connects">Connections opened and closed one after the other.</param>
-/// <param name="Crowds">Connections at a time, for memory, ascending.</param>
-/// <param name="Idlers">Connections at a time, for what idling costs; not more than the last crowd.</param>
-/// <param name="Settle">Time after their coming that does not count: what they ran through is still being compiled.</param>
-/// <param name="Idle">How long they idle.</param>
+/// <param name="Crowds">The connection counts at which memory is measured, ascending.</param>
+/// <param name="Idlers">The connection count at which idle CPU time is measured; at most the largest count for memory.</param>
+/// <param name="Settle">The wait before idle CPU time is measured, while the JIT compiler is still busy.</param>
+/// <param name="Idle">How long idle CPU time is measured.</param>
 internal sealed record BenchPlan(TimeSpan Measure, TimeSpan WarmUp, int Connects, int[] Crowds, int Idlers, TimeSpan Settle, TimeSpan Idle)
 {
-    /// <summary>Bytes of a message: a chat, a packet, a chunk of a file, and what 1.1.3 and Chromium take at most.</summary>
+    /// <summary>Message sizes, from a chat line over a packet and a file chunk to the maximums of 1.1.3 and Chromium.</summary>
     public static readonly int[] MessageBytes = [200, 1_000, 16_384, 65_536, 262_144];
 
-    /// <summary>Bytes of the messages that a round trip waits behind.</summary>
+    /// <summary>The size of the bulk messages that compete with pings.</summary>
     public const int BulkBytes = 16_384;
 
-    /// <summary>Bytes of a message that is sent back.</summary>
+    /// <summary>The size of a ping.</summary>
     public const int PingBytes = 64;
 
     public static BenchPlan Of(BenchArguments arguments) => arguments.Quick

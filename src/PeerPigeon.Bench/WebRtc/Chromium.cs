@@ -6,7 +6,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>A browser without a window, with a profile of its own; both are gone afterwards.</summary>
+/// <summary>A headless Chromium process with a temporary profile. Disposing it removes both.</summary>
 internal sealed class Chromium : IAsyncDisposable
 {
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
@@ -29,7 +29,7 @@ internal sealed class Chromium : IAsyncDisposable
     /// <summary>The last lines of its standard error.</summary>
     public string LastWords => string.Join(" | ", _process.LastErrors);
 
-    /// <summary>Processor time of all its processes; null where the system does not tell.</summary>
+    /// <summary>CPU time of all its processes; null if the platform does not report it.</summary>
     public TimeSpan? Cpu => ProcessTree.Cpu(_process.Id);
 
     /// <summary>The program on the PATH, or where its installer puts it; null if there is none.</summary>
@@ -39,7 +39,7 @@ internal sealed class Chromium : IAsyncDisposable
         .Concat(InstalledPaths())
         .FirstOrDefault(File.Exists);
 
-    /// <summary>Opens a page; it opens others itself.</summary>
+    /// <summary>Starts the browser with one page, which opens the other tabs.</summary>
     public static Chromium Start(string program, Uri page)
     {
         string profile = Directory.CreateTempSubdirectory("pigeon-bench-").FullName;
@@ -66,7 +66,7 @@ internal sealed class Chromium : IAsyncDisposable
         return roots.Select(root => Path.Combine(Environment.GetFolderPath(root), @"Google\Chrome\Application\chrome.exe"));
     }
 
-    /// <summary>Where loopback is the only interface, a page without camera and microphone offers no candidate.</summary>
+    /// <summary>Grants media permissions. Without them a page offers no ICE candidate when loopback is the only interface.</summary>
     private static void AllowMedia(string profile, Uri page)
     {
         JObject Allowed() => new() { [$"{page.GetLeftPart(UriPartial.Authority)},*"] = new JObject { ["setting"] = 1 } };
@@ -106,13 +106,13 @@ internal sealed class Chromium : IAsyncDisposable
     }
 }
 
-/// <summary>Processes and those that they started.</summary>
+/// <summary>Measures a process together with its descendants.</summary>
 internal static class ProcessTree
 {
     private const int ParentAt = 1, UserAt = 11, SystemAt = 12;
     private const double TicksPerSecond = 100;
 
-    /// <summary>Processor time of a process and of all below it that live; null where there is no /proc.</summary>
+    /// <summary>CPU time of a process and its running descendants; null where there is no /proc.</summary>
     public static TimeSpan? Cpu(int root)
     {
         if (!Platform.UsesLinuxFeatures)

@@ -3,13 +3,13 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>To and from a tab, and from tab to tab beside it: what the browser itself can do under the same load.</summary>
+/// <summary>The WebRTC cases between .NET and a Chromium tab, with tab-to-tab cases as the baseline.</summary>
 internal sealed class ChromiumCases(
     Chromium chromium, FarPage one, FarPage two, DatagramSocketKind kind, BenchPlan plan, BenchView view, CancellationToken stop)
 {
     private const string Net = BenchSide.Dotnet, Tab = BenchSide.Chromium;
 
-    /// <summary>Numbers of connections between tabs; those with this process count from 1.</summary>
+    /// <summary>Ids of connections between tabs. Connections with this process count from 1.</summary>
     private int _lastId = 1_000_000;
 
     private readonly string _sockets = kind.ToString().ToLowerInvariant();
@@ -20,7 +20,7 @@ internal sealed class ChromiumCases(
         NearEnd near = new(endpoint, one, stop);
         (int id, BenchConnection connection) = await near.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
         (int among, _) = await ConnectTabsAsync(BenchConnection.Echo, BenchConnection.Bulk);
-        // A tab's first second of data is slow, whoever is at the other end.
+        // Warm-up: a tab's first second of data is slow with any remote end.
         await near.FloodAsync(id, connection, BenchPlan.BulkBytes, plan);
         await near.FloodedAsync(id, connection, BenchPlan.BulkBytes, plan);
         await FloodTabAsync(among, BenchPlan.BulkBytes);

@@ -5,7 +5,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>Between this process and a second one.</summary>
+/// <summary>The WebRTC cases between this process and a second .NET process.</summary>
 internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan plan, BenchView view, CancellationToken stop)
 {
     private const string Net = BenchSide.Dotnet;
@@ -38,7 +38,7 @@ internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan
     private async Task ThroughputAsync(NearEnd near)
     {
         (int id, BenchConnection connection) = await near.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
-        // The compiler is busy in the first second, whatever is sent.
+        // Warm-up: the JIT compiler is busy during the first second.
         await near.FloodAsync(id, connection, BenchPlan.MessageBytes[0], plan);
         await near.FloodAsync(id, connection, BenchPlan.BulkBytes, plan);
         foreach (int bytes in BenchPlan.MessageBytes)
@@ -63,7 +63,9 @@ internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan
         await connection.CloseAsync();
     }
 
-    /// <summary>Many connections of the other process, each to an endpoint of its own here: two endpoints share one connection at most.</summary>
+    /// <summary>
+    /// Measures the remote process with many connections. Each needs its own local endpoint, because two endpoints share at most one connection.
+    /// </summary>
     private async Task CrowdAsync()
     {
         JObject empty = await far.AskAsync("usage", stop);

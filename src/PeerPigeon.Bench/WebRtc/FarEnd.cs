@@ -3,7 +3,9 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>The other side of a benchmark, a process of ours or a page in a browser: it is asked, answers, and signals.</summary>
+/// <summary>
+/// The control channel to the remote side of the WebRTC benchmark, a child process or a browser tab. It carries commands, replies and signaling.
+/// </summary>
 internal abstract class FarEnd : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -13,10 +15,10 @@ internal abstract class FarEnd : IAsyncDisposable
     private Exception? _end;
     private int _asks;
 
-    /// <summary>Processor time of the whole other side since it was started; null where the system does not tell.</summary>
+    /// <summary>CPU time of the remote side since its start; null if the platform does not report it.</summary>
     public abstract TimeSpan? Cpu { get; }
 
-    /// <summary>Lets it do something; the answer comes when that is done, or under way.</summary>
+    /// <summary>Sends a command. The reply arrives when the command has completed or, for a long-running one, has started.</summary>
     public async Task<JObject> AskAsync(string what, CancellationToken stop, params (string Name, JToken Value)[] fields)
     {
         int number = Interlocked.Increment(ref _asks);
@@ -41,13 +43,13 @@ internal abstract class FarEnd : IAsyncDisposable
         }
     }
 
-    /// <summary>Passes a signal on.</summary>
+    /// <summary>Forwards a signaling message to the remote side.</summary>
     public void Signal(JObject signal) => Write(JsonText.Of(signal));
 
-    /// <summary>Names who hears the signals of one connection.</summary>
+    /// <summary>Registers the handler for the signaling messages of one connection.</summary>
     public void Listen(int connection, Action<JObject> listener) => _listeners[connection] = listener;
 
-    /// <summary>The connection is over.</summary>
+    /// <summary>Removes the handler of a closed connection.</summary>
     public void Forget(int connection) => _listeners.TryRemove(connection, out _);
 
     public abstract ValueTask DisposeAsync();
@@ -68,7 +70,7 @@ internal abstract class FarEnd : IAsyncDisposable
         }
     }
 
-    /// <summary>Nothing will be answered any more.</summary>
+    /// <summary>Fails all pending and future commands.</summary>
     protected void Ended(string why)
     {
         _end = new IOException(why);

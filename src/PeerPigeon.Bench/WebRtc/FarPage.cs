@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>A page in a tab, over its WebSocket.</summary>
+/// <summary>The remote side in a browser tab, controlled over a WebSocket.</summary>
 internal sealed class FarPage : FarEnd
 {
     private const int MaxLineBytes = 16 * 1024 * 1024;
@@ -67,7 +67,7 @@ internal sealed class FarPage : FarEnd
         }
         catch (Exception gone) when (gone is OperationCanceledException or WebSocketException)
         {
-            // said below
+            // Reported below.
         }
 
         Ended("the page in Chromium is gone");

@@ -3,7 +3,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>Connections from an endpoint of this process to the other side.</summary>
+/// <summary>The local side of the WebRTC benchmark: opens connections to the remote side and measures them.</summary>
 internal sealed class NearEnd(RtcEndpoint endpoint, FarEnd far, CancellationToken stop)
 {
     private static int lastId;
@@ -19,7 +19,7 @@ internal sealed class NearEnd(RtcEndpoint endpoint, FarEnd far, CancellationToke
         return (id, connection);
     }
 
-    /// <returns>Milliseconds from nothing to an open channel.</returns>
+    /// <returns>The milliseconds from creating each connection to its open channel.</returns>
     public async Task<double[]> ConnectAsync(int count)
     {
         await (await OpenAsync(BenchConnection.Echo)).Connection.CloseAsync();
@@ -35,7 +35,7 @@ internal sealed class NearEnd(RtcEndpoint endpoint, FarEnd far, CancellationToke
         return [.. millis];
     }
 
-    /// <summary>From here to there.</summary>
+    /// <summary>Measures throughput from the local to the remote side.</summary>
     public async Task<(BenchColumn, double?)[]> FloodAsync(int id, BenchConnection connection, int bytes, BenchPlan plan)
     {
         using var calm = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -46,7 +46,7 @@ internal sealed class NearEnd(RtcEndpoint endpoint, FarEnd far, CancellationToke
         return figures;
     }
 
-    /// <summary>From there to here.</summary>
+    /// <summary>Measures throughput from the remote to the local side.</summary>
     public async Task<(BenchColumn, double?)[]> FloodedAsync(int id, BenchConnection connection, int bytes, BenchPlan plan)
     {
         await far.AskAsync("flood", stop, ("id", id), ("bytes", bytes));
@@ -66,7 +66,7 @@ internal sealed class NearEnd(RtcEndpoint endpoint, FarEnd far, CancellationToke
         return await connection.PingAsync(plan.Measure).WaitAsync(stop);
     }
 
-    /// <summary>Round trips on one channel while the other is full.</summary>
+    /// <summary>Measures round trips on one channel while the other is saturated.</summary>
     public async Task<(double[] Micros, double MegabytesPerSecond)> PingBehindBulkAsync(int id, BenchConnection connection, BenchPlan plan)
     {
         using var calm = CancellationTokenSource.CreateLinkedTokenSource(stop);

@@ -8,7 +8,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>Serves the page of the far end on loopback, to as many tabs as there are, and takes their WebSockets.</summary>
+/// <summary>A loopback web server that serves the benchmark page to Chromium and accepts the WebSocket of each tab.</summary>
 internal sealed class PageServer : IAsyncDisposable
 {
     private const int Tabs = 2;
@@ -29,7 +29,7 @@ internal sealed class PageServer : IAsyncDisposable
         web.Map("/far", TakeSocketAsync);
     }
 
-    /// <summary>What the first tab shows; that page opens the other tabs.</summary>
+    /// <summary>The URL for the first tab; that page opens the other tabs.</summary>
     public Uri Page => new($"{_web.Urls.First()}/?tab=0");
 
     public static async Task<PageServer> StartAsync(CancellationToken stop)
@@ -41,7 +41,7 @@ internal sealed class PageServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>The far end in a tab, once it is loaded.</summary>
+    /// <summary>Waits until a tab has loaded the page and connected.</summary>
     public async Task<FarPage> PageAsync(Chromium chromium, int tab, CancellationToken stop)
     {
         try
@@ -65,7 +65,7 @@ internal sealed class PageServer : IAsyncDisposable
 
     private static async Task WritePageAsync(HttpContext context)
     {
-        // An isolated page has a clock of 5 µs, others one of 100 µs.
+        // A cross-origin isolated page has a timer resolution of 5 µs instead of 100 µs.
         context.Response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
         context.Response.Headers["Cross-Origin-Embedder-Policy"] = "require-corp";
         context.Response.ContentType = "text/html; charset=utf-8";

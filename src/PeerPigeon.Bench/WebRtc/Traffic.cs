@@ -2,23 +2,23 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary>What a receiver has got at a moment of its own clock.</summary>
+/// <summary>A receiver's byte and message counters, with a timestamp from its own clock.</summary>
 internal readonly record struct Tally(double AtMicros, long Bytes, long Messages)
 {
     public static Tally Of(JObject json) => new((double)json["at"]!, (long)json["bytes"]!, (long)json["messages"]!);
 }
 
-/// <summary>Measures what runs already: payload at the receiver, processor time at both ends.</summary>
+/// <summary>Measures a running transfer: throughput at the receiver, and CPU time at both ends.</summary>
 internal static class Traffic
 {
     private const double Mega = 1e6;
 
     /// <summary>Waits for the warm-up to pass, then for the time of the measurement.</summary>
-    /// <param name="tally">What the receiver has got now.</param>
-    /// <param name="sender">Its processor time.</param>
-    /// <param name="receiver">Its processor time; the same function again where both ends are one.</param>
-    /// <param name="plan">How long.</param>
-    /// <param name="stop">Ends it early.</param>
+    /// <param name="tally">Reads the receiver's counters.</param>
+    /// <param name="sender">Reads the sender's CPU time.</param>
+    /// <param name="receiver">Reads the receiver's CPU time; the same delegate if one browser runs both ends.</param>
+    /// <param name="plan">The durations.</param>
+    /// <param name="stop">Cancels the operation.</param>
     public static async Task<(BenchColumn, double?)[]> MeasureAsync(
         Func<Task<Tally>> tally, Func<TimeSpan?> sender, Func<TimeSpan?> receiver, BenchPlan plan, CancellationToken stop)
     {

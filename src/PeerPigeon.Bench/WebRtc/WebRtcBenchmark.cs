@@ -3,7 +3,7 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Bench.WebRtc;
 
-/// <summary><c>bench webrtc</c>: one case after the other, then Chromium. Whatever it started ends with it.</summary>
+/// <summary><c>bench webrtc</c>: runs the .NET cases for each socket type, then the Chromium cases.</summary>
 internal static class WebRtcBenchmark
 {
     public static async Task RunAsync(BenchArguments arguments, BenchView view, CancellationToken stop)

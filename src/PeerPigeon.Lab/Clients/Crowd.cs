@@ -5,11 +5,11 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Lab.Clients;
 
 /// <summary>
-/// Clients in networks of the same size. Each signals to its neighbour once a second, and comes back by itself to the next hub when its own is gone.
+/// Runs many <see cref="CrowdClient"/> instances in networks of equal size, has each signal its neighbour once a second, and reports their status.
 /// </summary>
 internal sealed class Crowd : IDisposable
 {
-    private const int Turns = 20;      // in a second, so that signals spread over it
+    private const int Turns = 20;      // spreads the signals evenly over each second
     private const int Reports = 4;
     private const int Lanes = 64;      // connections that are opened at the same time
 
@@ -30,14 +30,14 @@ internal sealed class Crowd : IDisposable
         }
     }
 
-    /// <summary>Somebody heard of an id, which should be of its own network.</summary>
+    /// <summary>Counts an isolation violation if a client received the id of a peer outside its own network.</summary>
     public void Check(CrowdClient client, PeerId heard)
     {
         if (!_networks.TryGetValue(heard, out NetworkName network) || network != client.Network)
             Interlocked.Increment(ref _foreign);
     }
 
-    /// <summary>Connects when there is a free lane.</summary>
+    /// <summary>Runs a connection attempt, limiting the number of concurrent attempts.</summary>
     public async Task ConnectAsync(Func<Task> connect, CancellationToken stop)
     {
         await _lanes.WaitAsync(stop);

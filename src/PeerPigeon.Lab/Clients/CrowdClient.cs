@@ -5,7 +5,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Lab.Clients;
 
-/// <summary>One client of a hub: knows its id and its network, and has no links.</summary>
+/// <summary>
+/// A signaling-only hub client that opens no links. It records pongs, signals and member counts, and fails over to another hub when its connection is
+/// lost.
+/// </summary>
 internal sealed class CrowdClient
 {
     private static readonly TimeSpan ConnectWait = TimeSpan.FromSeconds(2);
@@ -36,24 +39,24 @@ internal sealed class CrowdClient
 
     public NetworkName Network { get; }
 
-    /// <summary>To whom it signals.</summary>
+    /// <summary>The client that it sends signals to.</summary>
     public PeerId Neighbour { get; set; }
 
-    /// <summary>How many its network has.</summary>
+    /// <summary>The true number of members in its network.</summary>
     public int Members { get; set; }
 
     public bool IsConnected { get; private set; }
 
-    /// <summary>When the latest ping was sent that its hub has answered, in milliseconds since 1970.</summary>
+    /// <summary>The send time of the latest answered ping, in Unix milliseconds.</summary>
     public long AnsweredAt { get; private set; }
 
-    /// <summary>When the latest signal that it got was sent, in milliseconds since 1970.</summary>
+    /// <summary>The send time of the latest signal received, in Unix milliseconds.</summary>
     public long SignalledAt { get; private set; }
 
-    /// <summary>How many the hub says that its network has.</summary>
+    /// <summary>The number of members that the hub reports for its network.</summary>
     public int Counted { get; private set; }
 
-    /// <summary>Keeps a connection until it is to stop.</summary>
+    /// <summary>Connects, and reconnects after each failure, until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         for (int failures = 0; !stop.IsCancellationRequested; _hub = Another())
@@ -76,7 +79,7 @@ internal sealed class CrowdClient
         }
     }
 
-    /// <summary>Says something to its neighbour, if it can.</summary>
+    /// <summary>Sends a ping to the hub and a signal to its neighbour, unless it is disconnected or still sending.</summary>
     public void Signal()
     {
         if (!IsConnected || _socket is not { State: WebSocketState.Open } socket || !_sending.IsCompleted)
@@ -95,7 +98,7 @@ internal sealed class CrowdClient
             await SendAsync(socket, utf8, CancellationToken.None);
     }
 
-    // Not all of one hub to the same other.
+    // Random, so that the clients of a failed hub spread over the others.
     private int Another() => _hubs.Count == 1 ? 0 : (_hub + 1 + Random.Shared.Next(_hubs.Count - 1)) % _hubs.Count;
 
     private async Task ConnectAsync(ClientWebSocket socket, CancellationToken stop)
@@ -164,7 +167,7 @@ internal sealed class CrowdClient
         }
         catch (Exception lost) when (lost is WebSocketException or ObjectDisposedException or InvalidOperationException or IOException)
         {
-            // The reader notices it too.
+            // The read loop detects the lost connection too.
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Lab.Clients;
 
-/// <summary>Many clients of the hubs, in one process.</summary>
+/// <summary>A group of synthetic hub clients in a lab file. The group runs as one process.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Count">How many clients.</param>
 /// <param name="Networks">How many networks they share.</param>

@@ -4,13 +4,14 @@ using System.Globalization;
 namespace PeerPigeon.Lab.Machines;
 
 /// <summary>
-/// The cable of each machine, with its delay and loss. One end is <c>eth0</c> of the machine. The other end is a port in the namespace of a bridge.
+/// Creates each machine's virtual Ethernet cable, with its delay and loss. One end is the machine's <c>eth0</c>; the other is a port in the namespace
+/// of a bridge.
 /// </summary>
 internal sealed class LabCables
 {
     private bool _hasNetem;
 
-    /// <summary>What makes delay and loss; null: no line has any.</summary>
+    /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
     public string? LinesBy { get; private set; }
 
     /// <summary>The name of the interface at the bridge's end.</summary>

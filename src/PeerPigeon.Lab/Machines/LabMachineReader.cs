@@ -8,8 +8,8 @@ internal static class LabMachineReader
 {
     private static readonly TimeSpan LongestDelay = TimeSpan.FromSeconds(10);
 
-    /// <param name="root">The lab.</param>
-    /// <param name="names">Whom names mean; machines are added.</param>
+    /// <param name="root">The <c>lab</c> object.</param>
+    /// <param name="names">Resolves names to processes. The machines' names are added to it.</param>
     /// <param name="peers">All peers.</param>
     /// <param name="processes">All hubs and peers: each runs on one machine.</param>
     /// <param name="routers">All routers. If there are any, each machine is behind one.</param>

@@ -9,10 +9,10 @@ namespace PeerPigeon.Lab.Machines;
 /// <summary>The machines of a lab, each in a network namespace. No interface or route leads from them to the host's own networks.</summary>
 internal sealed class LabMachines : IAsyncDisposable
 {
-    /// <summary>Machines of one lab at most.</summary>
+    /// <summary>The maximum number of machines.</summary>
     public const int Max = 50;
 
-    // A proxy of this machine's environment cannot be reached from there.
+    // The host's HTTP proxy is unreachable from the namespaces.
     private static readonly string[] ProxyVariables = ["http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
 
     private readonly ImmutableArray<LabMachine> _machines;
@@ -28,7 +28,7 @@ internal sealed class LabMachines : IAsyncDisposable
         _topology = plan.Routers.IsEmpty ? new SingleLan(_machines, _cables) : new RoutedTopology(plan, _cables);
     }
 
-    /// <summary>What makes delay and loss; null: no line has any.</summary>
+    /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
     public string? LinesBy => _cables.LinesBy;
 
     /// <summary>The routers; null if the lab has none.</summary>
@@ -65,7 +65,7 @@ internal sealed class LabMachines : IAsyncDisposable
     /// <summary>The addresses at which a process reaches a hub, in the order to try them.</summary>
     public IEnumerable<IPAddress> AddressesOf(string hub, string client) => _topology.AddressesOf(Of(hub), Of(client));
 
-    /// <summary>Has a process start on its machine; its id stays the same.</summary>
+    /// <summary>Changes the start info so that the process runs in its machine's namespace. <c>ip netns exec</c> keeps the process id.</summary>
     public void Place(string process, ProcessStartInfo start)
     {
         foreach ((int index, string part) in new[] { "netns", "exec", LabNamespaces.Of(Of(process)), start.FileName }.Index())
@@ -75,7 +75,7 @@ internal sealed class LabMachines : IAsyncDisposable
             start.Environment.Remove(variable);
     }
 
-    /// <summary>From now on packets between these machines and those are dropped silently, or arrive again.</summary>
+    /// <summary>Cuts or restores the connection between two sets of machines. A cut drops packets silently.</summary>
     public async Task ConnectAsync(ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected)
     {
         (LabMachine From, LabMachine To)[] ways = [
@@ -92,7 +92,7 @@ internal sealed class LabMachines : IAsyncDisposable
         bool IsWay(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
     }
 
-    /// <summary>Removes them; their processes have ended.</summary>
+    /// <summary>Removes the namespaces. Their processes must have exited.</summary>
     public async ValueTask DisposeAsync() => await LabNamespaces.RemoveAsync();
 
     private async Task ApplyCutsAsync(LabMachine machine)

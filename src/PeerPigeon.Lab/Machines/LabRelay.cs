@@ -5,14 +5,14 @@ using Microsoft.Win32.SafeHandles;
 namespace PeerPigeon.Lab.Machines;
 
 /// <summary>
-/// Delay, jitter and loss between two taps, for kernels without netem. It carries Ethernet frames, so TCP and UDP alike.
-/// Its threads end when the taps are deleted.
+/// Emulates delay, jitter and loss between two TAP devices, for kernels without netem. It forwards Ethernet frames, so it affects both TCP and UDP.
+/// Its threads end when the devices are deleted.
 /// </summary>
 internal static class LabRelay
 {
     private const int LongestFrame = 2048;
 
-    // Frames under way in one direction, some 30 MB. More are lost, as in a full router.
+    // The queue limit per direction, about 30 MB. Further frames are dropped, as in a congested router.
     private const int MaxUnderWay = 20_000;
 
     public static void Start(SafeFileHandle one, SafeFileHandle other, LabLine line)

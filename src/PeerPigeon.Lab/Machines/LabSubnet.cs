@@ -4,12 +4,12 @@ using System.Net.NetworkInformation;
 namespace PeerPigeon.Lab.Machines;
 
 /// <summary>
-/// Private addresses for the machines of a lab. No packet of theirs leaves their namespaces; so that no reader confuses them, none is like one
-/// of this machine.
+/// Chooses a private IPv4 subnet for the machines. Their packets never leave the namespaces; the host's subnets are avoided only to keep logs
+/// unambiguous.
 /// </summary>
 internal static class LabSubnet
 {
-    /// <summary>The first three numbers of the addresses.</summary>
+    /// <summary>Returns the first three octets of the subnet.</summary>
     public static string Choose() => Choose(
         [.. NetworkInterface.GetAllNetworkInterfaces()
             .SelectMany(card => card.GetIPProperties().UnicastAddresses)
@@ -17,7 +17,7 @@ internal static class LabSubnet
             .Select(address => (address.Address, address.PrefixLength))]);
 
     /// <inheritdoc cref="Choose()" />
-    /// <param name="used">Addresses of this machine, and how many bits of each name its network.</param>
+    /// <param name="used">The host's addresses and their prefix lengths.</param>
     public static string Choose(IReadOnlyList<(IPAddress Address, int Bits)> used)
     {
         string[] all = [.. Enumerable.Range(77, 100).Select(number => $"10.{number}.0"), "172.27.77", "192.168.177", "198.18.77"];

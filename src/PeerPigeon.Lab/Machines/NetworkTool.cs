@@ -9,14 +9,14 @@ internal static class NetworkTool
     /// <param name="tool">Its name.</param>
     /// <param name="arguments">With <paramref name="lines"/>, those before <c>-batch</c>.</param>
     /// <param name="lines">Commands for one run of it; null: <paramref name="arguments"/> are the command.</param>
-    /// <returns>What it wrote.</returns>
-    /// <exception cref="LabFault">It is missing, or refuses.</exception>
+    /// <returns>Its standard output.</returns>
+    /// <exception cref="LabFault">The tool is missing or failed.</exception>
     public static Task<string> RunAsync(string tool, IReadOnlyList<string> arguments, IReadOnlyList<string>? lines = null) =>
         PipeAsync(tool, lines is null ? arguments : [.. arguments, "-batch", "-"], string.Concat((lines ?? []).Select(line => $"{line}\n")));
 
     /// <summary>Runs a tool with <paramref name="text"/> on its standard input.</summary>
-    /// <returns>What it wrote.</returns>
-    /// <exception cref="LabFault">It is missing, or refuses.</exception>
+    /// <returns>Its standard output.</returns>
+    /// <exception cref="LabFault">The tool is missing or failed.</exception>
     public static async Task<string> PipeAsync(string tool, IReadOnlyList<string> arguments, string text)
     {
         ProcessStartInfo start = new(tool, arguments)

@@ -5,14 +5,14 @@ using Microsoft.Win32.SafeHandles;
 
 namespace PeerPigeon.Lab.Machines;
 
-/// <summary>A network interface whose packets this process reads and writes. It goes when the file is closed.</summary>
+/// <summary>A Linux TAP device: a network interface whose frames this process reads and writes. Closing the handle removes it.</summary>
 internal static class Tap
 {
     private const nuint SetInterface = 0x400454ca;                  // TUNSETIFF
     private const short EthernetFramesOnly = 0x0002 | 0x1000;       // IFF_TAP | IFF_NO_PI
     private const int RequestLength = 40, NameLength = 16;          // struct ifreq
 
-    /// <exception cref="LabFault">It is not permitted, or this kernel has none.</exception>
+    /// <exception cref="LabFault">Permission is denied, or the kernel has no TAP support.</exception>
     public static SafeFileHandle Create(string name)
     {
         byte[] request = new byte[RequestLength];
@@ -33,7 +33,7 @@ internal static class Tap
     /// <returns>Its length; null: the interface is gone.</returns>
     public static int? Read(SafeFileHandle tap, byte[] frame) => Read(tap, frame, (nuint)frame.Length) is > 0 and var length ? (int)length : null;
 
-    /// <summary>Hands a frame over. It is lost where the interface is down or gone.</summary>
+    /// <summary>Writes a frame. It is dropped if the interface is down or gone.</summary>
     public static void Write(SafeFileHandle tap, byte[] frame) => _ = Write(tap, frame, (nuint)frame.Length);
 
     [DllImport("libc", EntryPoint = "read")]

@@ -4,7 +4,7 @@ using static PeerPigeon.Lab.Report.Markup;
 
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>A lab as JUnit XML: a test case for each step, and one for each promise that holds all along.</summary>
+/// <summary>Renders a lab result as JUnit XML, with a test case for each step and each invariant.</summary>
 internal static class LabJUnit
 {
     private const string NotPlayed = "not played: a step before it did not hold";

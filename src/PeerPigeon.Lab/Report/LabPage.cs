@@ -7,7 +7,7 @@ using static PeerPigeon.Lab.Report.Markup;
 
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>A lab as one page that needs nothing beside it: for readers who have not seen the file.</summary>
+/// <summary>Renders a lab result as a self-contained HTML page, for readers who have not seen the lab file.</summary>
 internal static class LabPage
 {
     private const string Style = "lab-report.css";

@@ -6,10 +6,10 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>The directory behind <c>--report</c>: what each process wrote, and how it went.</summary>
+/// <summary>Creates the <c>--report</c> directory and writes the JSON, Markdown, HTML and JUnit reports into it.</summary>
 internal static class LabReport
 {
-    /// <summary>Makes the directory; what an earlier lab left in it must not be mistaken for this one's.</summary>
+    /// <summary>Creates the directory. It must be empty, so that files of an earlier run cannot be mistaken for this run's.</summary>
     /// <exception cref="CliException">It cannot be made, or is not empty.</exception>
     public static string Open(string path)
     {
@@ -54,7 +54,7 @@ internal static class LabReport
         LabJUnit.Of(result).Save(Path.Combine(directory, "junit.xml"));
     }
 
-    // Half a character, which HOCON can write, becomes a replacement.
+    // This encoding replaces a lone surrogate, which HOCON escapes can produce, instead of throwing.
     private static void Write(string directory, string name, string text) =>
         File.WriteAllText(Path.Combine(directory, name), text, new UTF8Encoding(false));
 

@@ -1,33 +1,33 @@
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>How a process or a machine was for a while.</summary>
+/// <summary>The state of a process or a machine during a span of the timeline.</summary>
 internal enum LabState
 {
-    /// <summary>It starts, and is not ready yet.</summary>
+    /// <summary>The process has started and is not ready yet.</summary>
     Starting,
 
-    /// <summary>It runs; a peer is in the network that the span names.</summary>
+    /// <summary>The process is running; a peer is in the network that the span names.</summary>
     Running,
 
-    /// <summary>It stands still.</summary>
+    /// <summary>The process is suspended.</summary>
     Frozen,
 
-    /// <summary>A machine is cut off from those that the span names.</summary>
+    /// <summary>The machine is cut off from the machines that the span names.</summary>
     Cut,
 }
 
-/// <summary>A while in which a process or a machine did not change.</summary>
+/// <summary>An interval in which the state of a process or a machine did not change.</summary>
 /// <param name="From">When it began.</param>
 /// <param name="To">When it was over.</param>
-/// <param name="State">How it was.</param>
+/// <param name="State">The state.</param>
 /// <param name="Detail">The network in which a peer was, or the machines that another one did not reach.</param>
-/// <param name="Build">The version of another build than the lab's own; empty: that one.</param>
+/// <param name="Build">The version if the process is another build; otherwise empty.</param>
 internal sealed record LabSpan(TimeSpan From, TimeSpan To, LabState State, string Detail, string Build);
 
-/// <summary>Makes spans of notes.</summary>
+/// <summary>Converts lifecycle events to timeline spans.</summary>
 internal static class LabSpans
 {
-    /// <param name="notes">What happened to one of them, in order.</param>
+    /// <param name="notes">The events of one process or machine, in order.</param>
     /// <param name="end">The end of the last step.</param>
     public static IEnumerable<LabSpan> Of(IEnumerable<LabNote> notes, TimeSpan end)
     {
@@ -43,7 +43,7 @@ internal static class LabSpans
                 LabNoteKind.Frozen => LabState.Frozen,
                 LabNoteKind.Cut => LabState.Cut,
                 LabNoteKind.Thawed when open is { State: LabState.Frozen } => LabState.Running,
-                LabNoteKind.Thawed => open?.State,      // it was killed while it stood still
+                LabNoteKind.Thawed => open?.State,      // it was killed while suspended
                 _ => null,
             };
             if (open is { } was && note.At > was.From)

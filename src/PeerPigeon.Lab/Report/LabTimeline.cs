@@ -4,19 +4,19 @@ using static PeerPigeon.Lab.Report.Markup;
 
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>The time line of a lab: a row for each process, and a mark for each step.</summary>
+/// <summary>Draws the SVG timeline of the HTML report: a row for each process and a marker for each step.</summary>
 internal sealed class LabTimeline(LabResult result)
 {
     private const int Width = 1000, Left = 132, Right = 14, Top = 30, Row = 22, Bar = 12, Bottom = 24;
     private const int Hues = 6;
-    private const int LeastGap = 16;        // between two numbers of steps
-    private const double CharacterWidth = 5.2;      // of what stands within a bar
+    private const int LeastGap = 16;        // between two step numbers
+    private const double CharacterWidth = 5.2;      // of the label inside a bar
     private static readonly double[] Ticks = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600, 7200, 36_000];
 
     private readonly double _seconds = Math.Max(0.1, result.Played.TotalSeconds);
     private readonly ILookup<string, LabNote> _notes = result.Notes.ToLookup(note => note.Name, StringComparer.Ordinal);
 
-    /// <summary>The class that gives a bar the colour of a network; without one it is a hub's.</summary>
+    /// <summary>The CSS class for the colour of a network; an empty name gives the colour of hubs.</summary>
     public static string Hue(LabPlan plan, string network) => network switch
     {
         "" => "hue-hub",

@@ -4,10 +4,10 @@ using System.Globalization;
 
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>Steps as sentences, for readers who have not seen the file.</summary>
+/// <summary>Describes steps as English sentences for the HTML report.</summary>
 internal static class LabWords
 {
-    // Fewer are named one by one.
+    // Shorter runs of names are listed one by one.
     private const int LeastOfRange = 3;
 
     public static string Of(LabStep step) => step switch
@@ -47,7 +47,7 @@ internal static class LabWords
         _ => throw new UnreachableException(step.GetType().Name),
     };
 
-    /// <summary><c>hub, gamer-1 and gamer-2</c>; members of a group that follow each other are one range.</summary>
+    /// <summary>Lists names, as in <c>hub, gamer-1 and gamer-2</c>. Consecutive members of a group become a range.</summary>
     public static string Names(ImmutableArray<string> names, string before = "and")
     {
         List<string> parts = [];
@@ -68,7 +68,7 @@ internal static class LabWords
         ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.#} ms")
         : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.##} s");
 
-    // How many names from this one on have the same group and the next number each.
+    // The length of the run of consecutively numbered names that starts at this index.
     private static int Range(ImmutableArray<string> names, int from)
     {
         int dash = names[from].LastIndexOf('-'), length = 1;

@@ -5,7 +5,7 @@ using System.Xml.Linq;
 
 namespace PeerPigeon.Lab.Report;
 
-/// <summary>Elements of HTML and XML. Every text becomes text, whoever wrote it, and never markup.</summary>
+/// <summary>Builds HTML and XML elements. All text is escaped, so user input never becomes markup.</summary>
 internal static class Markup
 {
     /// <param name="name">The element's name.</param>
@@ -19,7 +19,7 @@ internal static class Markup
 
     public static XAttribute Class(string value) => new("class", value);
 
-    /// <summary>With escapes for what a reader would not see, and for what no XML may hold.</summary>
+    /// <summary>Escapes invisible characters and those that XML forbids.</summary>
     public static string Text(string text)
     {
         string printable = Printable.Of(text);

@@ -39,7 +39,7 @@ internal enum IpFamilies
 /// <param name="Uplink">The router whose LAN it is plugged into; null only for <see cref="Backbone"/>.</param>
 internal sealed record LabRouter(int Number, string Name, RouterKind Kind, IpFamilies Families, LabRouter? Uplink)
 {
-    /// <summary>Routers of one lab at most.</summary>
+    /// <summary>The maximum number of routers.</summary>
     public const int Max = 50;
 
     /// <summary>The lab's internet: the uplink of every router that is not behind another one.</summary>

@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>The wire alone, beside what System.Text.Json needs to reach the same members.</summary>
+/// <summary>Measures the wire codec, with System.Text.Json reading the same fields as the baseline.</summary>
 internal static class CodecBenchmark
 {
     public static async Task RunAsync(BenchmarkRun run)

@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Frames and messages of everyday size.</summary>
+/// <summary>Sample frames and messages of typical size.</summary>
 internal static class Samples
 {
     public static readonly NetworkName Network = NetworkName.Parse("gaming");
@@ -13,7 +13,7 @@ internal static class Samples
 
     public static PeerId Peer(int number) => PeerId.Parse(number.ToString("x40"));
 
-    /// <summary>A signed chat on its third hop: what a relay in the middle of a mesh reads.</summary>
+    /// <summary>A signed chat frame on its third hop, as a forwarding peer in the middle of a mesh reads it.</summary>
     public static byte[] Chat()
     {
         using EcdsaPeerKey key = EcdsaPeerKey.Create();
@@ -28,7 +28,7 @@ internal static class Samples
         return utf8;
     }
 
-    /// <summary>A chat as its origin sends it.</summary>
+    /// <summary>A chat frame as its origin sends it.</summary>
     public static byte[] Encode(PeerId from, int number, Signer? signer = null)
     {
         FrameId id = FrameId.FromText(number.ToString("x32"));

@@ -4,7 +4,9 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>The same work with System.Text.Json: read the members that a router or a hub acts on; no limit but depth is checked.</summary>
+/// <summary>
+/// The codec's baseline: reads and writes the fields that a router or a hub needs with System.Text.Json, checking no limit except depth.
+/// </summary>
 internal static class SystemTextJson
 {
     public static void Scan(byte[] utf8)

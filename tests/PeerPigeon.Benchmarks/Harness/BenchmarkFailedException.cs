@@ -1,4 +1,4 @@
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>What was measured did not do its work; its speed means nothing.</summary>
+/// <summary>Thrown when the measured code produced a wrong result, which makes its timing meaningless.</summary>
 internal sealed class BenchmarkFailedException(string message) : Exception(message);

@@ -2,9 +2,9 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Measures, and prints a row for each figure as it comes.</summary>
-/// <param name="quick">One short round each.</param>
-/// <param name="npm">Where npm peerpigeon 1.1.3 is installed, to be measured beside; null: nowhere.</param>
+/// <summary>The benchmark harness: runs timed rounds and prints a table row for each result.</summary>
+/// <param name="quick">Whether to run only one short round each.</param>
+/// <param name="npm">The directory with npm peerpigeon 1.1.3, to measure it as a baseline; null to skip that.</param>
 /// <param name="output">Where rows go.</param>
 internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
 {
@@ -12,10 +12,10 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
     private const long CalibrationStart = 1_000;
     private readonly Table _table = new(output);
 
-    /// <summary>What 1.1.3 takes for the same, in Node on this machine, for the ratio; null where it is not installed.</summary>
+    /// <summary>Measures the same work in 1.1.3 on Node as a baseline; returns null if it is not installed.</summary>
     /// <param name="name">The figure.</param>
-    /// <param name="arguments">What the script is to do: its network first.</param>
-    /// <param name="lines">What it is fed with.</param>
+    /// <param name="arguments">The script's arguments, starting with the network name.</param>
+    /// <param name="lines">The script's input.</param>
     /// <param name="sends">Frames that it must send for each line.</param>
     public async Task<Figure?> MeasureJavaScriptAsync(string name, string[] arguments, IReadOnlyList<string> lines, int sends = 0)
     {
@@ -29,12 +29,12 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
     /// <summary>One of two sizes: the full one, or one that only proves that the benchmark works.</summary>
     public T Size<T>(T full, T small) => quick ? small : full;
 
-    /// <summary>One warm-up that does not count, then rounds.</summary>
+    /// <summary>Runs one untimed warm-up round, then the timed rounds.</summary>
     /// <param name="name">The figure.</param>
-    /// <param name="unit">How it is read.</param>
+    /// <param name="unit">The unit of the result.</param>
     /// <param name="round">Prepares, starts the timer, works, stops it with the number of operations.</param>
     /// <param name="baseline">Measured in this run, for the ratio.</param>
-    /// <param name="yardstick">Measured elsewhere.</param>
+    /// <param name="yardstick">A reference value from an earlier measurement.</param>
     /// <param name="rounds">Fewer where a round takes long.</param>
     /// <param name="warmUp">False where a round takes very long.</param>
     /// <param name="allocation">False where this process does other work in the same time.</param>
@@ -60,7 +60,7 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
             new(name, unit, unit.From(Middle(seconds)), unit.From(seconds[0]), allocation ? Middle(bytes) : null), baseline, yardstick);
     }
 
-    /// <summary>An operation that works on this thread alone: repeated as often as fits into a round.</summary>
+    /// <summary>Measures a synchronous operation by repeating it as often as fits into a round.</summary>
     public Task<Figure> LoopAsync(string name, Unit unit, Action operation, Figure? baseline = null)
     {
         TimeSpan length = Size(TimeSpan.FromMilliseconds(250), TimeSpan.FromMilliseconds(100));
@@ -80,7 +80,7 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
         }
     }
 
-    /// <summary>Prints a figure that was found in another way.</summary>
+    /// <summary>Prints a figure that the caller measured itself.</summary>
     public Figure Show(Figure figure, Figure? baseline = null, Yardstick? yardstick = null)
     {
         _table.Add(figure, baseline, yardstick);

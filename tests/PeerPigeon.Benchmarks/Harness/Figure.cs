@@ -1,9 +1,9 @@
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>What is measured, and how one reads it.</summary>
+/// <summary>The unit of a result, with its conversion from seconds per operation.</summary>
 /// <param name="Text">As printed.</param>
 /// <param name="MoreIsBetter">False for costs.</param>
-/// <param name="From">The value for so many seconds per operation.</param>
+/// <param name="From">Converts seconds per operation to this unit.</param>
 internal sealed record Unit(string Text, bool MoreIsBetter, Func<double, double> From)
 {
     public static readonly Unit PerSecond = new("/s", MoreIsBetter: true, seconds => 1 / seconds);
@@ -14,10 +14,10 @@ internal sealed record Unit(string Text, bool MoreIsBetter, Func<double, double>
     public static readonly Unit VirtualSecondsPerSecond = new("s/s", MoreIsBetter: true, seconds => 1 / seconds);
 }
 
-/// <summary>A figure measured elsewhere, on such a machine, for comparison.</summary>
+/// <summary>A reference value that was measured earlier on a similar machine, and its source.</summary>
 internal sealed record Yardstick(double Value, string Of);
 
-/// <summary>One measured figure: the middle of its rounds, and the best of them.</summary>
+/// <summary>One result: the median and the best of its rounds.</summary>
 internal sealed record Figure(string Name, Unit Unit, double Median, double Best, double? AllocatedPerOperation = null)
 {
     /// <summary>How many times better this is than <paramref name="other"/> in the same unit; below 1: worse.</summary>

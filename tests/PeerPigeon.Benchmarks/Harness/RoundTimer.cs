@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Takes the time of the part of a round that counts; what comes before <see cref="Start"/> is preparation.</summary>
+/// <summary>Measures the time and allocations of one round. Work before <see cref="Start"/> is setup and is not counted.</summary>
 internal sealed class RoundTimer
 {
     private long _startedAt;
@@ -21,14 +21,14 @@ internal sealed class RoundTimer
         _startedAt = Stopwatch.GetTimestamp();
     }
 
-    /// <summary>Another process took the time.</summary>
+    /// <summary>Records a duration that another process measured.</summary>
     public void Took(double seconds, double operations) => (_stopped, SecondsPerOperation) = (true, seconds / operations);
 
-    /// <param name="operations">What happened since <see cref="Start"/>.</param>
+    /// <param name="operations">The number of operations since <see cref="Start"/>.</param>
     public void Stop(double operations) => Stop(operations, Stopwatch.GetTimestamp());
 
-    /// <param name="operations">What happened since <see cref="Start"/>.</param>
-    /// <param name="at">When the last of it happened: a <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="operations">The number of operations since <see cref="Start"/>.</param>
+    /// <param name="at">The <see cref="Stopwatch"/> timestamp of the last operation.</param>
     public void Stop(double operations, long at)
     {
         if (_startedAt == 0 || _stopped)

@@ -2,7 +2,7 @@ using PeerPigeon.Bench.Hub;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>The hub in a process of its own, under clients that do next to nothing.</summary>
+/// <summary>Measures joins, relayed signals and idle memory of a hub in a child process, with a bare Kestrel relay as the baseline.</summary>
 internal static class HubBenchmark
 {
     private static readonly Yardstick Joins = new(1_000 / 11.4, "1.1.3's hub");
@@ -45,7 +45,7 @@ internal static class HubBenchmark
         }
     }
 
-    // Each is greeted and told of somebody.
+    // Each client must have received the greeting and at least one introduction.
     private static void CheckIntroductions(IReadOnlyList<LeanClient> clients)
     {
         int alone = clients.Count(client => client.Frames < 2 || client.IsClosed);

@@ -7,7 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace PeerPigeon.Benchmarks;
 
 /// <summary>
-/// The least that a relay on Kestrel can do: what a client sends goes to its partner, unread. The last digit of an id tells partners apart.
+/// The hub's baseline: a minimal Kestrel WebSocket relay that forwards each message unparsed to the sender's partner. Partners' ids differ only in
+/// the last digit.
 /// </summary>
 internal sealed class RawRelay : IAsyncDisposable
 {

@@ -4,7 +4,7 @@ using PeerPigeon.Bench.Hub;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Pairs of clients of which one sends candidates to the other, with so many under way.</summary>
+/// <summary>Pairs of clients that send ICE candidates through the server, with a bounded number in flight.</summary>
 internal sealed class RelayLoad : IDisposable
 {
     private const int Burst = 16;
@@ -31,8 +31,8 @@ internal sealed class RelayLoad : IDisposable
         Task<LeanClient> ClientAsync(string id) => LeanClient.ConnectAsync(server, id, announce ? Network : null, CancellationToken.None);
     }
 
-    /// <summary>Sends for so long, then waits for what is under way.</summary>
-    /// <returns>Relayed in all.</returns>
+    /// <summary>Sends for the given time, then waits for the candidates in flight.</summary>
+    /// <returns>The total number of candidates relayed.</returns>
     public async Task<long> RunAsync(TimeSpan length)
     {
         long[] counts = await Task.WhenAll(_pairs.Select(pair => Task.Run(() => pair.RunAsync(length))));

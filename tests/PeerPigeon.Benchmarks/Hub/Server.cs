@@ -4,13 +4,13 @@ using PeerPigeon.Hub;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>The child process: a server alone, so that its memory and its processor time can be told from the clients'.</summary>
+/// <summary>The entry point of the server's child process, which keeps its memory and CPU time separate from the clients'.</summary>
 internal static class Server
 {
     public const string Hub = "hub";
     public const string Raw = "raw";
 
-    // What a client may send per second is the only limit that a load generator must not meet.
+    // Lifts the rate and connection limits that a load generator would hit.
     private const string Limits =
         """
         peerpigeon.hub.limits {
@@ -19,7 +19,7 @@ internal static class Server
         }
         """;
 
-    /// <summary>Prints its address; then, for each line that it reads, what it has used so far; ends with its input.</summary>
+    /// <summary>Prints the server's address, then answers each input line with its resource usage. Exits when the input closes.</summary>
     public static async Task RunAsync(string kind)
     {
         await using IAsyncDisposable server = kind switch

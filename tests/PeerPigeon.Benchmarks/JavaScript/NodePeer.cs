@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Hosting;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Parts of npm peerpigeon 1.1.3, unmodified, in a Node process of their own.</summary>
+/// <summary>Runs unmodified parts of npm peerpigeon 1.1.3 in a Node child process, as a baseline.</summary>
 internal sealed class NodePeer : IAsyncDisposable
 {
     private const string Version = "1.1.3";
@@ -11,7 +11,7 @@ internal sealed class NodePeer : IAsyncDisposable
 
     private NodePeer(ChildProcess process) => _process = process;
 
-    /// <summary>Why nothing can be measured with this directory; null: it can.</summary>
+    /// <summary>Checks that the directory has version 1.1.3 installed; returns an error message, or null if it has.</summary>
     public static string? Fault(string directory)
     {
         string package = Path.Combine(directory, "node_modules", "peerpigeon", "package.json");

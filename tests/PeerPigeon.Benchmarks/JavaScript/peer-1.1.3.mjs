@@ -1,4 +1,4 @@
-// Parts of npm peerpigeon 1.1.3 as it is published, fed with what the benchmarks feed ours with, on links that count.
+// Runs parts of the published npm peerpigeon 1.1.3 on the same input as the .NET benchmarks, with fake links that count frames.
 //   node peer-1.1.3.mjs NPM-DIRECTORY NETWORK relay LINKS     lines of gossip frames, an empty line, then a line for each round
 //   node peer-1.1.3.mjs NPM-DIRECTORY NETWORK store|get       the same with lines of dht_store data
 // Each round is answered with one line: seconds, and what was delivered and sent, found or kept in it.

@@ -26,7 +26,7 @@ internal sealed class MeshBench : IAsyncDisposable
         _members = members;
     }
 
-    /// <summary>Links of each member, for the record.</summary>
+    /// <summary>The link count of each member, for the report.</summary>
     public string Degrees => string.Join(' ', _members.Select(member => member.Mesh.GetStatus().ConnectedCount));
 
     /// <param name="members">How many.</param>
@@ -90,7 +90,7 @@ internal sealed class MeshBench : IAsyncDisposable
             await sender.Mesh.SendMessageAsync($"{label} {i} {Samples.Text}");
     }
 
-    // Done when everybody has as many links as it wants, and they have been the same for a while: no mesh says that it seeks no more.
+    // A mesh does not report that it has stopped seeking links, so this waits until the link counts have been high enough for a second.
     private async Task FormAsync()
     {
         DateTimeOffset giveUp = DateTimeOffset.UtcNow + Patience;

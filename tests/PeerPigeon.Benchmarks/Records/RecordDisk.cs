@@ -3,7 +3,7 @@ using PeerPigeon.Storage;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Rounds on a file of their own.</summary>
+/// <summary>Benchmark rounds for the SQLite record store, each on a new file.</summary>
 internal static class RecordDisk
 {
     public static Task PutAsync(RoundTimer timer, DiskSync sync, int count, int batch)
@@ -23,7 +23,7 @@ internal static class RecordDisk
         });
     }
 
-    /// <summary>As shard actors do: many puts are under way, and each is answered when it is durable.</summary>
+    /// <summary>Keeps many puts in flight and completes each when it is durable, as shard actors do.</summary>
     public static Task PutTogetherAsync(RoundTimer timer, DiskSync sync, int rounds, int together)
     {
         ProvenRecord[] records = RecordSamples.Make(rounds * together, version: 1);

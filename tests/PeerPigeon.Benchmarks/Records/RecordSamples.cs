@@ -6,7 +6,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Records to be put, made before the clock runs.</summary>
+/// <summary>Creates sample records and stores before timing starts.</summary>
 internal static class RecordSamples
 {
     public static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -27,7 +27,7 @@ internal static class RecordSamples
         ];
     }
 
-    /// <summary>The records as 1.1.3 sends them to be kept.</summary>
+    /// <summary>The records in the format in which 1.1.3 sends them for storage.</summary>
     public static string[] Lines(IEnumerable<ProvenRecord> records) =>
     [
         .. records.Select(static proven => new JObject

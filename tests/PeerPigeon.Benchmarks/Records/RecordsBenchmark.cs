@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Records of the DHT as one peer holds them: values of 200 bytes.</summary>
+/// <summary>Measures one peer's DHT record store, in memory and on SQLite, with values of 200 bytes.</summary>
 internal static class RecordsBenchmark
 {
     public static async Task RunAsync(BenchmarkRun run)

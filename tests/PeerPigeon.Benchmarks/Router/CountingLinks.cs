@@ -4,7 +4,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Links that lead nowhere: they count what they are given, and deliver what the benchmark puts in.</summary>
+/// <summary>A fake transport whose links count the frames sent and deliver the frames that the benchmark injects.</summary>
 internal sealed class CountingLinks : ILinkTransport
 {
     private readonly ConcurrentQueue<(LinkHandshake Terms, ILinkAttemptObserver Observer)> _answers = [];
@@ -49,7 +49,7 @@ internal sealed class CountingLinks : ILinkTransport
     }
 }
 
-/// <summary>One of <see cref="CountingLinks"/>.</summary>
+/// <summary>A fake link of <see cref="CountingLinks"/>.</summary>
 internal sealed class CountingLink(LinkHandshake terms, Action onSent) : ILink
 {
     private long _bytes;

@@ -6,7 +6,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Stands where the network's actor stands: makes the router and the remote peers, and joins opened links to the router.</summary>
+/// <summary>Replaces the network actor: creates the router and the remote peer actors, and attaches opened links to the router.</summary>
 internal sealed class NetworkStandIn : ReceiveActor
 {
     private readonly IActorRef _router;
@@ -39,7 +39,7 @@ internal sealed class NetworkStandIn : ReceiveActor
     }
 }
 
-/// <summary>Stands where the mesh's actor stands: checks the signature as that does, if the router did not, and releases the frame.</summary>
+/// <summary>Replaces the mesh actor: verifies a delivered frame's signature if the router did not, and releases the frame.</summary>
 internal sealed class ApplicationStandIn : ReceiveActor
 {
     public ApplicationStandIn(ISignatureVerifier verifier) => Receive<NetworkRouterProtocol.Deliver>(deliver =>
@@ -55,7 +55,7 @@ internal sealed class ApplicationStandIn : ReceiveActor
         && verifier.Verify(signature.Key, frame.SignedBytes(), Base64Url.DecodeFromChars(signature.Value));
 }
 
-/// <summary>Publishes with so many publications under way.</summary>
+/// <summary>Publishes messages through the router, with a fixed number in flight.</summary>
 internal sealed class Publisher : ReceiveActor
 {
     private readonly IActorRef _router;
@@ -93,7 +93,7 @@ internal sealed class Publisher : ReceiveActor
     }
 }
 
-/// <summary>Begin.</summary>
+/// <summary>Tells the <see cref="Publisher"/> to start.</summary>
 internal sealed class Go
 {
     public static readonly Go Instance = new();

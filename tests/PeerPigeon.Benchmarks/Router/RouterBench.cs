@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>One shipped router with shipped remote peers, on links that count.</summary>
+/// <summary>The fixture of the router benchmark: a real router and real remote peer actors on <see cref="CountingLinks"/>.</summary>
 internal sealed class RouterBench : IAsyncDisposable
 {
     private readonly IActorRef _network;
@@ -56,9 +56,9 @@ internal sealed class RouterBench : IAsyncDisposable
     }
 
     /// <summary>Frames arrive on the first link: each is delivered, and forwarded to all others. A frame follows when one was released.</summary>
-    /// <param name="timer">Runs meanwhile.</param>
-    /// <param name="frames">What arrives.</param>
-    /// <param name="window">Frames unreleased at once.</param>
+    /// <param name="timer">Times the round.</param>
+    /// <param name="frames">The incoming frames.</param>
+    /// <param name="window">The maximum number of unreleased frames.</param>
     /// <param name="full">Links that get each frame in full.</param>
     public async Task RelayAsync(RoundTimer timer, IReadOnlyList<byte[]> frames, int window, int full)
     {
@@ -112,7 +112,7 @@ internal sealed class RouterBench : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps so many frames unreleased, as a link's receive window does.</summary>
+    /// <summary>Injects frames while limiting the number of unreleased ones, as a link's receive window does.</summary>
     private sealed class Feed(ILinkReceiver receiver, IReadOnlyList<byte[]> frames) : IFrameOwner
     {
         private readonly TaskCompletionSource _allReleased = new(TaskCreationOptions.RunContinuationsAsynchronously);

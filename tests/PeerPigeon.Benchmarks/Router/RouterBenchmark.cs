@@ -7,12 +7,14 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Frames per second through one router: decoded, judged, delivered, re-written, queued on each link; no socket.</summary>
+/// <summary>
+/// Measures frames per second through one router, without sockets: decoding, validation, delivery, rewriting and queueing on each link.
+/// </summary>
 internal static class RouterBenchmark
 {
     private const int Window = 512;
 
-    // One link brings here what many bring elsewhere, and every signature is checked.
+    // Lifts the rate limits: here one link carries the traffic of many, and every signature must be verified.
     private const string Unbounded = """
         akka.loglevel = WARNING
         peerpigeon.scoring { frames-per-second = 1000000, frame-burst = 1000000, checks-per-second = 1000000, checks-in-total = 1000000 }
@@ -61,7 +63,7 @@ internal static class RouterBenchmark
             : $"deliver and relay to {links} links";
         await run.MeasureAsync($"{what}, {how}", Unit.PerSecond, Round, theirs, rounds: 3);
 
-        // A new router each round: to one that has seen them, the same frames are duplicates.
+        // Each round needs a new router, because the previous one would drop the same frames as duplicates.
         async Task Round(RoundTimer timer)
         {
             await using RouterBench bench = await RouterBench.CreateAsync(system, links + 1, key: null, verifier, inTree ? origin : null);

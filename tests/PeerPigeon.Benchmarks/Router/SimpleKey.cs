@@ -6,7 +6,9 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>A key without a curve, as simulations use it: what is left is the cost of signed bytes, base64url and messages.</summary>
+/// <summary>
+/// A cheap HMAC stand-in for an ECDSA key, as in simulations. It isolates the remaining cost of signing: signed bytes, base64url and actor messages.
+/// </summary>
 internal sealed class SimpleKey : IPeerKey, ISignatureVerifier
 {
     private readonly byte[] _secret = new byte[32];

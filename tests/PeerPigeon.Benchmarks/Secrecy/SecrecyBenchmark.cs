@@ -3,7 +3,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>What it costs to encrypt a message of 300 bytes and to open it: for the members of a private network, and for one addressee.</summary>
+/// <summary>Measures encryption and decryption of a 300-byte message, for a private network and for a single recipient.</summary>
 internal static class SecrecyBenchmark
 {
     private const string Bound = "message\nfrom\nto\nid";

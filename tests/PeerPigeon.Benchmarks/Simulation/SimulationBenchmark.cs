@@ -3,7 +3,7 @@ using PeerPigeon.Simulation;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>How much faster than life a simulated network runs: hub, actors and codec on one thread.</summary>
+/// <summary>Measures virtual seconds per real second of a simulated network, with hub, actors and codec on one thread.</summary>
 /// <remarks>A thousand peers are left to <c>pigeon sim</c>: they take minutes, and need a process with its own garbage collection.</remarks>
 internal static class SimulationBenchmark
 {

@@ -7,7 +7,7 @@ public class ReceiverTests
     private readonly Receiver _receiver = new();
 
     [Fact]
-    public void A_message_that_comes_again_is_counted_as_doubled_and_not_as_another()
+    public void Repeated_message_counts_as_a_duplicate()
     {
         foreach (int number in (int[])[0, 1, 1, 2, 1])
             _receiver.Take(Line(number));
@@ -29,7 +29,7 @@ public class ReceiverTests
     }
 
     [Fact]
-    public void A_message_has_the_promised_length_and_is_found_in_the_line_that_brings_it()
+    public void Message_has_the_fixed_length_and_is_parsed_from_its_event_line()
     {
         NumberedMessage message = new(4711, 1234567890123);
 

@@ -8,10 +8,10 @@ public class ReplyLineTests
     [InlineData("""{"event":"reply","timestamp":1,"peer":"aa","id":12,"ok":true,"result":{"key":"k","value":"xx"}}""", 12, null)]
     [InlineData("""{"event":"reply","timestamp":1,"peer":"aa","id":3,"ok":true,"result":null}""", 3, ReplyLine.NotFound)]
     [InlineData("""{"event":"reply","timestamp":1,"peer":"aa","id":4,"ok":false,"error":{"code":"timeout","message":"too late"}}""", 4, "timeout")]
-    public void A_reply_says_which_command_it_answers_and_why_that_was_not_done(string line, int id, string? fault) =>
+    public void Reply_yields_the_command_id_and_the_error_code(string line, int id, string? fault) =>
         Assert.Equal(new ReplyLine(id, fault), ReplyLine.Of(line));
 
     [Fact]
-    public void Other_events_are_no_replies() =>
+    public void Other_events_are_not_replies() =>
         Assert.Null(ReplyLine.Of("""{"event":"message","timestamp":1,"peer":"aa","content":"\"id\":1,\"ok\":true"}"""));
 }

@@ -10,7 +10,7 @@ public class WebSocketFrameTests
     [InlineData(125, 2)]
     [InlineData(126, 4)]
     [InlineData(65_535, 4)]
-    public void A_frame_is_read_once_its_last_byte_has_come(int payload, int header)
+    public void Frame_is_read_only_when_it_is_complete(int payload, int header)
     {
         byte[] bytes = [0x81, .. Length(payload), .. Enumerable.Repeat((byte)'x', payload), 0x89];
 
@@ -22,7 +22,7 @@ public class WebSocketFrameTests
     [Theory]
     [InlineData(5, 6)]
     [InlineData(560, 8)]
-    public void A_client_masks_what_it_sends_with_zeros(int payload, int header)
+    public void Client_frames_have_a_zero_mask(int payload, int header)
     {
         string text = new('x', payload);
 

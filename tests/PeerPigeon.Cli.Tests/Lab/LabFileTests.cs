@@ -16,7 +16,7 @@ public sealed class LabFileTests : IDisposable
     public void Dispose() => File.Delete(_file);
 
     [Fact]
-    public void The_files_in_hocon_lab_can_be_played_and_name_themselves()
+    public void Shipped_lab_files_are_valid_and_mention_their_own_name()
     {
         Environment.SetEnvironmentVariable("PIGEON_0_1_0", Path.Combine(AppContext.BaseDirectory, "pigeon.dll"));
         string[] files = ShippedLabs;
@@ -36,7 +36,7 @@ public sealed class LabFileTests : IDisposable
     }
 
     [Fact]
-    public void A_group_is_as_many_peers_as_it_counts_and_its_name_means_them_all()
+    public void Group_expands_to_its_count_and_its_name_resolves_to_all_members()
     {
         LabPlan plan = Read("peers { gamer { network = gaming, count = 2, state = on }, loner { strict = on } }, steps = [ { kill = [gamer, hub, gamer-2], }, { linked = everybody } ]");
 
@@ -53,7 +53,7 @@ public sealed class LabFileTests : IDisposable
     }
 
     [Fact]
-    public void Records_that_are_counted_have_numbers_and_a_record_that_is_not_there_has_no_value()
+    public void Counted_records_are_numbered_and_absent_records_have_no_value()
     {
         LabPlan plan = Read("peers { p {} }, steps = [ { put = key, value = text, by = p, count = 2 }, { get = key, by = p, within = 3 s } ]");
 
@@ -63,7 +63,7 @@ public sealed class LabFileTests : IDisposable
     }
 
     [Fact]
-    public void A_machine_has_a_line_and_its_name_means_all_that_run_on_it()
+    public void Machine_has_delay_and_loss_and_its_name_resolves_to_its_processes()
     {
         LabPlan plan = Read(
             """
@@ -111,7 +111,7 @@ public sealed class LabFileTests : IDisposable
     [InlineData("peers { p {} }, machines { a { runs = p, delay = 5 ms, jitter = 6 ms } }", "lab.machines.a.jitter '6 ms' must be from 0 s to 0.005 s")]
     [InlineData("peers { p {} }, steps = [ { cut = a } ]", "lab.steps[1].cut needs machines; describe them in lab.machines")]
     [InlineData("peers { p {} }, machines { a { runs = [hub, p] } }, steps = [ { cut = a } ]", "lab.steps[1] names every machine")]
-    public void What_a_file_gets_wrong_is_named_with_its_place_and_its_remedy(string text, string named)
+    public void Invalid_file_is_reported_with_the_field_and_a_remedy(string text, string named)
     {
         var refused = Assert.Throws<CliException>(() => Read(text));
 

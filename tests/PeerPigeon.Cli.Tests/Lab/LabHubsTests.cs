@@ -12,7 +12,7 @@ public sealed class LabHubsTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Peers_are_told_of_every_hub_that_has_listened_in_the_order_of_the_file()
+    public void Peers_get_the_URLs_of_all_started_hubs_in_file_order()
     {
         LabPeer peer = new("ada", NetworkName.Global, IsStrict: false, 3, "direct", KeepsState: false);
         LabPlan plan = new("lab", "", HoconValue.Parse(""), [peer], []) { Hubs = [new("one"), new("two")] };
@@ -27,7 +27,7 @@ public sealed class LabHubsTests : IDisposable
     }
 
     [Fact]
-    public void Each_process_of_a_hub_has_a_key_and_a_certificate_of_the_labs_authority()
+    public void Each_clustered_hub_has_a_key_and_a_certificate_from_the_lab_CA()
     {
         LabCertificates certificates = new(_directory, [("hub-1", "10.0.0.1"), ("hub-2", "10.0.0.2")]);
 

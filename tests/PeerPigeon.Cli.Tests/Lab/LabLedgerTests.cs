@@ -10,7 +10,7 @@ public class LabLedgerTests
     private static readonly NetworkName Gaming = NetworkName.Parse("gaming");
 
     [Fact]
-    public void Who_hears_a_line_twice_is_named_and_who_was_started_again_may_hear_it_again()
+    public void Duplicate_delivery_is_a_violation_unless_the_peer_restarted()
     {
         LabLedger ledger = Said("hello", "gaming");
         Hear(ledger.Ear("ada"), "hello", "gaming");
@@ -29,10 +29,10 @@ public class LabLedgerTests
     [InlineData("gaming", "gaming", "bob", false, null)]
     [InlineData("global", "global", "bob", false, null)]        // both fell back
     [InlineData("gaming", "global", "bob", false, "was said in gaming, and bob heard it in global")]
-    [InlineData("gaming", "global", "bob", true, null)]         // it went along with its peer
+    [InlineData("gaming", "global", "bob", true, null)]         // it was carried over with its sender
     [InlineData("gaming", "gaming", "worker", true, "reached worker of work in gaming")]
     [InlineData("global", "global", "worker", false, "reached worker of work in global")]      // it is strict
-    public void A_line_is_heard_where_it_was_said_and_by_those_who_may_be_there(
+    public void Delivery_in_the_wrong_network_is_a_violation(
         string said, string heard, string by, bool carriesOver, string? violation)
     {
         LabLedger ledger = Said("hello", said, carriesOver);
@@ -45,7 +45,7 @@ public class LabLedgerTests
     }
 
     [Fact]
-    public void A_line_counts_once_however_many_heard_it_and_strange_ones_do_not()
+    public void Message_counts_once_for_several_receivers_and_unknown_messages_are_ignored()
     {
         LabLedger ledger = Said("hello", "gaming");
         ledger.Begin("lost", "ada");

@@ -18,7 +18,7 @@ public sealed class LabReportTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Whatever_users_wrote_is_text_on_the_page_and_in_the_test_cases()
+    public void User_text_is_escaped_in_the_HTML_and_JUnit_reports()
     {
         LabReport.Write(_directory, Result(Nasty, fault: Nasty));
 
@@ -33,7 +33,7 @@ public sealed class LabReportTests : IDisposable
     }
 
     [Fact]
-    public void Each_step_and_each_promise_is_a_test_case()
+    public void Each_step_and_each_invariant_is_a_test_case()
     {
         XElement suite = LabJUnit.Of(Result("one", fault: "gamer-1 has not heard 'one'", "bob heard 'one' of ada more than once")).Root!.Element("testsuite")!;
 
@@ -43,7 +43,7 @@ public sealed class LabReportTests : IDisposable
         Assert.Equal(["failure", "failure"], suite.Elements("testcase").Skip(3).Select(Verdict));
         Assert.Equal(("5", "3", "1", "0"), (Count("tests"), Count("failures"), Count("skipped"), Count("errors")));
         Assert.Equal("gamer-1 has not heard 'one'", (string?)suite.Descendants("failure").First().Attribute("message"));
-        // What readers of JUnit XML insist on: these members, in this order.
+        // JUnit XML consumers require these elements in this order.
         Assert.Equal(["properties", "testcase", "system-out", "system-err"], suite.Elements().Select(part => part.Name.LocalName).Distinct());
         Assert.Equal("2026-02-03T04:05:06", (string?)suite.Attribute("timestamp"));
         Assert.All(suite.Elements("testcase"), one => Assert.InRange(XmlConvert.ToDecimal((string)one.Attribute("time")!), 0, 2));
@@ -53,7 +53,7 @@ public sealed class LabReportTests : IDisposable
     }
 
     [Fact]
-    public void The_page_tells_how_each_step_went_and_what_happened_to_each_process()
+    public void Page_shows_step_outcomes_and_process_events()
     {
         string page = LabPage.Of(Result("one", fault: "nobody heard it"));
 
@@ -69,7 +69,7 @@ public sealed class LabReportTests : IDisposable
     }
 
     [Fact]
-    public void The_page_tells_which_machines_were_cut_off_what_made_the_delay_and_which_process_was_of_another_build()
+    public void Page_shows_cuts_the_delay_mechanism_and_other_builds()
     {
         LabResult result = Result("one", fault: "nobody heard it");
         LabLine line = new(TimeSpan.FromMilliseconds(40), TimeSpan.Zero, 0.01);
@@ -92,7 +92,7 @@ public sealed class LabReportTests : IDisposable
     [InlineData("hub", "hub")]
     [InlineData("p-1 p-2", "p-1 and p-2")]
     [InlineData("hub p-1 p-2 p-3 p-5 q-6 q", "hub, p-1 to p-3, p-5, q-6 and q")]
-    public void Members_of_a_group_that_follow_each_other_are_one_range(string names, string words) =>
+    public void Consecutive_group_members_are_shown_as_a_range(string names, string words) =>
         Assert.Equal(words, LabWords.Names([.. names.Split(' ')]));
 
     private static LabResult Result(string text, string fault, params string[] violations)

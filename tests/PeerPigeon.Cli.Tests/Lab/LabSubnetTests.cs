@@ -11,7 +11,7 @@ public class LabSubnetTests
     [InlineData("10.78.0", "10.77.0.129/25")]
     [InlineData("172.27.77", "10.1.2.3/8")]
     [InlineData("192.168.177", "10.1.2.3/8", "172.16.0.1/12")]
-    public void Machines_get_addresses_that_no_network_of_this_machine_has(string subnet, params string[] used) => Assert.Equal(
+    public void Subnet_does_not_overlap_the_networks_of_the_host(string subnet, params string[] used) => Assert.Equal(
         subnet, LabSubnet.Choose([.. used.Select(Parse)]));
 
     private static (IPAddress Address, int Bits) Parse(string text) =>

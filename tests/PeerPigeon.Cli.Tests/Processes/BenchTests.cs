@@ -10,7 +10,7 @@ public sealed class BenchTests
     private static readonly string[] Figures = ["PerSecond", "Micros", "Millis", "PerMegabyte", "samples", "threads"];
 
     [Fact]
-    public async Task A_quick_run_of_two_processes_measures_everything_with_both_kinds_of_sockets()
+    public async Task Quick_WebRTC_run_measures_every_case_with_both_socket_types()
     {
         await using PigeonProcess bench = PigeonProcess.Start("bench", "webrtc", "--quick", "--no-chromium", "--json");
         Assert.True(await bench.ExitAsync(Patience.Start) == 0, bench.Errors);

@@ -12,7 +12,7 @@ public sealed class LabMachinesTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [MachinesFact]
-    public async Task Machines_are_far_apart_and_can_be_cut_and_healed_and_the_next_lab_removes_what_a_killed_one_left()
+    public async Task Machines_have_delay_can_be_cut_and_healed_and_stale_namespaces_are_removed()
     {
         string left;
         await using (PigeonProcess killed = Start("{ wait = 0 s }, { wait = 1 h }"))
@@ -24,7 +24,7 @@ public sealed class LabMachinesTests : IDisposable
 
         Assert.Contains(left, await NamespacesAsync(), StringComparison.Ordinal);
 
-        // What is said while a line is cut arrives once it is healed; the last step must not hold.
+        // A message sent during a cut arrives after the heal. The last step is meant to fail.
         await using PigeonProcess lab = Start(
             """
             { start = [hub, near, far], within = 90 s }

@@ -12,7 +12,7 @@ public sealed class LabTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task A_lab_plays_its_steps_and_keeps_what_each_process_wrote()
+    public async Task Lab_runs_its_steps_and_saves_the_output_of_each_process()
     {
         string report = Path.Combine(_directory, "report");
         await using PigeonProcess lab = Start(
@@ -45,7 +45,7 @@ public sealed class LabTests : IDisposable
     [LinuxTheory("signals and /proc")]
     [InlineData(PosixSignal.SIGINT, 130)]
     [InlineData((PosixSignal)9, 137)]
-    public async Task No_process_outlives_the_lab_not_even_one_that_stands_still(PosixSignal signal, int exitCode)
+    public async Task No_process_outlives_the_lab_even_if_it_is_suspended(PosixSignal signal, int exitCode)
     {
         await using PigeonProcess lab = Start(
             """

@@ -3,7 +3,7 @@ using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
-/// <summary>A test with machines of its own. Skipped where no network namespaces may be made.</summary>
+/// <summary>A test that needs lab machines. Skipped where network namespaces cannot be created.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class MachinesFactAttribute : FactAttribute
 {
