@@ -13,9 +13,9 @@ internal sealed record BenchColumn(string Field, string Title, int Digits)
     public static readonly BenchColumn ReceiverCpu = new("receiverCpuMillisPerMegabyte", "receiver", 2);
     public static readonly BenchColumn CpuEach = new("cpuMicrosEach", "CPU µs each", 0);
     public static readonly BenchColumn MedianMicros = new("p50Micros", "p50 µs", 0);
-    public static readonly BenchColumn SlowMicros = new("p99Micros", "p99 µs", 0);
+    public static readonly BenchColumn P99Micros = new("p99Micros", "p99 µs", 0);
     public static readonly BenchColumn MedianMillis = new("p50Millis", "p50 ms", 1);
-    public static readonly BenchColumn SlowMillis = new("p99Millis", "p99 ms", 1);
+    public static readonly BenchColumn P99Millis = new("p99Millis", "p99 ms", 1);
     public static readonly BenchColumn Samples = new("samples", "samples", 0);
     public static readonly BenchColumn Rss = new("rssBytesPerConnection", "RSS B each", 0);
     public static readonly BenchColumn Managed = new("managedBytesPerConnection", "managed B each", 0);
@@ -28,5 +28,5 @@ internal sealed record BenchColumn(string Field, string Title, int Digits)
     public static readonly BenchColumn Seconds = new("secondsInAll", "s in all", 2);
     public static readonly BenchColumn Errors = new("errors", "errors", 0);
     public static readonly BenchColumn Lost = new("lost", "lost", 0);
-    public static readonly BenchColumn Doubled = new("doubled", "doubled", 0);
+    public static readonly BenchColumn Duplicates = new("doubled", "doubled", 0);
 }

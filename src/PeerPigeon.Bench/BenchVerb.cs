@@ -25,6 +25,6 @@ internal static class BenchVerb
         }
 
         view.End(benchmark.Options.Contains(Benchmark.SecondsOption) ? arguments.Seconds : null);
-        return view.Held ? ExitCodes.Done : ExitCodes.DidNotHold;
+        return view.Passed ? ExitCodes.Done : ExitCodes.DidNotHold;
     }
 }

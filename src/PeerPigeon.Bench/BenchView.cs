@@ -14,15 +14,15 @@ internal sealed class BenchView(Surroundings around, bool isJson)
     private string _kind = "";
 
     /// <summary>False once a benchmark has reported a failure, such as lost messages. The notes give the details.</summary>
-    public bool Held { get; private set; } = true;
+    public bool Passed { get; private set; } = true;
 
     /// <param name="what">The benchmark's subject, capitalized to start a sentence.</param>
     public void Begin(string what)
     {
-        if (Machine.Load() is { } load)
-            Say($"{what} on {Machine.Describe()}; load {load:0.0} (runnable threads, mean of the last minute)");
+        if (MachineInfo.Load() is { } load)
+            WriteText($"{what} on {MachineInfo.Describe()}; load {load:0.0} (runnable threads, mean of the last minute)");
         else
-            Say($"{what} on {Machine.Describe()}");
+            WriteText($"{what} on {MachineInfo.Describe()}");
     }
 
     public void Add(BenchCase one)
@@ -57,7 +57,7 @@ internal sealed class BenchView(Surroundings around, bool isJson)
     /// <summary>Reports a failure that makes the measured values unreliable.</summary>
     public void Fault(string text)
     {
-        Held = false;
+        Passed = false;
         Note(text);
     }
 
@@ -67,15 +67,15 @@ internal sealed class BenchView(Surroundings around, bool isJson)
         if (isJson)
         {
             WriteLine(EventLine.Of(
-                around.Time, "result", peer: null, ("machine", Machine.Describe()), ("load", Machine.Load()), ("seconds", seconds),
+                around.Time, "result", peer: null, ("machine", MachineInfo.Describe()), ("load", MachineInfo.Load()), ("seconds", seconds),
                 ("cases", _cases), ("notes", _notes)));
             return;
         }
 
-        if (Machine.Load() is not { } load)
+        if (MachineInfo.Load() is not { } load)
             return;
         WriteLine("");
-        Say($"load at the end {load:0.0}; above the number of cores, compare ratios within this run only");
+        WriteText($"load at the end {load:0.0}; above the number of cores, compare ratios within this run only");
     }
 
     private static int Width(BenchColumn column) => Math.Max(12, column.Title.Length + 2);
@@ -83,7 +83,7 @@ internal sealed class BenchView(Surroundings around, bool isJson)
     private static string Shown((BenchColumn Column, double? Value) figure) =>
         (figure.Value is { } value ? value.ToString($"N{figure.Column.Digits}", CultureInfo.InvariantCulture) : "-").PadLeft(Width(figure.Column));
 
-    private void Say(FormattableString text)
+    private void WriteText(FormattableString text)
     {
         if (!isJson)
             WriteLine(text.ToString(CultureInfo.InvariantCulture));

@@ -37,17 +37,17 @@ internal static class LabFile
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or ConfigurationException)
         {
-            throw LabFields.Fault(file.Name, "", $"cannot be used: {refused.Message}");
+            throw LabFileSection.Fault(file.Name, "", $"cannot be used: {refused.Message}");
         }
     }
 
     private static LabPlan Read(string file, HoconValue text)
     {
-        LabFields root = new(
-            file, "lab", text.GetChildObject("lab") ?? throw LabFields.Fault(file, "lab", "is missing; a lab file holds one object of that name"));
-        root.Only("description", "settings", "hubs", "peers", "clients", "routers", "machines", "steps");
+        LabFileSection root = new(
+            file, "lab", text.GetChildObject("lab") ?? throw LabFileSection.Fault(file, "lab", "is missing; a lab file holds one object of that name"));
+        root.RejectUnknown("description", "settings", "hubs", "peers", "clients", "routers", "machines", "steps");
 
-        LabNames names = new();
+        NameResolver names = new();
         ImmutableArray<LabHub> hubs = root.Has("hubs")
             ? [.. root.Objects("hubs").SelectMany(group => ReadHubs(group.Name, group.Fields, names))]
             : [.. names.Group(LabPlan.Hub, 1, root, isHubs: true).Select(name => new LabHub(name))];
@@ -80,24 +80,24 @@ internal static class LabFile
         };
     }
 
-    private static IEnumerable<LabHub> ReadHubs(string name, LabFields fields, LabNames names)
+    private static IEnumerable<LabHub> ReadHubs(string name, LabFileSection fields, NameResolver names)
     {
-        fields.Only("count", "cluster", "port");
+        fields.RejectUnknown("count", "cluster", "port");
         string? cluster = fields.Flag("cluster") ? name : null;
         int? port = fields.Has("port") ? fields.Number("port", 0, 1, ushort.MaxValue) : null;
         return names.Group(name, fields.Number("count", 1, 1, MaxHubs), fields, isHubs: true).Select(member => new LabHub(member, cluster, port));
     }
 
-    private static LabClients ReadClients(string name, LabFields fields, LabNames names)
+    private static LabClients ReadClients(string name, LabFileSection fields, NameResolver names)
     {
-        fields.Only("count", "networks");
-        names.Crowd(name, fields);
+        fields.RejectUnknown("count", "networks");
+        names.ClientGroup(name, fields);
         return new(name, fields.Number("count", 1_000, 2, MaxClients), fields.Number("networks", 10, 1, MaxClients / 2));
     }
 
-    private static IEnumerable<LabPeer> ReadPeers(string name, LabFields fields, LabNames names)
+    private static IEnumerable<LabPeer> ReadPeers(string name, LabFileSection fields, NameResolver names)
     {
-        fields.Only("network", "count", "strict", "max-peers", "link", "state");
+        fields.RejectUnknown("network", "count", "strict", "max-peers", "link", "state");
         ImmutableArray<string> members = names.Group(name, fields.Number("count", 1, 1, MaxPeers), fields);
         string link = fields.OptionalText("link") ?? DirectLinkTransport.KindName;
         if (link is not (DirectLinkTransport.KindName or WebRtcLinkTransport.KindName))
@@ -109,7 +109,7 @@ internal static class LabFile
     }
 
     // An unknown setting would be ignored, and the lab would not test what its file says.
-    private static HoconValue ReadSettings(LabFields root)
+    private static HoconValue ReadSettings(LabFileSection root)
     {
         HoconValue settings = root.Settings("settings") ?? HoconValue.Parse("");
         if (ProgramSettings.Known.FindUnknown(settings).FirstOrDefault() is { } unknown)

@@ -41,21 +41,21 @@ internal sealed class LabHubs
     ];
 
     /// <summary>Records the URL that a started hub listens on.</summary>
-    public void Listens(LabHub hub, string url) => _urls[hub.Name] = url;
+    public void SetUrl(LabHub hub, string url) => _urls[hub.Name] = url;
 
     /// <summary>The URLs of all known hubs, for a group of clients.</summary>
-    /// <exception cref="LabFault">No hub has been started yet.</exception>
+    /// <exception cref="LabException">No hub has been started yet.</exception>
     public IEnumerable<string> UrlsFor(LabClients clients) => UrlsFor(clients.Name, first: 0);
 
     /// <summary>The URLs of all known hubs, for a peer. With a cluster the list is rotated, so that peers spread over its processes.</summary>
-    /// <exception cref="LabFault">No hub has been started yet.</exception>
+    /// <exception cref="LabException">No hub has been started yet.</exception>
     public IEnumerable<string> UrlsFor(LabPeer peer) =>
         UrlsFor(peer.Name, _plan.Hubs.Any(hub => hub.Cluster is not null) ? _plan.Peers.IndexOf(peer) % _plan.Hubs.Length : 0);
 
     private string[] UrlsFor(string process, int first)
     {
         string[] urls = [.. _plan.Hubs.Skip(first).Concat(_plan.Hubs.Take(first)).SelectMany(hub => UrlsOf(hub, process))];
-        return urls.Length > 0 ? urls : throw new LabFault("the hub was never started; start it before the peers, or in the same step");
+        return urls.Length > 0 ? urls : throw new LabException("the hub was never started; start it before the peers, or in the same step");
     }
 
     private IEnumerable<string> UrlsOf(LabHub hub, string client) =>

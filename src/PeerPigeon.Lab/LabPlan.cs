@@ -19,7 +19,7 @@ internal sealed record LabPlan(string Name, string Description, HoconValue Setti
     public const string Hub = "hub";
 
     /// <summary>The name for all peers or, in steps that need running peers, for all running ones.</summary>
-    public const string Everybody = "everybody";
+    public const string AllPeers = "everybody";
 
     /// <summary>The hubs, with groups expanded.</summary>
     public ImmutableArray<LabHub> Hubs { get; init; } = [new(Hub)];
@@ -66,7 +66,7 @@ internal abstract record LabStep(string Text)
     public TimeSpan Within { get; init; }
 
     /// <summary>Starts processes and waits until they are ready.</summary>
-    public sealed record Start(string Text, ImmutableArray<string> Names, LabBuild? Build = null) : LabStep(Text);
+    public sealed record Start(string Text, ImmutableArray<string> Names, PigeonBuild? Build = null) : LabStep(Text);
 
     /// <summary>Stops processes gracefully.</summary>
     public sealed record Stop(string Text, ImmutableArray<string> Names) : LabStep(Text);
@@ -120,13 +120,13 @@ internal abstract record LabStep(string Text)
     public sealed record Network(string Text, NetworkName Name, ImmutableArray<string> Of, TimeSpan Lasts) : LabStep(Text);
 
     /// <summary>Broadcasts one message from each sender, and expects every listed receiver to get them all.</summary>
-    public sealed record Say(string Text, string Line, ImmutableArray<string> From, ImmutableArray<string> HeardBy) : LabStep(Text);
+    public sealed record Say(string Text, string Line, ImmutableArray<string> From, ImmutableArray<string> Receivers) : LabStep(Text);
 
     /// <summary>Makes peers start to broadcast at an interval.</summary>
     public sealed record Talk(string Text, ImmutableArray<string> Peers, TimeSpan Every) : LabStep(Text);
 
     /// <summary>Ends a <see cref="Talk"/>, and expects each message to have reached all listed receivers, or at least one of them.</summary>
-    public sealed record Hush(string Text, ImmutableArray<string> Peers, ImmutableArray<string> Hearers, bool IsByAny) : LabStep(Text);
+    public sealed record Hush(string Text, ImmutableArray<string> Peers, ImmutableArray<string> Receivers, bool IsByAny) : LabStep(Text);
 
     /// <summary>
     /// Sends direct messages round-robin over all pairs, by default one per pair, and expects each to be acknowledged and delivered.

@@ -11,26 +11,26 @@ namespace PeerPigeon.Lab;
 internal sealed class LabProcess : IAsyncDisposable
 {
     private readonly ChildProcess _process;
-    private readonly LabOutput _output;
-    private readonly LabJournal _journal;
+    private readonly ProcessOutputParser _output;
+    private readonly LabEventLog _eventLog;
     private readonly Task<int> _end;                    // the exit code, once all output is saved
-    private Process? _ice;                              // the shell that keeps it suspended
+    private Process? _suspender;                              // the shell that keeps it suspended
     private long _commands;
-    private LabNoteKind _ending = LabNoteKind.Lost;
+    private LabEventKind _exitKind = LabEventKind.Lost;
 
     /// <summary>Starts the process.</summary>
     /// <param name="name">Its name in the lab.</param>
     /// <param name="start">The program, from <see cref="OwnProgram.Supervised"/>.</param>
     /// <param name="report">The directory for its output; null to discard the output.</param>
-    /// <param name="heard">Called for every message that a peer receives.</param>
-    /// <param name="journal">Records its lifecycle events.</param>
-    public LabProcess(string name, ProcessStartInfo start, string? report, Action<JObject> heard, LabJournal journal)
+    /// <param name="onMessage">Called for every message that a peer receives.</param>
+    /// <param name="eventLog">Records its lifecycle events.</param>
+    public LabProcess(string name, ProcessStartInfo start, string? report, Action<JObject> onMessage, LabEventLog eventLog)
     {
         Name = name;
-        _journal = journal;
-        _output = new(name, heard, journal);
+        _eventLog = eventLog;
+        _output = new(name, onMessage, eventLog);
         TextWriter outputLog = OpenLog("jsonl"), errorLog = OpenLog("err");
-        _process = new(start, (Action<string>)outputLog.WriteLine + _output.Take, errorLog.WriteLine);
+        _process = new(start, (Action<string>)outputLog.WriteLine + _output.OnLine, errorLog.WriteLine);
         _end = AwaitExitAsync(outputLog, errorLog);
 
         TextWriter OpenLog(string extension) =>
@@ -41,7 +41,7 @@ internal sealed class LabProcess : IAsyncDisposable
     public string Name { get; }
 
     /// <summary>The peer's current state.</summary>
-    public LabNode Node => _output.Node;
+    public PeerSnapshot Snapshot => _output.Snapshot;
 
     /// <summary>How many of its links a peer has lost.</summary>
     public int LostLinks => _output.LostLinks;
@@ -53,12 +53,12 @@ internal sealed class LabProcess : IAsyncDisposable
     public bool HasEnded => _end.IsCompleted;
 
     /// <summary>Waits for the <c>ready</c> event.</summary>
-    /// <exception cref="LabFault">The process exited, or the wait timed out.</exception>
+    /// <exception cref="LabException">The process exited, or the wait timed out.</exception>
     public async Task<JObject> ReadyAsync(TimeSpan within, CancellationToken stop)
     {
         await Task.WhenAny(_output.Ready, _end, Task.Delay(within, stop));
         stop.ThrowIfCancellationRequested();
-        return _output.Ready.IsCompleted ? await _output.Ready : throw new LabFault(EndedByItself() ?? $"{Name} is not ready");
+        return _output.Ready.IsCompleted ? await _output.Ready : throw new LabException(DescribeUnexpectedExit() ?? $"{Name} is not ready");
     }
 
     /// <summary>Sends a command to a peer and waits for the reply.</summary>
@@ -72,7 +72,7 @@ internal sealed class LabProcess : IAsyncDisposable
         _output.Forget(id);
         stop.ThrowIfCancellationRequested();
         if (!reply.IsCompleted)
-            return (null, EndedByItself() ?? $"{Name} has not answered {name}{(_ice is null ? "" : "; it stands still")}");
+            return (null, DescribeUnexpectedExit() ?? $"{Name} has not answered {name}{(_suspender is null ? "" : "; it stands still")}");
         JObject answer = await reply;
         return (bool)answer["ok"]!
             ? (answer["result"], null)
@@ -80,7 +80,7 @@ internal sealed class LabProcess : IAsyncDisposable
     }
 
     /// <summary>Describes an unexpected exit; null if the process is running or was expected to exit.</summary>
-    public string? EndedByItself() => _ending != LabNoteKind.Lost || !_end.IsCompletedSuccessfully ? null
+    public string? DescribeUnexpectedExit() => _exitKind != LabEventKind.Lost || !_end.IsCompletedSuccessfully ? null
         : $"{Name} ended by itself with {_end.Result}{(_process.LastErrors.Count > 0 ? $": {string.Join(" | ", _process.LastErrors)}" : "")}";
 
     /// <summary>
@@ -89,30 +89,30 @@ internal sealed class LabProcess : IAsyncDisposable
     /// </summary>
     public void Freeze()
     {
-        if (_ice is not null)
+        if (_suspender is not null)
             return;
-        _ice = Shell($"trap '' INT TERM; kill -STOP {_process.Id}; echo; read line; kill -CONT {_process.Id}");
-        _ice.StandardOutput.ReadLine();
-        _journal.Add(Name, LabNoteKind.Frozen);
+        _suspender = Shell($"trap '' INT TERM; kill -STOP {_process.Id}; echo; read line; kill -CONT {_process.Id}");
+        _suspender.StandardOutput.ReadLine();
+        _eventLog.Add(Name, LabEventKind.Frozen);
     }
 
     /// <summary>Resumes a suspended process.</summary>
     public void Thaw()
     {
-        if (_ice is null)
+        if (_suspender is null)
             return;
-        _ice.StandardInput.Close();
-        _ice.WaitForExit();
-        _ice.Dispose();
-        _ice = null;
-        _journal.Add(Name, LabNoteKind.Thawed);
+        _suspender.StandardInput.Close();
+        _suspender.WaitForExit();
+        _suspender.Dispose();
+        _suspender = null;
+        _eventLog.Add(Name, LabEventKind.Thawed);
     }
 
     /// <summary>Kills the process.</summary>
     public void Kill()
     {
-        if (_ending == LabNoteKind.Lost)
-            _ending = LabNoteKind.Killed;
+        if (_exitKind == LabEventKind.Lost)
+            _exitKind = LabEventKind.Killed;
         _process.Kill();
     }
 
@@ -120,9 +120,9 @@ internal sealed class LabProcess : IAsyncDisposable
     /// <returns>The failure; null if it exited in time with the expected code.</returns>
     public async Task<string?> StopAsync(TimeSpan within, CancellationToken stop)
     {
-        _ending = LabNoteKind.Stopped;
+        _exitKind = LabEventKind.Stopped;
         Thaw();
-        bool isPeer = Node.Id.Length > 0;
+        bool isPeer = Snapshot.Id.Length > 0;
         if (isPeer)
             _process.WriteLine("""{"cmd":"quit"}""");
         else if (OperatingSystem.IsWindows())
@@ -140,7 +140,7 @@ internal sealed class LabProcess : IAsyncDisposable
     /// <summary>Marks an exit as expected, and returns whether it happens in time.</summary>
     public async Task<bool> HasEndedAsync(TimeSpan within, CancellationToken stop)
     {
-        _ending = LabNoteKind.Ended;
+        _exitKind = LabEventKind.Ended;
         await Task.WhenAny(_end, Task.Delay(within, stop));
         stop.ThrowIfCancellationRequested();
         return HasEnded;
@@ -167,10 +167,10 @@ internal sealed class LabProcess : IAsyncDisposable
         await using (outputLog)
         await using (errorLog)
             await _process.Exited;
-        _journal.Add(Name, _ending);
+        _eventLog.Add(Name, _exitKind);
         return await _process.Exited;
     }
 }
 
 /// <summary>A failure of a step or of the lab's setup. The message is shown to the user.</summary>
-internal sealed class LabFault(string message) : Exception(message);
+internal sealed class LabException(string message) : Exception(message);

@@ -6,44 +6,44 @@ namespace PeerPigeon.Lab;
 /// <param name="Plan">The plan that was run.</param>
 /// <param name="Outcomes">The outcomes of the steps that were run.</param>
 /// <param name="Violations">The violations of the delivery invariants.</param>
-/// <param name="Lines">The number of messages sent, and the number of deliveries.</param>
+/// <param name="Messages">The number of messages sent, and the number of deliveries.</param>
 /// <param name="Took">The total duration, including the shutdown of all processes.</param>
 internal sealed record LabResult(
-    LabPlan Plan, IReadOnlyList<LabOutcome> Outcomes, IReadOnlyList<string> Violations, (int Said, int Heard) Lines, TimeSpan Took)
+    LabPlan Plan, IReadOnlyList<StepOutcome> Outcomes, IReadOnlyList<string> Violations, (int Sent, int Received) Messages, TimeSpan Took)
 {
     /// <summary>Whether every step passed and no invariant was violated.</summary>
-    public bool Held => Violations.Count == 0 && Outcomes.Count == Plan.Steps.Length && Outcomes.All(outcome => outcome.Fault is null);
+    public bool Passed => Violations.Count == 0 && Outcomes.Count == Plan.Steps.Length && Outcomes.All(outcome => outcome.Fault is null);
 
     /// <summary>What happened to the processes, in order.</summary>
-    public IReadOnlyList<LabNote> Notes { get; init; } = [];
+    public IReadOnlyList<LabEvent> Events { get; init; } = [];
 
     /// <summary>When it began.</summary>
     public DateTimeOffset Began { get; init; }
 
     /// <summary>The mechanism that emulated delay and loss; null if there were none.</summary>
-    public string? LinesBy { get; init; }
+    public string? ImpairmentMethod { get; init; }
 
     /// <summary>How long its steps took.</summary>
-    public TimeSpan Played => Outcomes.Count > 0 ? Outcomes[^1].At + Outcomes[^1].Took : TimeSpan.Zero;
+    public TimeSpan StepsDuration => Outcomes.Count > 0 ? Outcomes[^1].At + Outcomes[^1].Took : TimeSpan.Zero;
 
     /// <summary>The invariants of every lab, with their violations.</summary>
-    public IReadOnlyList<LabPromise> Promises =>
+    public IReadOnlyList<LabInvariant> Invariants =>
     [
         new("Nobody hears a line twice, or in another network than the one that it was said in.", Violations),
         new(
             "No process ends unexpectedly.",
-            [.. Notes.Where(note => note.Kind == LabNoteKind.Lost).Select(note => $"{note.Name} ended by itself")]),
+            [.. Events.Where(entry => entry.Kind == LabEventKind.Lost).Select(entry => $"{entry.Name} ended by itself")]),
     ];
 
     /// <summary>Its fields in JSON.</summary>
     public (string Name, JToken? Value)[] Fields =>
     [
-        ("lab", Plan.Name), ("ok", Held), ("steps", Plan.Steps.Length), ("held", Outcomes.Count(outcome => outcome.Fault is null)),
-        ("violations", new JArray(Violations)), ("said", Lines.Said), ("heard", Lines.Heard), ("seconds", Math.Round(Took.TotalSeconds, 2)),
+        ("lab", Plan.Name), ("ok", Passed), ("steps", Plan.Steps.Length), ("held", Outcomes.Count(outcome => outcome.Fault is null)),
+        ("violations", new JArray(Violations)), ("said", Messages.Sent), ("heard", Messages.Received), ("seconds", Math.Round(Took.TotalSeconds, 2)),
     ];
 
     /// <summary>A step's fields in JSON.</summary>
-    public static (string Name, JToken? Value)[] FieldsOf(LabOutcome outcome) =>
+    public static (string Name, JToken? Value)[] FieldsOf(StepOutcome outcome) =>
     [
         ("number", outcome.Number), ("step", outcome.Text), ("ok", outcome.Fault is null), ("detail", outcome.Fault),
         ("seconds", Math.Round(outcome.Took.TotalSeconds, 2)),
@@ -52,5 +52,5 @@ internal sealed record LabResult(
 
 /// <summary>A condition that must hold during the whole lab.</summary>
 /// <param name="Text">Its description.</param>
-/// <param name="Broken">Its violations.</param>
-internal sealed record LabPromise(string Text, IReadOnlyList<string> Broken);
+/// <param name="Violations">Its violations.</param>
+internal sealed record LabInvariant(string Text, IReadOnlyList<string> Violations);

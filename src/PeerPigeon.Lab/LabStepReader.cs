@@ -7,15 +7,15 @@ namespace PeerPigeon.Lab;
 /// <summary>Parses the steps of a lab file. Each step is an object with one verb and that verb's fields.</summary>
 /// <param name="names">Resolves names to processes.</param>
 /// <param name="routers">Reads the steps that need routers.</param>
-internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
+internal sealed class LabStepReader(NameResolver names, RouterStepReader routers)
 {
     /// <summary>The maximum number of messages or records in one step.</summary>
     public const int MaxCount = 10_000;
 
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(1);
 
     /// <summary>Each verb with its other fields, its default timeout in seconds (0 if it accepts no <c>within</c>), and its help text.</summary>
-    public static readonly ImmutableArray<(string Verb, string[] Members, int Seconds, string Meaning)> Verbs =
+    public static readonly ImmutableArray<(string Verb, string[] Fields, int Seconds, string Meaning)> Verbs =
     [
         ("start", ["program"], 60, "start = NAMES: processes are started and ready, hubs first; with program = PATH from another build"),
         ("stop", [], 10, "stop = NAMES: they say goodbye and end"),
@@ -46,7 +46,7 @@ internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
 
     private static readonly string[] Known = [.. Verbs.Select(known => known.Verb)];
 
-    public LabStep Read(LabFields fields)
+    public LabStep Read(LabFileSection fields)
     {
         string[] verbs = [.. fields.Names.Where(Known.Contains)];
         if (verbs.Length == 0 && fields.Names.FirstOrDefault() is { } first)
@@ -54,15 +54,15 @@ internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
         if (verbs.Length != 1)
             throw fields.Fault(
                 $"must have one verb, and has {(verbs.Length == 0 ? "none" : string.Join(" and ", verbs))}; there are {string.Join(", ", Known)}");
-        (string verb, string[] members, int seconds, _) = Verbs.First(known => known.Verb == verbs[0]);
-        fields.Only([verb, .. members, .. seconds > 0 ? ["within"] : Array.Empty<string>()]);
-        string text = string.Join(", ", fields.Names.OrderBy(name => name == verb ? 0 : 1).Select(name => $"{name} {fields.Shown(name)}"));
+        (string verb, string[] verbFields, int seconds, _) = Verbs.First(known => known.Verb == verbs[0]);
+        fields.RejectUnknown([verb, .. verbFields, .. seconds > 0 ? ["within"] : Array.Empty<string>()]);
+        string text = string.Join(", ", fields.Names.OrderBy(name => name == verb ? 0 : 1).Select(name => $"{name} {fields.Format(name)}"));
         return Read(verb, text, fields) with { Within = Time(fields, "within", TimeSpan.FromSeconds(seconds)) };
     }
 
-    private LabStep Read(string verb, string text, LabFields fields) => verb switch
+    private LabStep Read(string verb, string text, LabFileSection fields) => verb switch
     {
-        "start" => new LabStep.Start(text, names.Read(fields, verb), LabBuild.Read(fields, "program")),
+        "start" => new LabStep.Start(text, names.Read(fields, verb), PigeonBuild.Read(fields, "program")),
         "stop" => new LabStep.Stop(text, names.Read(fields, verb)),
         "kill" => new LabStep.Kill(text, names.Read(fields, verb)),
         "ends" => new LabStep.Ends(text, names.Read(fields, verb)),
@@ -76,7 +76,7 @@ internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
         "linked" => new LabStep.Linked(text, names.Peers(fields, verb)),
         "unbroken" => new LabStep.Unbroken(text, names.Peers(fields, verb)),
         "path" => new LabStep.Path(
-            text, fields.Choice(verb, [.. LabPaths.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero)),
+            text, fields.Choice(verb, [.. LinkPathCheck.Known.Select(path => (path, path))]), LinkEnds(fields), Time(fields, "lasts", TimeSpan.Zero)),
         "connected" => new LabStep.Connected(text, names.Clients(fields, verb)),
         "served" => new LabStep.Served(text, names.Clients(fields, verb)),
         "counted" => new LabStep.Counted(text, names.Clients(fields, verb)),
@@ -84,7 +84,7 @@ internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
             text, fields.Network(verb, NetworkName.Global), names.Peers(fields, "of"), Time(fields, "lasts", TimeSpan.Zero)),
         "say" => new LabStep.Say(text, fields.Text(verb), names.Peers(fields, "from"), names.Peers(fields, "heard-by")),
         "talk" => new LabStep.Talk(
-            text, names.Peers(fields, verb), fields.Time("every", TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(5), Longest)),
+            text, names.Peers(fields, verb), fields.Time("every", TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(5), MaxDuration)),
         "hush" when fields.Has("heard-by") == fields.Has("reaches") => throw fields.Fault(
             "needs one of heard-by and reaches: who heard what was said"),
         "hush" => new LabStep.Hush(
@@ -100,27 +100,28 @@ internal sealed class LabStepReader(LabNames names, RouterStepReader routers)
             names.Peers(fields, "by")),
     };
 
-    private static TimeSpan Time(LabFields fields, string name, TimeSpan whenAbsent) => fields.Time(name, whenAbsent, TimeSpan.Zero, Longest);
+    private static TimeSpan Time(LabFileSection fields, string name, TimeSpan whenAbsent) =>
+        fields.Time(name, whenAbsent, TimeSpan.Zero, MaxDuration);
 
-    private static int Count(LabFields fields) => fields.Number("count", 1, 1, MaxCount);
+    private static int Count(LabFileSection fields) => fields.Number("count", 1, 1, MaxCount);
 
-    private static IEnumerable<string> Numbered(LabFields fields, string text) =>
+    private static IEnumerable<string> Numbered(LabFileSection fields, string text) =>
         fields.Has("count") ? Enumerable.Range(1, Count(fields)).Select(number => $"{text}-{number}") : [text];
 
-    private ImmutableArray<string> LinkEnds(LabFields fields)
+    private ImmutableArray<string> LinkEnds(LabFileSection fields)
     {
         ImmutableArray<string> peers = names.Peers(fields, "between");
-        return peers is [not LabPlan.Everybody]
+        return peers is [not LabPlan.AllPeers]
             ? throw fields.Fault("between", $"names only {peers[0]}, and a link needs two peers; write between = [A, B]")
             : peers;
     }
 
-    private ImmutableArray<string> OnUnix(LabFields fields, string verb) =>
+    private ImmutableArray<string> OnUnix(LabFileSection fields, string verb) =>
         OperatingSystem.IsWindows()
             ? throw fields.Fault(verb, "needs Linux or macOS, where a process can be stopped for a while")
             : names.Read(fields, verb);
 
-    private (ImmutableArray<string> These, ImmutableArray<string> Those) Sides(LabFields fields, string verb)
+    private (ImmutableArray<string> These, ImmutableArray<string> Those) Sides(LabFileSection fields, string verb)
     {
         ImmutableArray<string> these = names.Machines(fields, verb);
         ImmutableArray<string> those = fields.Has("from") ? names.Machines(fields, "from") : names.Others(these);

@@ -18,34 +18,34 @@ internal static class LabVerb
     private static async Task<int> RunAsync(LabPlan plan, string? report, TimeProvider time, LabView view, CancellationToken stop)
     {
         DateTimeOffset began = time.GetUtcNow();
-        LabJournal journal = new();
-        LabLedger ledger = new(plan);
-        List<LabOutcome> outcomes = [];
-        IReadOnlyList<LabNote> notes;
-        await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, journal, stop);
-        view.Begin(plan, machines?.LinesBy);
-        await using (LabCast cast = new(plan, ledger, journal, machines, report))
+        LabEventLog eventLog = new();
+        DeliveryTracker tracker = new(plan);
+        List<StepOutcome> outcomes = [];
+        IReadOnlyList<LabEvent> events;
+        await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, eventLog, stop);
+        view.Begin(plan, machines?.ImpairmentMethod);
+        await using (ProcessManager processes = new(plan, tracker, eventLog, machines, report))
         {
             using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
-            LabRun run = new(cast, ledger, journal, over.Token);
+            StepRunner run = new(processes, tracker, eventLog, over.Token);
             // Stops at the first failed step, because later steps depend on it.
             for (var index = 0; index < plan.Steps.Length && outcomes.All(outcome => outcome.Fault is null); index++)
             {
-                outcomes.Add(await run.PlayAsync(index + 1, plan.Steps[index]));
+                outcomes.Add(await run.RunAsync(index + 1, plan.Steps[index]));
                 view.Add(outcomes[^1]);
             }
 
-            notes = journal.Close();
+            events = eventLog.Close();
             await over.CancelAsync();       // stops the periodic senders that are still running
         }
 
-        LabResult result = new(plan, outcomes, ledger.Violations(), ledger.Totals, journal.Now)
+        LabResult result = new(plan, outcomes, tracker.Violations(), tracker.Totals, eventLog.Now)
         {
-            Notes = notes, Began = began, LinesBy = machines?.LinesBy
+            Events = events, Began = began, ImpairmentMethod = machines?.ImpairmentMethod
         };
         if (report is not null)
             LabReport.Write(report, result);
         view.End(result);
-        return result.Held ? ExitCodes.Done : ExitCodes.DidNotHold;
+        return result.Passed ? ExitCodes.Done : ExitCodes.DidNotHold;
     }
 }

@@ -8,16 +8,16 @@ namespace PeerPigeon.Lab;
 internal sealed class LabView(Surroundings around, bool isJson)
 {
     /// <param name="plan">The plan that is about to run.</param>
-    /// <param name="linesBy">The mechanism that emulates delay and loss; null if there are none.</param>
-    public void Begin(LabPlan plan, string? linesBy)
+    /// <param name="impairmentMethod">The mechanism that emulates delay and loss; null if there are none.</param>
+    public void Begin(LabPlan plan, string? impairmentMethod)
     {
         Say($"{plan.Name}{(plan.Description.Length > 0 ? ": " : "")}{Printable.Of(plan.Description)}");
         string routers = plan.Routers.IsEmpty ? "" : $", {Counted.Of(plan.Routers.Length, "router")}";
         if (!plan.Machines.IsEmpty)
-            Say($"{Counted.Of(plan.Machines.Length, "machine")}{routers}{(linesBy is null ? "" : $"; delay and loss by {linesBy}")}");
+            Say($"{Counted.Of(plan.Machines.Length, "machine")}{routers}{(impairmentMethod is null ? "" : $"; delay and loss by {impairmentMethod}")}");
     }
 
-    public void Add(LabOutcome outcome)
+    public void Add(StepOutcome outcome)
     {
         if (isJson)
             WriteLine(EventLine.Of(around.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
@@ -32,7 +32,7 @@ internal sealed class LabView(Surroundings around, bool isJson)
             WriteLine(EventLine.Of(around.Time, "result", peer: null, result.Fields));
         foreach (string violation in result.Violations)
             Say($"FAIL  {Printable.Of(violation)}");
-        Say($"{(result.Held ? "held" : "did not hold")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Lines.Said, "line")}, heard {Counted.Of(result.Lines.Heard, "time")}");
+        Say($"{(result.Passed ? "held" : "did not hold")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "line")}, heard {Counted.Of(result.Messages.Received, "time")}");
     }
 
     private void Say(FormattableString line)

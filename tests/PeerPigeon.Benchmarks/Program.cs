@@ -30,5 +30,5 @@ if (switches.Contains("--list"))
     return 0;
 }
 
-bool sound = await Suite.RunAsync(names, switches.Contains("--quick"), npm, Console.Out);
-return sound ? 0 : 1;
+bool passed = await Suite.RunAsync(names, switches.Contains("--quick"), npm, Console.Out);
+return passed ? 0 : 1;

@@ -15,7 +15,7 @@ internal static class Suite
         new("codec", "gossip parse and relay rewrite, signal decode and encode; beside System.Text.Json", CodecBenchmark.RunAsync),
         new("router", "frames through one router to 3 and 8 links, plain and signed", RouterBenchmark.RunAsync),
         new("records", "records of the DHT put and got, in memory and on SQLite; beside a dictionary and plain SQLite", RecordsBenchmark.RunAsync),
-        new("secrecy", "messages encrypted for a private network and for one addressee", SecrecyBenchmark.RunAsync),
+        new("secrecy", "messages encrypted for a private network and for one addressee", EncryptionBenchmark.RunAsync),
         new("mesh", "broadcasts between real meshes over loopback sockets, end to end", MeshBenchmark.RunAsync),
         new("hub", "joins, relays and idle sessions; beside a bare Kestrel WebSocket relay", HubBenchmark.RunAsync),
         new("simulation", "virtual seconds per second of the mesh scenario", SimulationBenchmark.RunAsync),
@@ -27,7 +27,7 @@ internal static class Suite
         var watch = Stopwatch.StartNew();
         output.WriteLine($"{RuntimeInformation.FrameworkDescription}, {Environment.ProcessorCount} cores, "
             + $"{(GCSettings.IsServerGC ? "server" : "workstation")} GC, load {Load()}{(quick ? ", --quick: one short round each, not for quoting" : "")}");
-        var sound = true;
+        var passed = true;
         foreach (Benchmark benchmark in All.Where(benchmark => names.Count == 0 || names.Contains(benchmark.Name)))
         {
             output.WriteLine();
@@ -41,13 +41,13 @@ internal static class Suite
             catch (Exception failure) when (failure is BenchmarkFailedException or IOException)
             {
                 output.WriteLine($"FAILED: {failure.Message}");
-                sound = false;
+                passed = false;
             }
         }
 
         output.WriteLine();
         output.WriteLine($"{watch.Elapsed.TotalSeconds:0} s in all, load {Load()}");
-        return sound;
+        return passed;
     }
 
     // The one-minute load average. Results are unreliable when it exceeds the number of cores.

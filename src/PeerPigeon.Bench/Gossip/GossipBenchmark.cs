@@ -10,27 +10,27 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
     private const int FixedRate = 500;
 
     // Right after the start, peers still replace links with better ones, and the JIT compiler is busy.
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
 
     // Outstanding messages count as lost after this long without a delivery. Peers request missed messages, which takes seconds.
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     public async Task RunAsync()
     {
         await using LocalMesh mesh = await LocalMesh.StartAsync(stop, [.. Enumerable.Repeat(Array.Empty<string>(), Peers)]);
-        await Task.Delay(Settling, stop);
-        await MeasureAsync(mesh, $"flat out, {Sender.UnderWay} under way", perSecond: null);
+        await Task.Delay(SettleTime, stop);
+        await MeasureAsync(mesh, $"flat out, {Sender.InFlight} under way", perSecond: null);
         await MeasureAsync(mesh, $"{FixedRate} messages/s", FixedRate);
     }
 
     private async Task MeasureAsync(LocalMesh mesh, string label, int? perSecond)
     {
         Receiver[] receivers = [.. mesh.Peers.Skip(1).Select(Listen)];
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task<int> sending = new Sender(mesh.Peers[0], perSecond).RunAsync(enough.Token);
+        using var stopSending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task<int> sending = new Sender(mesh.Peers[0], perSecond).RunAsync(stopSending.Token);
         await Task.Delay(arguments.Quick ? QuickWarmUp : WarmUp, stop);
 
         (TimeSpan cpu, long began) = (mesh.Cpu, Stopwatch.GetTimestamp());
@@ -40,45 +40,47 @@ internal sealed class GossipBenchmark(BenchArguments arguments, BenchView view, 
         double[] millis = [.. receivers.SelectMany(receiver => receiver.End())];
         (cpu, TimeSpan took) = (mesh.Cpu - cpu, Stopwatch.GetElapsedTime(began));
 
-        await enough.CancelAsync();
+        await stopSending.CancelAsync();
         int due = await sending * receivers.Length;
-        int lost = due - await HeardAsync(mesh, receivers, due), doubled = receivers.Sum(receiver => receiver.Doubled);
+        int lost = due - await AwaitDeliveriesAsync(mesh, receivers, due), duplicates = receivers.Sum(receiver => receiver.Duplicates);
         if (millis.Length == 0)
             throw new TimeoutException($"{label}: no message arrived within {took.TotalSeconds:0.0} s");
         view.Add(new("gossip", label, [("peers", Peers), ("messageBytes", NumberedMessage.Length), ("perSecond", perSecond)],
         [
             (BenchColumn.DeliveriesPerSecond, millis.Length / took.TotalSeconds),
             (BenchColumn.MedianMillis, Percentiles.Of(millis, 0.5)),
-            (BenchColumn.SlowMillis, Percentiles.Of(millis, 0.99)),
+            (BenchColumn.P99Millis, Percentiles.Of(millis, 0.99)),
             (BenchColumn.CpuEach, cpu.TotalMicroseconds / millis.Length),
             (BenchColumn.Lost, lost),
-            (BenchColumn.Doubled, doubled),
+            (BenchColumn.Duplicates, duplicates),
         ]));
-        if (lost > 0 || doubled > 0)
-            view.Fault($"{label}: of {due:N0} deliveries {lost:N0} were lost, and {doubled:N0} came twice");
+        if (lost > 0 || duplicates > 0)
+            view.Fault($"{label}: of {due:N0} deliveries {lost:N0} were lost, and {duplicates:N0} came twice");
     }
 
     private static Receiver Listen(PeerProcess peer)
     {
         Receiver receiver = new();
-        peer.MessageHeard = receiver.Take;
+        peer.MessageReceived = receiver.OnMessage;
         return receiver;
     }
 
     /// <summary>Waits for the last messages.</summary>
     /// <returns>The total number of deliveries.</returns>
-    private async Task<int> HeardAsync(LocalMesh mesh, Receiver[] receivers, int due)
+    private async Task<int> AwaitDeliveriesAsync(LocalMesh mesh, Receiver[] receivers, int due)
     {
-        int heard = 0;
-        for (long last = Stopwatch.GetTimestamp(); heard < due && Stopwatch.GetElapsedTime(last) < Silence; await Task.Delay(Glance, stop))
+        int received = 0;
+        for (long last = Stopwatch.GetTimestamp();
+            received < due && Stopwatch.GetElapsedTime(last) < StallTimeout;
+            await Task.Delay(PollInterval, stop))
         {
             mesh.EnsureAlive();
             int now = receivers.Sum(receiver => receiver.Count);
-            if (now > heard)
+            if (now > received)
                 last = Stopwatch.GetTimestamp();
-            heard = now;
+            received = now;
         }
 
-        return heard;
+        return received;
     }
 }

@@ -6,7 +6,7 @@ namespace PeerPigeon.Bench.Gossip;
 internal sealed class Receiver
 {
     private readonly Lock _gate = new();
-    private readonly HashSet<int> _heard = [];
+    private readonly HashSet<int> _received = [];
     private List<double>? _millis;
 
     /// <summary>The number of distinct messages received.</summary>
@@ -15,22 +15,22 @@ internal sealed class Receiver
         get
         {
             lock (_gate)
-                return _heard.Count;
+                return _received.Count;
         }
     }
 
     /// <summary>The number of duplicate deliveries.</summary>
-    public int Doubled { get; private set; }
+    public int Duplicates { get; private set; }
 
     /// <summary>Records a <c>message</c> event from the peer's output.</summary>
-    public void Take(string line)
+    public void OnMessage(string line)
     {
         long now = Stopwatch.GetTimestamp();
         NumberedMessage message = NumberedMessage.Of(line);
         lock (_gate)
         {
-            if (!_heard.Add(message.Number))
-                Doubled++;
+            if (!_received.Add(message.Number))
+                Duplicates++;
             _millis?.Add(Stopwatch.GetElapsedTime(message.SentAt, now).TotalMilliseconds);
         }
     }

@@ -9,24 +9,24 @@ namespace PeerPigeon.Bench.Gossip;
 internal sealed class Sender(PeerProcess peer, int? perSecond)
 {
     /// <summary>The maximum number of send commands that await a reply.</summary>
-    public const int UnderWay = 128;
+    public const int InFlight = 128;
 
     private readonly long _began = Stopwatch.GetTimestamp();
 
     /// <summary>Sends until it is cancelled, and then waits for the outstanding replies.</summary>
     /// <returns>How many messages were sent.</returns>
-    public async Task<int> RunAsync(CancellationToken enough)
+    public async Task<int> RunAsync(CancellationToken stopSending)
     {
-        using SemaphoreSlim free = new(UnderWay);
+        using SemaphoreSlim free = new(InFlight);
         int number = 0;
-        for (; !enough.IsCancellationRequested; number++)
+        for (; !stopSending.IsCancellationRequested; number++)
         {
             long at = perSecond is { } rate ? await DueAsync(number, rate) : Stopwatch.GetTimestamp();
             await free.WaitAsync(CancellationToken.None);
             _ = SendAsync(new(number, at), free);
         }
 
-        for (int i = 0; i < UnderWay; i++)
+        for (int i = 0; i < InFlight; i++)
             await free.WaitAsync(CancellationToken.None);
         return number;
     }
@@ -47,7 +47,7 @@ internal sealed class Sender(PeerProcess peer, int? perSecond)
     {
         try
         {
-            await peer.AskAsync($"\"cmd\":\"send\",\"content\":\"{message.ToContent()}\"");
+            await peer.CommandAsync($"\"cmd\":\"send\",\"content\":\"{message.ToContent()}\"");
         }
         catch (IOException)
         {

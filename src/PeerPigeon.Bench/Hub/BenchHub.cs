@@ -11,7 +11,7 @@ internal sealed class BenchHub : IAsyncDisposable
     public const int Sample = 20;
 
     private const int WarmUp = 200;
-    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     // Load clients send faster than real ones and share one address. Top-up introductions are off, so that the expected count is exact.
     private static readonly string Settings =
@@ -51,7 +51,7 @@ internal sealed class BenchHub : IAsyncDisposable
             for (var i = 0; i < processes; i++)
                 started.Add(await HubProcess.StartAsync(stop, ["--config", settings, .. Cluster(ports, i)]));
             await hub.JoinAsync(stop);
-            (await Crowd.JoinAsync(hub.Addresses, WarmUp, networkSize: WarmUp, stop)).Dispose();
+            (await LoadClientPool.JoinAsync(hub.Addresses, WarmUp, networkSize: WarmUp, stop)).Dispose();
             // Lets the hub finish removing the warm-up clients.
             await Task.Delay(TimeSpan.FromSeconds(1), stop);
             return hub;
@@ -90,7 +90,7 @@ internal sealed class BenchHub : IAsyncDisposable
         foreach (HubProcess process in _processes)
         {
             while (!(await http.GetAsync($"{process.Url}/health/ready", stop)).IsSuccessStatusCode)
-                await Task.Delay(Glance, stop);
+                await Task.Delay(PollInterval, stop);
         }
     }
 }

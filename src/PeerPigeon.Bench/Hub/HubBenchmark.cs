@@ -11,18 +11,18 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
     private const int SpareFiles = 300;     // for the program's own files, and for warm-up clients that are still closing
 
     // The hub checks every second whether a burst of load is over, and then releases memory.
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan RelayWarmUp = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan QuickWarmUp = TimeSpan.FromSeconds(0.5);
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly int[] _joins = arguments.Quick ? [50, 250] : [250, 1_000, 4_000];
-    private readonly int _idlers = arguments.Quick ? 500 : 2_000;
+    private readonly int _idleConnections = arguments.Quick ? 500 : 2_000;
 
     public async Task RunAsync()
     {
-        OpenFiles.Ensure("bench", Math.Max(_joins[^1], _idlers) + SpareFiles);
+        OpenFiles.Ensure("bench", Math.Max(_joins[^1], _idleConnections) + SpareFiles);
         foreach (int count in _joins)
             await JoinAsync(count);
         await RelayAsync();
@@ -33,23 +33,23 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
     {
         await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
         (TimeSpan cpu, long began) = (hub.Cpu, Stopwatch.GetTimestamp());
-        using Crowd crowd = await Crowd.JoinAsync(hub.Addresses, count, networkSize: count, stop);
+        using LoadClientPool pool = await LoadClientPool.JoinAsync(hub.Addresses, count, networkSize: count, stop);
         cpu = hub.Cpu - cpu;
-        double seconds = Stopwatch.GetElapsedTime(began, crowd.IntroducedAt).TotalSeconds;
+        double seconds = Stopwatch.GetElapsedTime(began, pool.IntroducedAt).TotalSeconds;
         view.Add(new("joins", $"{count:N0} clients", [("clients", count)],
         [
             (BenchColumn.Seconds, seconds),
             (BenchColumn.JoinsPerSecond, count / seconds),
             (BenchColumn.CpuEach, cpu.TotalMicroseconds / count),
         ]));
-        CheckOpen(crowd);
+        CheckOpen(pool);
     }
 
     private async Task RelayAsync()
     {
         await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
-        using Crowd crowd = await Crowd.JoinAsync(hub.Addresses, 2 * Pairs, networkSize: 2 * Pairs, stop);
-        RelayPair[] pairs = [.. crowd.Clients.Chunk(2).Select(two => new RelayPair(two[0], two[1]))];
+        using LoadClientPool pool = await LoadClientPool.JoinAsync(hub.Addresses, 2 * Pairs, networkSize: 2 * Pairs, stop);
+        RelayPair[] pairs = [.. pool.Clients.Chunk(2).Select(two => new RelayPair(two[0], two[1]))];
         foreach (RelayPair pair in pairs)
             pair.Start();
         await Task.Delay(arguments.Quick ? QuickWarmUp : RelayWarmUp, stop);
@@ -64,13 +64,13 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
         if (relayed == 0 || millis.Length == 0)
             throw new TimeoutException($"the hub relayed nothing within {took.TotalSeconds:0.0} s");
         view.Add(new(
-            "relays", $"{Pairs} pairs, {RelayPair.UnderWay} under way each",
-            [("pairs", Pairs), ("underWay", RelayPair.UnderWay), ("messageBytes", RelayPair.MessageBytes)],
+            "relays", $"{Pairs} pairs, {RelayPair.InFlight} under way each",
+            [("pairs", Pairs), ("underWay", RelayPair.InFlight), ("messageBytes", RelayPair.MessageBytes)],
             [
                 (BenchColumn.MessagesPerSecond, relayed / took.TotalSeconds),
                 (BenchColumn.CpuEach, cpu.TotalMicroseconds / relayed),
                 (BenchColumn.MedianMillis, Percentiles.Of(millis, 0.5)),
-                (BenchColumn.SlowMillis, Percentiles.Of(millis, 0.99)),
+                (BenchColumn.P99Millis, Percentiles.Of(millis, 0.99)),
             ]));
         await CheckRelayedAsync(pairs);
     }
@@ -78,19 +78,19 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
     private async Task IdleAsync()
     {
         await using BenchHub hub = await BenchHub.StartAsync(arguments.Processes, stop);
-        await Task.Delay(Settling, stop);
+        await Task.Delay(SettleTime, stop);
         long before = hub.Memory;
-        using Crowd crowd = await Crowd.JoinAsync(hub.Addresses, _idlers, IdleNetwork, stop);
-        await Task.Delay(Settling, stop);
+        using LoadClientPool pool = await LoadClientPool.JoinAsync(hub.Addresses, _idleConnections, IdleNetwork, stop);
+        await Task.Delay(SettleTime, stop);
         view.Add(new(
-            "memory", $"{_idlers:N0} idle connections", [("connections", _idlers)], [(BenchColumn.Rss, (hub.Memory - before) / (double)_idlers)]));
-        CheckOpen(crowd);
+            "memory", $"{_idleConnections:N0} idle connections", [("connections", _idleConnections)], [(BenchColumn.Rss, (hub.Memory - before) / (double)_idleConnections)]));
+        CheckOpen(pool);
     }
 
-    private void CheckOpen(Crowd crowd)
+    private void CheckOpen(LoadClientPool pool)
     {
-        if (crowd.Closed is > 0 and var closed)
-            view.Fault($"the hub ended {closed:N0} of {crowd.Clients.Count:N0} connections");
+        if (pool.Closed is > 0 and var closed)
+            view.Fault($"the hub ended {closed:N0} of {pool.Clients.Count:N0} connections");
     }
 
     private async Task CheckRelayedAsync(RelayPair[] pairs)
@@ -98,8 +98,8 @@ internal sealed class HubBenchmark(BenchArguments arguments, BenchView view, Can
         foreach (RelayPair pair in pairs)
             pair.Stop();
         long began = Stopwatch.GetTimestamp();
-        while (pairs.Sum(pair => pair.Missing) > 0 && Stopwatch.GetElapsedTime(began) < Silence)
-            await Task.Delay(Glance, stop);
+        while (pairs.Sum(pair => pair.Missing) > 0 && Stopwatch.GetElapsedTime(began) < StallTimeout)
+            await Task.Delay(PollInterval, stop);
         if (pairs.Sum(pair => pair.Missing) is > 0 and var lost)
             view.Fault($"the hub lost {lost:N0} messages that it should have relayed");
     }

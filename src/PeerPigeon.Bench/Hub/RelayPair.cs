@@ -6,29 +6,29 @@ namespace PeerPigeon.Bench.Hub;
 internal sealed class RelayPair
 {
     /// <summary>The number of candidates in flight.</summary>
-    public const int UnderWay = 64;
+    public const int InFlight = 64;
 
     /// <summary>The message size: about that of a browser's candidate with all its fields.</summary>
     public const int MessageBytes = 560;
 
     private readonly Lock _gate = new();      // the first burst may start to arrive before it is completely written
     private readonly List<double> _millis = [];
-    private readonly LeanClient _from;
+    private readonly LoadClient _from;
     private readonly byte[] _burst;
     private readonly int _frameBytes;
     private long _sent;
     private long _arrived;
     private long _timed;      // the number of the candidate that is timed; 0: none is
     private long _timedAt;
-    private volatile bool _isEnough;
+    private volatile bool _isStopped;
 
-    public RelayPair(LeanClient from, LeanClient to)
+    public RelayPair(LoadClient from, LoadClient to)
     {
         _from = from;
         byte[] frame = WebSocketFrame.Of(Candidate(to.Id));
         _frameBytes = frame.Length;
-        _burst = [.. Enumerable.Repeat(frame, UnderWay).SelectMany(bytes => bytes)];
-        to.CandidatesCame = OnArrived;
+        _burst = [.. Enumerable.Repeat(frame, InFlight).SelectMany(bytes => bytes)];
+        to.CandidatesReceived = OnArrived;
     }
 
     /// <summary>The number of candidates received.</summary>
@@ -48,10 +48,10 @@ internal sealed class RelayPair
     /// <summary>The number of candidates sent but not yet received.</summary>
     public long Missing => Volatile.Read(ref _sent) - Arrived;
 
-    public void Start() => Send(UnderWay);
+    public void Start() => Send(InFlight);
 
     /// <summary>Stops sending. Candidates in flight still arrive.</summary>
-    public void Stop() => _isEnough = true;
+    public void Stop() => _isStopped = true;
 
     private void OnArrived(int count)
     {
@@ -63,7 +63,7 @@ internal sealed class RelayPair
             Volatile.Write(ref _timed, 0);
         }
 
-        if (!_isEnough)
+        if (!_isStopped)
             Send(count);
         Volatile.Write(ref _arrived, _arrived + count);
     }

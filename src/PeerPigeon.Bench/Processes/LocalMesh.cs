@@ -5,8 +5,8 @@ namespace PeerPigeon.Bench.Processes;
 /// <summary>A hub and the peers of one network, each in a child process on this machine.</summary>
 internal sealed class LocalMesh : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Glance = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly HubProcess _hub;
 
@@ -30,7 +30,7 @@ internal sealed class LocalMesh : IAsyncDisposable
         LocalMesh mesh = new(hub, [.. options.Select(own => new PeerProcess(hub.Url, own))]);
         try
         {
-            await mesh.MeetAsync(stop);
+            await mesh.AwaitMembersAsync(stop);
             return mesh;
         }
         catch
@@ -53,15 +53,15 @@ internal sealed class LocalMesh : IAsyncDisposable
         await _hub.DisposeAsync();
     }
 
-    private async Task MeetAsync(CancellationToken stop)
+    private async Task AwaitMembersAsync(CancellationToken stop)
     {
         long began = Stopwatch.GetTimestamp();
         while (Peers.Any(peer => peer.Members < Peers.Count - 1))
         {
             EnsureAlive();
-            if (Stopwatch.GetElapsedTime(began) > Patience)
-                throw new TimeoutException($"the peers of the benchmark did not all find one another within {Patience.TotalSeconds:0} s");
-            await Task.Delay(Glance, stop);
+            if (Stopwatch.GetElapsedTime(began) > JoinTimeout)
+                throw new TimeoutException($"the peers of the benchmark did not all find one another within {JoinTimeout.TotalSeconds:0} s");
+            await Task.Delay(PollInterval, stop);
         }
     }
 }

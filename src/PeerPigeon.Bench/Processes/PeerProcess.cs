@@ -9,22 +9,22 @@ internal sealed class PeerProcess : IAsyncDisposable
     private const string MessageLine = """{"event":"message",""";
     private const string MemberLine = """{"event":"member-joined",""";
 
-    private readonly ConcurrentDictionary<int, TaskCompletionSource<string?>> _asked = new();
+    private readonly ConcurrentDictionary<int, TaskCompletionSource<string?>> _pending = new();
     private readonly ChildProcess _process;
     private IOException? _end;
-    private int _asks;
+    private int _lastCommandId;
     private int _members;
 
     /// <param name="hub">The URL of the hub.</param>
     /// <param name="options">Additional options for <c>join</c>.</param>
     public PeerProcess(string hub, params IEnumerable<string> options)
     {
-        _process = BenchProcess.Start(["join", hub, "--network", "bench", "--no-fallback", "--link", "direct", .. options], Hear);
+        _process = BenchProcess.Start(["join", hub, "--network", "bench", "--no-fallback", "--link", "direct", .. options], OnLine);
         _ = FailOnExitAsync();
     }
 
     /// <summary>Called with the line of each <c>message</c> event. Set it before messages are sent.</summary>
-    public Action<string> MessageHeard { get; set; } = static _ => { };
+    public Action<string> MessageReceived { get; set; } = static _ => { };
 
     /// <summary>The number of other members that the peer has seen join.</summary>
     public int Members => Volatile.Read(ref _members);
@@ -35,10 +35,10 @@ internal sealed class PeerProcess : IAsyncDisposable
     /// <summary>Sends a command and waits for the reply.</summary>
     /// <param name="command">The JSON fields of the command, without braces and id.</param>
     /// <returns>The error code; null on success.</returns>
-    public async Task<string?> AskAsync(string command)
+    public async Task<string?> CommandAsync(string command)
     {
-        int id = Interlocked.Increment(ref _asks);
-        TaskCompletionSource<string?> answer = _asked[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        int id = Interlocked.Increment(ref _lastCommandId);
+        TaskCompletionSource<string?> answer = _pending[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         if (Volatile.Read(ref _end) is { } end)
             throw end;
         _process.WriteLine($$"""{"id":{{id}},{{command}}}""");
@@ -54,21 +54,21 @@ internal sealed class PeerProcess : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    private void Hear(string line)
+    private void OnLine(string line)
     {
         if (line.StartsWith(MessageLine, StringComparison.Ordinal))
-            MessageHeard(line);
+            MessageReceived(line);
         else if (line.StartsWith(MemberLine, StringComparison.Ordinal))
             Interlocked.Increment(ref _members);
-        else if (ReplyLine.Of(line) is { } reply && _asked.TryRemove(reply.Id, out TaskCompletionSource<string?>? asked))
-            asked.SetResult(reply.Fault);
+        else if (ReplyLine.Of(line) is { } reply && _pending.TryRemove(reply.Id, out TaskCompletionSource<string?>? pending))
+            pending.SetResult(reply.Fault);
     }
 
     private async Task FailOnExitAsync()
     {
         IOException why = await BenchProcess.ExitErrorAsync(_process);
         Volatile.Write(ref _end, why);
-        foreach (TaskCompletionSource<string?> asked in _asked.Values)
-            asked.TrySetException(why);
+        foreach (TaskCompletionSource<string?> pending in _pending.Values)
+            pending.TrySetException(why);
     }
 }

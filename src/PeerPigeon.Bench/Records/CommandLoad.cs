@@ -11,7 +11,7 @@ namespace PeerPigeon.Bench.Records;
 internal sealed record CommandLoad(TimeSpan Took, double[] Millis, IReadOnlyDictionary<string, int> Faults)
 {
     /// <summary>The number of commands in flight.</summary>
-    public const int UnderWay = 32;
+    public const int InFlight = 32;
 
     public static async Task<CommandLoad> RunAsync(PeerProcess peer, int count, Func<int, string> command, CancellationToken stop)
     {
@@ -19,14 +19,14 @@ internal sealed record CommandLoad(TimeSpan Took, double[] Millis, IReadOnlyDict
         ConcurrentDictionary<string, int> faults = new(StringComparer.Ordinal);
         int last = -1;
         long began = Stopwatch.GetTimestamp();
-        await Task.WhenAll(Enumerable.Range(0, UnderWay).Select(async _ =>
+        await Task.WhenAll(Enumerable.Range(0, InFlight).Select(async _ =>
         {
             for (int i = Interlocked.Increment(ref last); i < count; i = Interlocked.Increment(ref last))
             {
-                long asked = Stopwatch.GetTimestamp();
-                if (await peer.AskAsync(command(i)).WaitAsync(stop) is { } fault)
+                long sentAt = Stopwatch.GetTimestamp();
+                if (await peer.CommandAsync(command(i)).WaitAsync(stop) is { } fault)
                     faults.AddOrUpdate(fault, 1, static (_, before) => before + 1);
-                millis[i] = Stopwatch.GetElapsedTime(asked).TotalMilliseconds;
+                millis[i] = Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds;
             }
         }));
         return new(Stopwatch.GetElapsedTime(began), millis, faults);

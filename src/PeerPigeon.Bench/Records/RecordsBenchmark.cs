@@ -49,7 +49,7 @@ internal sealed class RecordsBenchmark(BenchArguments arguments, BenchView view,
             (BenchColumn.Seconds, load.Took.TotalSeconds),
             (BenchColumn.RecordsPerSecond, count / load.Took.TotalSeconds),
             (BenchColumn.MedianMillis, Percentiles.Of(load.Millis, 0.5)),
-            (BenchColumn.SlowMillis, Percentiles.Of(load.Millis, 0.99)),
+            (BenchColumn.P99Millis, Percentiles.Of(load.Millis, 0.99)),
             (BenchColumn.CpuEach, cpu.TotalMicroseconds / count),
             (BenchColumn.Errors, failed),
         ]));

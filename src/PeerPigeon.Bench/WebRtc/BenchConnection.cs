@@ -12,7 +12,7 @@ internal sealed class BenchConnection : IPeerConnectionObserver
     public const string Echo = "echo";
     public const string Bulk = "bulk";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(30);
 
     private readonly int _id;
     private readonly Action<JObject> _signal;
@@ -51,11 +51,11 @@ internal sealed class BenchConnection : IPeerConnectionObserver
             _connection.CreateChannel(label);
         if (!_connection.TryOffer(out string? fault))
             throw new IOException(fault);
-        return _opened.Task.WaitAsync(Patience);
+        return _opened.Task.WaitAsync(OperationTimeout);
     }
 
     /// <summary>Applies an offer, an answer or an ICE candidate from the other side.</summary>
-    public void Hear(JObject signal)
+    public void OnSignal(JObject signal)
     {
         string? fault = null;
         bool taken = true;
@@ -91,13 +91,13 @@ internal sealed class BenchConnection : IPeerConnectionObserver
         var pings = new PingRun(duration);
         _pings = pings;
         Ping(pings);
-        return pings.Done.WaitAsync(duration + Patience);
+        return pings.Done.WaitAsync(duration + OperationTimeout);
     }
 
     public async Task CloseAsync()
     {
         _connection.Close();
-        await _closed.Task.WaitAsync(Patience);
+        await _closed.Task.WaitAsync(OperationTimeout);
     }
 
     void IPeerConnectionObserver.OnDescription(bool isOffer, string sdp) => _signal(new() { ["signal"] = _id, [isOffer ? "offer" : "answer"] = sdp });
@@ -176,7 +176,7 @@ internal sealed class BenchConnection : IPeerConnectionObserver
         private readonly TaskCompletionSource<double[]> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private long _sent;
 
-        public byte[] Message { get; } = new byte[BenchPlan.PingBytes];
+        public byte[] Message { get; } = new byte[WebRtcPlan.PingBytes];
 
         public Task<double[]> Done => _done.Task;
 

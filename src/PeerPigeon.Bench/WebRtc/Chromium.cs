@@ -9,7 +9,7 @@ namespace PeerPigeon.Bench.WebRtc;
 /// <summary>A headless Chromium process with a temporary profile. Disposing it removes both.</summary>
 internal sealed class Chromium : IAsyncDisposable
 {
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(2);
     private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome"];
     private static readonly string[] Flags =
     [
@@ -27,7 +27,7 @@ internal sealed class Chromium : IAsyncDisposable
     private Chromium(ChildProcess process, string profile) => (_process, _profile) = (process, profile);
 
     /// <summary>The last lines of its standard error.</summary>
-    public string LastWords => string.Join(" | ", _process.LastErrors);
+    public string LastErrors => string.Join(" | ", _process.LastErrors);
 
     /// <summary>CPU time of all its processes; null if the platform does not report it.</summary>
     public TimeSpan? Cpu => ProcessTree.Cpu(_process.Id);
@@ -44,7 +44,10 @@ internal sealed class Chromium : IAsyncDisposable
     {
         string profile = Directory.CreateTempSubdirectory("pigeon-bench-").FullName;
         AllowMedia(profile, page);
-        ProcessStartInfo start = new(program, [.. Flags, $"--user-data-dir={profile}", page.AbsoluteUri]) { RedirectStandardError = true };
+        ProcessStartInfo start = new(program, [.. Flags, $"--user-data-dir={profile}", page.AbsoluteUri])
+        {
+            UseShellExecute = false, RedirectStandardError = true,
+        };
         return new(new(start, onOutput: static _ => { }), profile);
     }
 
@@ -52,7 +55,7 @@ internal sealed class Chromium : IAsyncDisposable
     {
         _process.Kill(entireProcessTree: true);
         // A helper process that is slow to die keeps the output pipes open.
-        await Task.WhenAny(_process.DisposeAsync().AsTask(), Task.Delay(Farewell));
+        await Task.WhenAny(_process.DisposeAsync().AsTask(), Task.Delay(ExitTimeout));
         await RemoveAsync(_profile);
     }
 

@@ -6,7 +6,7 @@ using PeerPigeon.WebRtc;
 namespace PeerPigeon.Bench.WebRtc;
 
 /// <summary>The WebRTC cases between this process and a second .NET process.</summary>
-internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan plan, BenchView view, CancellationToken stop)
+internal sealed class DotnetCases(RemoteSide remote, DatagramSocketKind kind, WebRtcPlan plan, BenchView view, CancellationToken stop)
 {
     private const string Net = BenchSide.Dotnet;
     private const long SmallSendLimit = 128 * 1024;
@@ -16,48 +16,48 @@ internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan
 
     public async Task RunAsync()
     {
-        await FarEndpointAsync(_sendLimit);
-        await using (RtcEndpoint near = new(BenchPeer.Options(kind, _sendLimit)))
+        await ResetRemoteEndpointAsync(_sendLimit);
+        await using (RtcEndpoint local = new(RemoteAgent.Options(kind, _sendLimit)))
         {
-            NearEnd end = new(near, far, stop);
+            LocalSide end = new(local, remote, stop);
             await ThroughputAsync(end);
             await RoundTripAsync(end, sendLimit: null);
             await RoundTripAsync(end, _sendLimit);
         }
 
-        await FarEndpointAsync(SmallSendLimit);
-        await using (RtcEndpoint near = new(BenchPeer.Options(kind, SmallSendLimit)))
-            await RoundTripAsync(new(near, far, stop), SmallSendLimit);
+        await ResetRemoteEndpointAsync(SmallSendLimit);
+        await using (RtcEndpoint local = new(RemoteAgent.Options(kind, SmallSendLimit)))
+            await RoundTripAsync(new(local, remote, stop), SmallSendLimit);
 
-        await FarEndpointAsync(_sendLimit);
-        await using (RtcEndpoint near = new(BenchPeer.Options(kind, _sendLimit)))
-            view.Add(BenchCases.Connect(Net, Net, _sockets, await new NearEnd(near, far, stop).ConnectAsync(plan.Connects)));
-        await CrowdAsync();
+        await ResetRemoteEndpointAsync(_sendLimit);
+        await using (RtcEndpoint local = new(RemoteAgent.Options(kind, _sendLimit)))
+            view.Add(WebRtcCases.Connect(Net, Net, _sockets, await new LocalSide(local, remote, stop).ConnectAsync(plan.Connects)));
+        await ManyConnectionsAsync();
     }
 
-    private async Task ThroughputAsync(NearEnd near)
+    private async Task ThroughputAsync(LocalSide local)
     {
-        (int id, BenchConnection connection) = await near.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
+        (int id, BenchConnection connection) = await local.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
         // Warm-up: the JIT compiler is busy during the first second.
-        await near.FloodAsync(id, connection, BenchPlan.MessageBytes[0], plan);
-        await near.FloodAsync(id, connection, BenchPlan.BulkBytes, plan);
-        foreach (int bytes in BenchPlan.MessageBytes)
-            view.Add(BenchCases.Throughput(Net, Net, _sockets, bytes, await near.FloodAsync(id, connection, bytes, plan)));
+        await local.FloodAsync(id, connection, WebRtcPlan.MessageBytes[0], plan);
+        await local.FloodAsync(id, connection, WebRtcPlan.BulkBytes, plan);
+        foreach (int bytes in WebRtcPlan.MessageBytes)
+            view.Add(WebRtcCases.Throughput(Net, Net, _sockets, bytes, await local.FloodAsync(id, connection, bytes, plan)));
         await connection.CloseAsync();
     }
 
-    private async Task RoundTripAsync(NearEnd near, long? sendLimit)
+    private async Task RoundTripAsync(LocalSide local, long? sendLimit)
     {
-        (int id, BenchConnection connection) = await near.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
+        (int id, BenchConnection connection) = await local.OpenAsync(BenchConnection.Echo, BenchConnection.Bulk);
         if (sendLimit is { } limit)
         {
-            (double[] micros, double megabytes) = await near.PingBehindBulkAsync(id, connection, plan);
+            (double[] micros, double megabytes) = await local.PingBehindBulkAsync(id, connection, plan);
             string label = string.Create(CultureInfo.InvariantCulture, $"behind bulk, send limit {limit >> 10:N0} KiB");
-            view.Add(BenchCases.RoundTrip(Net, Net, _sockets, label, [("behind", "bulk"), ("sendLimit", limit)], micros, megabytes));
+            view.Add(WebRtcCases.RoundTrip(Net, Net, _sockets, label, [("behind", "bulk"), ("sendLimit", limit)], micros, megabytes));
         }
         else
         {
-            view.Add(BenchCases.RoundTrip(Net, Net, _sockets, "idle", [("behind", "nothing")], await near.PingAsync(connection, plan), null));
+            view.Add(WebRtcCases.RoundTrip(Net, Net, _sockets, "idle", [("behind", "nothing")], await local.PingAsync(connection, plan), null));
         }
 
         await connection.CloseAsync();
@@ -66,24 +66,24 @@ internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan
     /// <summary>
     /// Measures the remote process with many connections. Each needs its own local endpoint, because two endpoints share at most one connection.
     /// </summary>
-    private async Task CrowdAsync()
+    private async Task ManyConnectionsAsync()
     {
-        JObject empty = await far.AskAsync("usage", stop);
+        JObject empty = await remote.CommandAsync("usage", stop);
         List<RtcEndpoint> endpoints = [];
         try
         {
-            foreach (int count in plan.Crowds.Append(plan.Idlers).Order())
+            foreach (int count in plan.MemoryCounts.Append(plan.IdleConnections).Order())
             {
                 while (endpoints.Count < count)
                 {
-                    endpoints.Add(new(BenchPeer.Options(kind, _sendLimit)));
-                    await new NearEnd(endpoints[^1], far, stop).OpenAsync(BenchConnection.Echo);
+                    endpoints.Add(new(RemoteAgent.Options(kind, _sendLimit)));
+                    await new LocalSide(endpoints[^1], remote, stop).OpenAsync(BenchConnection.Echo);
                 }
 
-                if (count == plan.Idlers)
+                if (count == plan.IdleConnections)
                     await IdleAsync(count);
-                if (plan.Crowds.Contains(count))
-                    view.Add(Memory(count, empty, await far.AskAsync("usage", stop)));
+                if (plan.MemoryCounts.Contains(count))
+                    view.Add(Memory(count, empty, await remote.CommandAsync("usage", stop)));
             }
         }
         finally
@@ -95,13 +95,13 @@ internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan
     private async Task IdleAsync(int count)
     {
         await Task.Delay(plan.Settle, stop);
-        (TimeSpan? before, long began) = (far.Cpu, Stopwatch.GetTimestamp());
+        (TimeSpan? before, long began) = (remote.Cpu, Stopwatch.GetTimestamp());
         await Task.Delay(plan.Idle, stop);
-        double? percent = 100 * ((far.Cpu - before) / Stopwatch.GetElapsedTime(began));
-        view.Add(Crowd("idle", count, (BenchColumn.CorePercent, percent)));
+        double? percent = 100 * ((remote.Cpu - before) / Stopwatch.GetElapsedTime(began));
+        view.Add(ConnectionsCase("idle", count, (BenchColumn.CorePercent, percent)));
     }
 
-    private BenchCase Memory(int count, JObject empty, JObject full) => Crowd(
+    private BenchCase Memory(int count, JObject empty, JObject full) => ConnectionsCase(
         "memory",
         count,
         (BenchColumn.Rss, ((double)full["rss"]! - (double)empty["rss"]!) / count),
@@ -109,8 +109,8 @@ internal sealed class DotnetCases(FarEnd far, DatagramSocketKind kind, BenchPlan
         (BenchColumn.Threads, (double)full["threads"]!),
         (BenchColumn.ThreadsBefore, (double)empty["threads"]!));
 
-    private BenchCase Crowd(string caseKind, int count, params (BenchColumn, double?)[] figures) =>
-        BenchCases.Between(Net, Net, _sockets, caseKind, $"{count} connections", [("connections", count)], figures);
+    private BenchCase ConnectionsCase(string caseKind, int count, params (BenchColumn, double?)[] figures) =>
+        WebRtcCases.Between(Net, Net, _sockets, caseKind, $"{count} connections", [("connections", count)], figures);
 
-    private Task<JObject> FarEndpointAsync(long sendLimit) => far.AskAsync("endpoint", stop, ("sockets", (int)kind), ("sendLimit", sendLimit));
+    private Task<JObject> ResetRemoteEndpointAsync(long sendLimit) => remote.CommandAsync("endpoint", stop, ("sockets", (int)kind), ("sendLimit", sendLimit));
 }

@@ -12,13 +12,13 @@ namespace PeerPigeon.Bench.WebRtc;
 internal sealed class PageServer : IAsyncDisposable
 {
     private const int Tabs = 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LoadTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource<WebSocket>[] _sockets =
         [.. Enumerable.Range(0, Tabs).Select(_ => new TaskCompletionSource<WebSocket>(TaskCreationOptions.RunContinuationsAsynchronously))];
 
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly WebApplication _web;
 
     private PageServer(WebApplication web)
@@ -42,24 +42,24 @@ internal sealed class PageServer : IAsyncDisposable
     }
 
     /// <summary>Waits until a tab has loaded the page and connected.</summary>
-    public async Task<FarPage> PageAsync(Chromium chromium, int tab, CancellationToken stop)
+    public async Task<RemotePage> PageAsync(Chromium chromium, int tab, CancellationToken stop)
     {
         try
         {
-            WebSocket socket = await _sockets[tab].Task.WaitAsync(Patience, stop);
+            WebSocket socket = await _sockets[tab].Task.WaitAsync(LoadTimeout, stop);
             return new(socket, () => chromium.Cpu);
         }
         catch (TimeoutException late)
         {
-            throw new TimeoutException($"Chromium loaded no page within {Patience.TotalSeconds:0} s; try it by hand, or say --no-chromium. Its last words: {chromium.LastWords}", late);
+            throw new TimeoutException($"Chromium loaded no page within {LoadTimeout.TotalSeconds:0} s; try it by hand, or say --no-chromium. Its last words: {chromium.LastErrors}", late);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        _over.TrySetResult();
-        using (CancellationTokenSource patience = new(StopPatience))
-            await _web.StopAsync(patience.Token);
+        _closed.TrySetResult();
+        using (CancellationTokenSource timeout = new(StopTimeout))
+            await _web.StopAsync(timeout.Token);
         await _web.DisposeAsync();
     }
 
@@ -84,6 +84,6 @@ internal sealed class PageServer : IAsyncDisposable
 
         using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync();
         if (_sockets[tab].TrySetResult(socket))
-            await _over.Task;
+            await _closed.Task;
     }
 }

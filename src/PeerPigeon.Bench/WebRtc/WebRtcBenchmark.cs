@@ -12,21 +12,21 @@ internal static class WebRtcBenchmark
             throw new CliException(ExitCodes.Failed, "pigeon bench: batched and segmented sockets need Linux; use --sockets plain");
         if (DtlsContext.Resolve(DtlsProvider.Auto) == DtlsProvider.Managed)
             view.Note("the managed DTLS is measured, not OpenSSL");
-        BenchPlan plan = BenchPlan.Of(arguments);
+        WebRtcPlan plan = WebRtcPlan.Of(arguments);
         DatagramSocketKind[] kinds = arguments.Sockets is { } one ? [one]
             : Platform.UsesLinuxFeatures ? [DatagramSocketKind.Segmented, DatagramSocketKind.Plain]
             : [DatagramSocketKind.Plain];
-        await using (FarProcess far = new())
+        await using (RemoteProcess remote = new())
         {
             foreach (DatagramSocketKind kind in kinds)
-                await new DotnetCases(far, kind, plan, view, stop).RunAsync();
+                await new DotnetCases(remote, kind, plan, view, stop).RunAsync();
         }
 
         if (arguments.Chromium)
             await ChromiumAsync(kinds[0], plan, view, stop);
     }
 
-    private static async Task ChromiumAsync(DatagramSocketKind kind, BenchPlan plan, BenchView view, CancellationToken stop)
+    private static async Task ChromiumAsync(DatagramSocketKind kind, WebRtcPlan plan, BenchView view, CancellationToken stop)
     {
         if (Chromium.Find() is not { } program)
         {
@@ -36,8 +36,8 @@ internal static class WebRtcBenchmark
 
         await using PageServer server = await PageServer.StartAsync(stop);
         await using Chromium chromium = Chromium.Start(program, server.Page);
-        await using FarPage one = await server.PageAsync(chromium, 0, stop);
-        await using FarPage two = await server.PageAsync(chromium, 1, stop);
+        await using RemotePage one = await server.PageAsync(chromium, 0, stop);
+        await using RemotePage two = await server.PageAsync(chromium, 1, stop);
         await new ChromiumCases(chromium, one, two, kind, plan, view, stop).RunAsync();
     }
 }

@@ -88,7 +88,7 @@ internal static class BenchCommand
         if (name is null)
             throw Unusable($"no benchmark given; there are {Benchmark.Names}");
         return Benchmark.All.FirstOrDefault(known => known.Name == name) ?? throw Unusable(
-            $"no benchmark '{Values.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } near ? $"; did you mean {near}?" : "")}; there are {Benchmark.Names}");
+            $"no benchmark '{Values.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } local ? $"; did you mean {local}?" : "")}; there are {Benchmark.Names}");
     }
 
     private static DatagramSocketKind? ReadSockets(string? text) => text switch
@@ -102,8 +102,8 @@ internal static class BenchCommand
 
     private static Task<int> RunAsync(ParseResult parsed, Surroundings around)
     {
-        if (parsed.GetValue(Name) == BenchPeerVerb.Name)
-            return BenchPeerVerb.RunAsync(around);
+        if (parsed.GetValue(Name) == RemoteAgentVerb.Name)
+            return RemoteAgentVerb.RunAsync(around);
         (Benchmark benchmark, BenchArguments arguments) = Read(parsed);
         return BenchVerb.RunAsync(benchmark, arguments, around);
     }

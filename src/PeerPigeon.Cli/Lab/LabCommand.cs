@@ -37,7 +37,7 @@ internal static class LabCommand
                 "  routers { NAME { kind = KIND, ip = 4, behind = ROUTER } }    ip: 4, 6 or both; behind nests it in another router's LAN",
                 "  steps = [ { start = [hub, NAME] }, … ]",
                 "}",
-                $"NAME of several means all, NAME-1 the first, {LabPlan.Everybody} all peers, and that of a machine all that run on it.",
+                $"NAME of several means all, NAME-1 the first, {LabPlan.AllPeers} all peers, and that of a machine all that run on it.",
                 "With state = on, who is started again has its key and records. Without machines all run at the loopback address.",
             ]),
             ("Kinds of routers",

@@ -2,14 +2,15 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Lab.Clients;
 
-/// <summary>The status of a <see cref="Crowd"/>, which its process prints several times a second.</summary>
+/// <summary>The status of a <see cref="SyntheticClientPool"/>, which its process prints several times a second.</summary>
 /// <param name="Clients">The number of clients.</param>
 /// <param name="Connected">The number of clients connected to a hub.</param>
 /// <param name="AnsweredAt">Every client has received a pong for a ping sent at or after this time.</param>
 /// <param name="SignalledAt">Every client has received a signal sent at or after this time.</param>
 /// <param name="Miscounted">The number of clients whose hub reports a wrong member count for their network.</param>
-/// <param name="Foreign">How often a client received the id of a peer in another network.</param>
-internal sealed record ClientsReport(int Clients, int Connected, DateTimeOffset AnsweredAt, DateTimeOffset SignalledAt, int Miscounted, long Foreign)
+/// <param name="IsolationViolations">How often a client received the id of a peer in another network.</param>
+internal sealed record ClientsReport(
+    int Clients, int Connected, DateTimeOffset AnsweredAt, DateTimeOffset SignalledAt, int Miscounted, long IsolationViolations)
 {
     public JObject ToJson() => new()
     {
@@ -20,25 +21,25 @@ internal sealed record ClientsReport(int Clients, int Connected, DateTimeOffset 
         ["answeredAt"] = AnsweredAt.ToUnixTimeMilliseconds(),
         ["signalledAt"] = SignalledAt.ToUnixTimeMilliseconds(),
         ["miscounted"] = Miscounted,
-        ["foreign"] = Foreign,
+        ["foreign"] = IsolationViolations,
     };
 
-    public static ClientsReport Of(JObject said) => new(
-        (int)said["clients"]!, (int)said["connected"]!, Time(said["answeredAt"]!), Time(said["signalledAt"]!), (int)said["miscounted"]!,
-        (long)said["foreign"]!);
+    public static ClientsReport Of(JObject json) => new(
+        (int)json["clients"]!, (int)json["connected"]!, Time(json["answeredAt"]!), Time(json["signalledAt"]!), (int)json["miscounted"]!,
+        (long)json["foreign"]!);
 
     /// <summary>Checks that all clients are connected and got a pong for a ping sent since then; returns the failure, or null.</summary>
-    public string? NotConnected(DateTimeOffset since) => Mixed()
+    public string? CheckConnected(DateTimeOffset since) => CheckIsolation()
         ?? (Connected < Clients ? $"{Clients - Connected} of {Clients} clients have no hub" : AnsweredAt < since ? "some clients get no answer from their hub" : null);
 
     /// <summary>Checks also that each client received a signal sent since then; returns the failure, or null.</summary>
-    public string? NotServed(DateTimeOffset since) =>
-        NotConnected(since) ?? (SignalledAt < since ? "some signals do not arrive" : null);
+    public string? CheckServed(DateTimeOffset since) =>
+        CheckConnected(since) ?? (SignalledAt < since ? "some signals do not arrive" : null);
 
     /// <summary>Checks that all clients have the right member count; returns the failure, or null.</summary>
-    public string? NotCounted() => Mixed() ?? (Miscounted > 0 ? $"{Miscounted} of {Clients} clients are told a wrong number of members" : null);
+    public string? CheckCounted() => CheckIsolation() ?? (Miscounted > 0 ? $"{Miscounted} of {Clients} clients are told a wrong number of members" : null);
 
     private static DateTimeOffset Time(JToken milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds((long)milliseconds);
 
-    private string? Mixed() => Foreign > 0 ? $"clients heard {Foreign} times of peers of other networks" : null;
+    private string? CheckIsolation() => IsolationViolations > 0 ? $"clients heard {IsolationViolations} times of peers of other networks" : null;
 }

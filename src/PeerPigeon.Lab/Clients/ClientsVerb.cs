@@ -3,7 +3,7 @@ using PeerPigeon.Cli.Shell;
 
 namespace PeerPigeon.Lab.Clients;
 
-/// <summary>The child process of a lab that runs a <see cref="Crowd"/> and prints its reports as JSON Lines.</summary>
+/// <summary>The child process of a lab that runs a <see cref="SyntheticClientPool"/> and prints its reports as JSON Lines.</summary>
 internal static class ClientsVerb
 {
     /// <summary>The hidden verb that starts this process.</summary>
@@ -14,10 +14,10 @@ internal static class ClientsVerb
     public static async Task<int> RunAsync(IReadOnlyList<Uri> hubs, int count, int networks, Surroundings around)
     {
         OpenFiles.Ensure("lab", count + SpareFiles);
-        using Crowd crowd = new(hubs, count, networks);
+        using SyntheticClientPool pool = new(hubs, count, networks);
         using StopSignals signals = new(around.Time);
         await using LineWriter output = new(around.Out);
-        await crowd.RunAsync(output, signals.Stopping);
+        await pool.RunAsync(output, signals.Stopping);
         return signals.ExitCode ?? ExitCodes.Done;
     }
 }

@@ -6,7 +6,7 @@ namespace PeerPigeon.Lab.Machines;
 internal interface ILabTopology
 {
     /// <summary>Creates the namespaces, cables, addresses and routes.</summary>
-    /// <exception cref="LabFault">A tool is missing or failed.</exception>
+    /// <exception cref="LabException">A tool is missing or failed.</exception>
     Task BuildAsync(CancellationToken stop);
 
     /// <summary>The machine's current address; the IPv4 one if it has two.</summary>

@@ -14,7 +14,7 @@ internal static class LabMachineReader
     /// <param name="processes">All hubs and peers: each runs on one machine.</param>
     /// <param name="routers">All routers. If there are any, each machine is behind one.</param>
     public static ImmutableArray<LabMachine> Read(
-        LabFields root, LabNames names, IEnumerable<string> peers, IEnumerable<string> processes, ImmutableArray<LabRouter> routers)
+        LabFileSection root, NameResolver names, IEnumerable<string> peers, IEnumerable<string> processes, ImmutableArray<LabRouter> routers)
     {
         ImmutableArray<LabMachine> machines = [
             .. root.Objects("machines").Select((machine, index) => Read(index + 1, machine.Name, machine.Fields, names, peers, routers))];
@@ -37,11 +37,11 @@ internal static class LabMachineReader
     }
 
     private static LabMachine Read(
-        int number, string name, LabFields fields, LabNames names, IEnumerable<string> peers, ImmutableArray<LabRouter> routers)
+        int number, string name, LabFileSection fields, NameResolver names, IEnumerable<string> peers, ImmutableArray<LabRouter> routers)
     {
-        fields.Only("runs", "delay", "jitter", "loss", "behind");
+        fields.RejectUnknown("runs", "delay", "jitter", "loss", "behind");
         ImmutableArray<string> runs = [
-            .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.Everybody ? peers : [one]).Distinct(StringComparer.Ordinal)];
+            .. names.Read(fields, "runs").SelectMany(one => one == LabPlan.AllPeers ? peers : [one]).Distinct(StringComparer.Ordinal)];
         names.Machine(name, runs, fields);
         TimeSpan delay = fields.Time("delay", TimeSpan.Zero, TimeSpan.Zero, LongestDelay);
         LabRouter? router = fields.Has("behind") || !routers.IsEmpty ? LabRouterReader.Named(fields, "behind", routers) : null;

@@ -16,36 +16,36 @@ internal sealed class LabMachines : IAsyncDisposable
     private static readonly string[] ProxyVariables = ["http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
 
     private readonly ImmutableArray<LabMachine> _machines;
-    private readonly LabJournal _journal;
-    private readonly LabCables _cables = new();
+    private readonly LabEventLog _eventLog;
+    private readonly VirtualCables _cables = new();
     private readonly ILabTopology _topology;
     private readonly HashSet<(LabMachine From, LabMachine To)> _cuts = [];
 
-    private LabMachines(LabPlan plan, LabJournal journal)
+    private LabMachines(LabPlan plan, LabEventLog eventLog)
     {
         _machines = plan.Machines;
-        _journal = journal;
+        _eventLog = eventLog;
         _topology = plan.Routers.IsEmpty ? new SingleLan(_machines, _cables) : new RoutedTopology(plan, _cables);
     }
 
     /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
-    public string? LinesBy => _cables.LinesBy;
+    public string? ImpairmentMethod => _cables.ImpairmentMethod;
 
     /// <summary>The routers; null if the lab has none.</summary>
     public RoutedTopology? Routers => _topology as RoutedTopology;
 
     /// <exception cref="CliException">A tool or a permission is missing.</exception>
-    public static async Task<LabMachines> CreateAsync(LabPlan plan, LabJournal journal, CancellationToken stop)
+    public static async Task<LabMachines> CreateAsync(LabPlan plan, LabEventLog eventLog, CancellationToken stop)
     {
-        LabMachines machines = new(plan, journal);
+        LabMachines machines = new(plan, eventLog);
         try
         {
             if (!OperatingSystem.IsLinux())
-                throw new LabFault("this is no Linux");
+                throw new LabException("this is no Linux");
             await machines._topology.BuildAsync(stop);
             return machines;
         }
-        catch (Exception fault) when (fault is LabFault or OperationCanceledException)
+        catch (Exception fault) when (fault is LabException or OperationCanceledException)
         {
             await machines.DisposeAsync();
             stop.ThrowIfCancellationRequested();        // Ctrl+C on a terminal also ends the tool that was running
@@ -66,7 +66,7 @@ internal sealed class LabMachines : IAsyncDisposable
     public IEnumerable<IPAddress> AddressesOf(string hub, string client) => _topology.AddressesOf(Of(hub), Of(client));
 
     /// <summary>Changes the start info so that the process runs in its machine's namespace. <c>ip netns exec</c> keeps the process id.</summary>
-    public void Place(string process, ProcessStartInfo start)
+    public void RunInMachine(string process, ProcessStartInfo start)
     {
         foreach ((int index, string part) in new[] { "netns", "exec", LabNamespaces.Of(Of(process)), start.FileName }.Index())
             start.ArgumentList.Insert(index, part);
@@ -78,18 +78,18 @@ internal sealed class LabMachines : IAsyncDisposable
     /// <summary>Cuts or restores the connection between two sets of machines. A cut drops packets silently.</summary>
     public async Task ConnectAsync(ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected)
     {
-        (LabMachine From, LabMachine To)[] ways = [
+        (LabMachine From, LabMachine To)[] pairs = [
             .. from one in _machines
                from other in _machines
-               where one != other && (IsWay(one, other) || IsWay(other, one))
+               where one != other && (IsNamed(one, other) || IsNamed(other, one))
                select (one, other)];
         if (isConnected)
-            _cuts.ExceptWith(ways);
+            _cuts.ExceptWith(pairs);
         else
-            _cuts.UnionWith(ways);
-        await Task.WhenAll(ways.Select(way => way.From).Distinct().Select(ApplyCutsAsync));
+            _cuts.UnionWith(pairs);
+        await Task.WhenAll(pairs.Select(pair => pair.From).Distinct().Select(ApplyCutsAsync));
 
-        bool IsWay(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
+        bool IsNamed(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
     }
 
     /// <summary>Removes the namespaces. Their processes must have exited.</summary>
@@ -99,7 +99,7 @@ internal sealed class LabMachines : IAsyncDisposable
     {
         LabMachine[] lost = [.. _machines.Where(other => _cuts.Contains((machine, other)))];
         await _topology.IsolateAsync(machine, lost);
-        _journal.Add(machine.Name, lost.Length == 0 ? LabNoteKind.Healed : LabNoteKind.Cut, string.Join(", ", lost.Select(other => other.Name)));
+        _eventLog.Add(machine.Name, lost.Length == 0 ? LabEventKind.Healed : LabEventKind.Cut, string.Join(", ", lost.Select(other => other.Name)));
     }
 
     private LabMachine Of(string process) => _machines.First(machine => machine.Runs.Contains(process));

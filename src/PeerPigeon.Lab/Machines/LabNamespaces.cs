@@ -36,7 +36,7 @@ internal static class LabNamespaces
             if (left.Length > 0)
                 await NetworkTool.RunAsync("ip", ["-force"], [.. left.Select(name => $"netns del {name}")]);
         }
-        catch (LabFault)
+        catch (LabException)
         {
             // The next lab tries again. A missing tool or permission is reported when a namespace is created.
         }

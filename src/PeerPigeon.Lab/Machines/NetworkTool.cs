@@ -10,13 +10,13 @@ internal static class NetworkTool
     /// <param name="arguments">With <paramref name="lines"/>, those before <c>-batch</c>.</param>
     /// <param name="lines">Commands for one run of it; null: <paramref name="arguments"/> are the command.</param>
     /// <returns>Its standard output.</returns>
-    /// <exception cref="LabFault">The tool is missing or failed.</exception>
+    /// <exception cref="LabException">The tool is missing or failed.</exception>
     public static Task<string> RunAsync(string tool, IReadOnlyList<string> arguments, IReadOnlyList<string>? lines = null) =>
         PipeAsync(tool, lines is null ? arguments : [.. arguments, "-batch", "-"], string.Concat((lines ?? []).Select(line => $"{line}\n")));
 
     /// <summary>Runs a tool with <paramref name="text"/> on its standard input.</summary>
     /// <returns>Its standard output.</returns>
-    /// <exception cref="LabFault">The tool is missing or failed.</exception>
+    /// <exception cref="LabException">The tool is missing or failed.</exception>
     public static async Task<string> PipeAsync(string tool, IReadOnlyList<string> arguments, string text)
     {
         ProcessStartInfo start = new(tool, arguments)
@@ -32,15 +32,15 @@ internal static class NetworkTool
             await process.WaitForExitAsync();
             return process.ExitCode == 0
                 ? await output
-                : throw new LabFault($"'{string.Join(' ', start.ArgumentList.Prepend(tool))}' says: {(await errors).Trim().ReplaceLineEndings("; ")}");
+                : throw new LabException($"'{string.Join(' ', start.ArgumentList.Prepend(tool))}' says: {(await errors).Trim().ReplaceLineEndings("; ")}");
         }
         catch (Win32Exception)
         {
-            throw new LabFault($"there is no '{tool}' in PATH");
+            throw new LabException($"there is no '{tool}' in PATH");
         }
         catch (IOException)
         {
-            throw new LabFault($"'{tool}' ended before it had read its commands");
+            throw new LabException($"'{tool}' ended before it had read its commands");
         }
     }
 }

@@ -4,7 +4,7 @@ using System.Net;
 namespace PeerPigeon.Lab.Machines;
 
 /// <summary>The topology of a lab without routers: all machines are on one bridge, in one IPv4 subnet.</summary>
-internal sealed class SingleLan(ImmutableArray<LabMachine> machines, LabCables cables) : ILabTopology
+internal sealed class SingleLan(ImmutableArray<LabMachine> machines, VirtualCables cables) : ILabTopology
 {
     private readonly string _subnet = LabSubnet.Choose();
 
@@ -17,9 +17,9 @@ internal sealed class SingleLan(ImmutableArray<LabMachine> machines, LabCables c
             LabNamespaces.Backbone,
             [
                 "link add br0 type bridge", "link set br0 addrgenmode none up",
-                .. machines.Select(machine => $"link set {LabCables.Port(machine)} master br0 addrgenmode none up"),
+                .. machines.Select(machine => $"link set {VirtualCables.Port(machine)} master br0 addrgenmode none up"),
                 // Broadcasts would cross a cut. They are not needed, because every machine has static entries for its neighbours.
-                .. machines.Select(machine => $"link set {LabCables.Port(machine)} type bridge_slave bcast_flood off mcast_flood off"),
+                .. machines.Select(machine => $"link set {VirtualCables.Port(machine)} type bridge_slave bcast_flood off mcast_flood off"),
             ]);
         await Task.WhenAll(machines.Select(machine => LabNamespaces.ConfigureAsync(LabNamespaces.Of(machine), Setup(machine))));
     }

@@ -12,7 +12,7 @@ internal static class Tap
     private const short EthernetFramesOnly = 0x0002 | 0x1000;       // IFF_TAP | IFF_NO_PI
     private const int RequestLength = 40, NameLength = 16;          // struct ifreq
 
-    /// <exception cref="LabFault">Permission is denied, or the kernel has no TAP support.</exception>
+    /// <exception cref="LabException">Permission is denied, or the kernel has no TAP support.</exception>
     public static SafeFileHandle Create(string name)
     {
         byte[] request = new byte[RequestLength];
@@ -25,7 +25,7 @@ internal static class Tap
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException or Win32Exception)
         {
-            throw new LabFault($"no tap device can be made with /dev/net/tun: {refused.Message}");
+            throw new LabException($"no tap device can be made with /dev/net/tun: {refused.Message}");
         }
     }
 

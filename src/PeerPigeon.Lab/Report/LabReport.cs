@@ -40,18 +40,18 @@ internal static class LabReport
 
         var page = new StringBuilder();
         page.Append(
-            CultureInfo.InvariantCulture, $"# {result.Plan.Name}: {(result.Held ? "held" : "did not hold")}\n\n{result.Plan.Description}\n\n");
-        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Lines.Said, "line")}, heard {Counted.Of(result.Lines.Heard, "time")}\n\n");
-        if (result.LinesBy is { } means)
+            CultureInfo.InvariantCulture, $"# {result.Plan.Name}: {(result.Passed ? "held" : "did not hold")}\n\n{result.Plan.Description}\n\n");
+        page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Peers.Length, "peer")}, {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "line")}, heard {Counted.Of(result.Messages.Received, "time")}\n\n");
+        if (result.ImpairmentMethod is { } means)
             page.Append(CultureInfo.InvariantCulture, $"{Counted.Of(result.Plan.Machines.Length, "machine")}; delay and loss by {means}\n\n");
         page.Append("| step | | seconds | |\n|---|---|---|---|\n");
-        foreach (LabOutcome outcome in result.Outcomes)
+        foreach (StepOutcome outcome in result.Outcomes)
             page.Append(CultureInfo.InvariantCulture, $"| {outcome.Number} | {Cell(outcome.Text)} | {outcome.Took.TotalSeconds:0.0} | {(outcome.Fault is { } fault ? $"**{Cell(fault)}**" : "ok")} |\n");
         foreach (string violation in result.Violations)
             page.Append(CultureInfo.InvariantCulture, $"\n**{violation}**\n");
         Write(directory, "report.md", page.ToString());
-        Write(directory, "report.html", LabPage.Of(result));
-        LabJUnit.Of(result).Save(Path.Combine(directory, "junit.xml"));
+        Write(directory, "report.html", HtmlReport.Of(result));
+        JUnitReport.Of(result).Save(Path.Combine(directory, "junit.xml"));
     }
 
     // This encoding replaces a lone surrogate, which HOCON escapes can produce, instead of throwing.

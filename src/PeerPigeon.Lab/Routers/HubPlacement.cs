@@ -9,9 +9,9 @@ internal sealed class HubPlacement(ImmutableArray<LabHub> hubs, ImmutableArray<L
     /// <summary>The hubs that run on a machine.</summary>
     public IEnumerable<LabHub> On(LabMachine machine) => hubs.Where(hub => machine.Runs.Contains(hub.Name));
 
-    public void Check(LabFields root)
+    public void Check(LabFileSection root)
     {
-        foreach ((LabMachine machine, (_, LabFields fields)) in machines.Zip(root.Objects("machines")))
+        foreach ((LabMachine machine, (_, LabFileSection fields)) in machines.Zip(root.Objects("machines")))
         {
             if (On(machine).GroupBy(hub => LabHubs.PortOf(hub, hubs, machine)).FirstOrDefault(port => port.Count() > 1) is { } shared)
             {
@@ -28,7 +28,7 @@ internal sealed class HubPlacement(ImmutableArray<LabHub> hubs, ImmutableArray<L
     }
 
     /// <summary>Refuses a router, named by the field <paramref name="name"/>, that shares no address family with one of the hubs.</summary>
-    public void CheckReachable(LabRouter router, LabFields fields, string name)
+    public void CheckReachable(LabRouter router, LabFileSection fields, string name)
     {
         if (machines.FirstOrDefault(host => On(host).Any() && (host.Router!.Families & router.Families) == IpFamilies.None) is { } host)
         {

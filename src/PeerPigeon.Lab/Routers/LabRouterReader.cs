@@ -15,11 +15,11 @@ internal sealed class LabRouterReader
     private static readonly ImmutableArray<(string Name, IpFamilies Value)> Families =
         [("4", IpFamilies.IPv4), ("6", IpFamilies.IPv6), ("both", IpFamilies.Both)];
 
-    private readonly List<(string Name, LabFields Fields)> _described;
+    private readonly List<(string Name, LabFileSection Fields)> _described;
 
-    private LabRouterReader(LabFields root) => _described = [.. root.Objects("routers")];
+    private LabRouterReader(LabFileSection root) => _described = [.. root.Objects("routers")];
 
-    public static ImmutableArray<LabRouter> Read(LabFields root)
+    public static ImmutableArray<LabRouter> Read(LabFileSection root)
     {
         LabRouterReader reader = new(root);
         if (reader._described.Count > LabRouter.Max)
@@ -28,7 +28,7 @@ internal sealed class LabRouterReader
     }
 
     /// <summary>The router that the field <paramref name="name"/> names.</summary>
-    public static LabRouter Named(LabFields fields, string name, ImmutableArray<LabRouter> routers) => routers.IsEmpty
+    public static LabRouter Named(LabFileSection fields, string name, ImmutableArray<LabRouter> routers) => routers.IsEmpty
         ? throw fields.Fault(name, "needs routers; describe them in lab.routers")
         : fields.Choice(name, [.. routers.Select(router => (router.Name, router))]);
 
@@ -36,9 +36,9 @@ internal sealed class LabRouterReader
     private LabRouter Read(string name, ImmutableList<string> nested)
     {
         int index = _described.FindIndex(router => router.Name == name);
-        LabFields fields = _described[index].Fields;
-        LabNames.CheckSpelling(name, fields);
-        fields.Only("kind", "ip", "behind");
+        LabFileSection fields = _described[index].Fields;
+        NameResolver.CheckSpelling(name, fields);
+        fields.RejectUnknown("kind", "ip", "behind");
         RouterKind kind = fields.Choice("kind", Kinds);
         IpFamilies families = fields.Has("ip") ? fields.Choice("ip", Families) : IpFamilies.IPv4;
         if (!fields.Has("behind"))

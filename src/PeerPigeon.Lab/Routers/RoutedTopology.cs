@@ -4,7 +4,7 @@ using PeerPigeon.Lab.Machines;
 namespace PeerPigeon.Lab.Routers;
 
 /// <summary>The topology of a lab with routers: a tree of LANs below a backbone, with a namespace for each router.</summary>
-internal sealed class RoutedTopology(LabPlan plan, LabCables cables) : ILabTopology
+internal sealed class RoutedTopology(LabPlan plan, VirtualCables cables) : ILabTopology
 {
     private const string EnableForwarding = "echo 1 >/proc/sys/net/ipv4/ip_forward && echo 1 >/proc/sys/net/ipv6/conf/all/forwarding";
 
@@ -78,7 +78,7 @@ internal sealed class RoutedTopology(LabPlan plan, LabCables cables) : ILabTopol
     private async Task AttachAsync(LabMachine machine)
     {
         LabRouter router = _behind[machine];
-        await LabNamespaces.ConfigureAsync(Namespace(router), [RouterCommands.Attach(LabCables.Port(machine))]);
+        await LabNamespaces.ConfigureAsync(Namespace(router), [RouterCommands.Attach(VirtualCables.Port(machine))]);
         await LabNamespaces.ConfigureAsync(
             LabNamespaces.Of(machine),
             [

@@ -6,7 +6,7 @@ namespace PeerPigeon.Lab.Routers;
 /// <summary>Reads the steps <c>move</c> and <c>renumber</c>.</summary>
 internal sealed class RouterStepReader(HubPlacement hubs, ImmutableArray<LabMachine> machines, ImmutableArray<LabRouter> routers)
 {
-    public LabStep.Move Move(string text, LabFields fields)
+    public LabStep.Move Move(string text, LabFileSection fields)
     {
         if (routers.IsEmpty)
             throw fields.Fault("move", "needs routers; describe them in lab.routers");
@@ -18,7 +18,7 @@ internal sealed class RouterStepReader(HubPlacement hubs, ImmutableArray<LabMach
         return new(text, machine, router);
     }
 
-    public LabStep.Renumber Renumber(string text, LabFields fields)
+    public LabStep.Renumber Renumber(string text, LabFileSection fields)
     {
         LabRouter router = LabRouterReader.Named(fields, "renumber", routers);
         return router.Kind != RouterKind.Public && router.Has(IpFamilies.IPv4) ? new(text, router) : throw fields.Fault(

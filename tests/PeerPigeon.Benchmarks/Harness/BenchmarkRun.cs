@@ -57,7 +57,7 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
         double[] seconds = [.. timers.Select(timer => timer.SecondsPerOperation).Order()];
         double[] bytes = [.. timers.Select(timer => timer.BytesPerOperation).Order()];
         return Show(
-            new(name, unit, unit.From(Middle(seconds)), unit.From(seconds[0]), allocation ? Middle(bytes) : null), baseline, yardstick);
+            new(name, unit, unit.From(Median(seconds)), unit.From(seconds[0]), allocation ? Median(bytes) : null), baseline, yardstick);
     }
 
     /// <summary>Measures a synchronous operation by repeating it as often as fits into a round.</summary>
@@ -95,6 +95,6 @@ internal sealed class BenchmarkRun(bool quick, string? npm, TextWriter output)
         return Stopwatch.GetElapsedTime(start);
     }
 
-    private static double Middle(double[] sorted) =>
+    private static double Median(double[] sorted) =>
         sorted.Length % 2 == 1 ? sorted[sorted.Length / 2] : (sorted[sorted.Length / 2 - 1] + sorted[sorted.Length / 2]) / 2;
 }

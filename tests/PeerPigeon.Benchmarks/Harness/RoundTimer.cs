@@ -22,7 +22,7 @@ internal sealed class RoundTimer
     }
 
     /// <summary>Records a duration that another process measured.</summary>
-    public void Took(double seconds, double operations) => (_stopped, SecondsPerOperation) = (true, seconds / operations);
+    public void Record(double seconds, double operations) => (_stopped, SecondsPerOperation) = (true, seconds / operations);
 
     /// <param name="operations">The number of operations since <see cref="Start"/>.</param>
     public void Stop(double operations) => Stop(operations, Stopwatch.GetTimestamp());

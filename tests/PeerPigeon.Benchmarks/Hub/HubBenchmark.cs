@@ -33,20 +33,20 @@ internal static class HubBenchmark
             await using ServerProcess server = await ServerProcess.StartAsync(kind);
             (await ConnectAsync(server, 50, number => kind == Server.Hub ? $"warm-up-{number % 5}" : null)).Dispose();
             timer.Start();
-            using Crowd crowd = await ConnectAsync(server, joins, _ => kind == Server.Hub ? "bench" : null);
+            using LoadClientPool pool = await ConnectAsync(server, joins, _ => kind == Server.Hub ? "bench" : null);
             if (kind == Server.Raw)
                 timer.Stop(joins);
             else
             {
-                (frames, long lastAt) = await Quiescence.WaitAsync(crowd.Clients);
+                (frames, long lastAt) = await Quiescence.WaitAsync(pool.Clients);
                 timer.Stop(joins, lastAt);
-                CheckIntroductions(crowd.Clients);
+                CheckIntroductions(pool.Clients);
             }
         }
     }
 
     // Each client must have received the greeting and at least one introduction.
-    private static void CheckIntroductions(IReadOnlyList<LeanClient> clients)
+    private static void CheckIntroductions(IReadOnlyList<LoadClient> clients)
     {
         int alone = clients.Count(client => client.Frames < 2 || client.IsClosed);
         if (alone > 0)
@@ -64,11 +64,11 @@ internal static class HubBenchmark
         await using ServerProcess server = await ServerProcess.StartAsync(kind);
         using RelayLoad load = await RelayLoad.ConnectAsync(server.Address, pairs: 8, announce: kind == Server.Hub);
         TimeSpan length = run.Size(TimeSpan.FromSeconds(3), TimeSpan.FromMilliseconds(500));
-        TimeSpan before = (await server.UseAsync()).Cpu;
+        TimeSpan before = (await server.GetUsageAsync()).Cpu;
         long relayed = 0;
         Figure figure = await run.MeasureAsync(
             $"relays between 8 pairs, {name}", Unit.PerSecond, Round, baseline, kind == Server.Hub ? Relays : null, rounds: 3, allocation: false);
-        double cpu = ((await server.UseAsync()).Cpu - before).TotalSeconds / relayed;
+        double cpu = ((await server.GetUsageAsync()).Cpu - before).TotalSeconds / relayed;
         run.Show(new($"server's time per relay, {name}", Unit.Microseconds, cpu * 1e6, cpu * 1e6));
         return figure;
 
@@ -92,21 +92,21 @@ internal static class HubBenchmark
     private static async Task<Figure> MeasureIdleAsync(BenchmarkRun run, string kind, string name, int sessions, Figure? baseline)
     {
         await using ServerProcess server = await ServerProcess.StartAsync(kind);
-        using Crowd warm = await ConnectAsync(server, 200, number => Network(kind, number));
+        using LoadClientPool warm = await ConnectAsync(server, 200, number => Network(kind, number));
         await Quiescence.WaitAsync(warm.Clients);
-        long before = (await server.UseAsync()).WorkingSet;
-        using Crowd crowd = await ConnectAsync(server, sessions, number => Network(kind, number + 200));
+        long before = (await server.GetUsageAsync()).WorkingSet;
+        using LoadClientPool pool = await ConnectAsync(server, sessions, number => Network(kind, number + 200));
         if (kind == Server.Hub)
-            await Quiescence.WaitAsync(crowd.Clients);
-        double bytes = ((await server.UseAsync()).WorkingSet - before) / (double)sessions;
-        int lost = crowd.Closed;
+            await Quiescence.WaitAsync(pool.Clients);
+        double bytes = ((await server.GetUsageAsync()).WorkingSet - before) / (double)sessions;
+        int lost = pool.Closed;
         if (lost > 0)
             throw new BenchmarkFailedException($"the server closed {lost} of {sessions} idle connections");
         return run.Show(new(name, Unit.Bytes, bytes, bytes), baseline);
     }
 
-    private static Task<Crowd> ConnectAsync(ServerProcess server, int count, Func<int, string?> networkOf) =>
-        Crowd.ConnectAsync([server.Address], count, networkOf, CancellationToken.None);
+    private static Task<LoadClientPool> ConnectAsync(ServerProcess server, int count, Func<int, string?> networkOf) =>
+        LoadClientPool.ConnectAsync([server.Address], count, networkOf, CancellationToken.None);
 
     private static string? Network(string kind, int number) => kind == Server.Hub ? $"network-{number / 100}" : null;
 }

@@ -13,7 +13,7 @@ internal static class Quiescence
 
     /// <summary>Waits until no client receives a frame for a while.</summary>
     /// <returns>The total number of frames, and the timestamp of the last one.</returns>
-    public static async Task<(long Frames, long LastAt)> WaitAsync(IReadOnlyCollection<LeanClient> clients)
+    public static async Task<(long Frames, long LastAt)> WaitAsync(IReadOnlyCollection<LoadClient> clients)
     {
         long start = Stopwatch.GetTimestamp();
         for (long before = -1, now; ; before = now)

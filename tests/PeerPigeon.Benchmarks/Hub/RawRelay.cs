@@ -33,8 +33,8 @@ internal sealed class RawRelay : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await _web.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await _web.StopAsync(timeout.Token);
         await _web.DisposeAsync();
     }
 
@@ -75,21 +75,21 @@ internal sealed class RawRelay : IAsyncDisposable
 
     private sealed class Client(WebSocket socket) : IDisposable
     {
-        private readonly SemaphoreSlim _turn = new(1);
+        private readonly SemaphoreSlim _sendLock = new(1);
 
         public async Task SendAsync(ReadOnlyMemory<byte> message)
         {
-            await _turn.WaitAsync();
+            await _sendLock.WaitAsync();
             try
             {
                 await socket.SendAsync(message, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
             }
             finally
             {
-                _turn.Release();
+                _sendLock.Release();
             }
         }
 
-        public void Dispose() => _turn.Dispose();
+        public void Dispose() => _sendLock.Dispose();
     }
 }

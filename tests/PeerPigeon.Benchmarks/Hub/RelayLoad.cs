@@ -8,7 +8,7 @@ namespace PeerPigeon.Benchmarks;
 internal sealed class RelayLoad : IDisposable
 {
     private const int Burst = 16;
-    private const int BurstsUnderWay = 4;
+    private const int BurstsInFlight = 4;
     private const string Network = "bench";
     private readonly List<Pair> _pairs = [];
 
@@ -28,7 +28,7 @@ internal sealed class RelayLoad : IDisposable
         await Quiescence.WaitAsync([.. load._pairs.SelectMany(pair => new[] { pair.Sender, pair.Receiver })]);
         return load;
 
-        Task<LeanClient> ClientAsync(string id) => LeanClient.ConnectAsync(server, id, announce ? Network : null, CancellationToken.None);
+        Task<LoadClient> ClientAsync(string id) => LoadClient.ConnectAsync(server, id, announce ? Network : null, CancellationToken.None);
     }
 
     /// <summary>Sends for the given time, then waits for the candidates in flight.</summary>
@@ -54,26 +54,26 @@ internal sealed class RelayLoad : IDisposable
         private readonly SemaphoreSlim _arrived = new(0);
         private readonly byte[] _burst;
 
-        public Pair(LeanClient sender, LeanClient receiver, byte[] frame)
+        public Pair(LoadClient sender, LoadClient receiver, byte[] frame)
         {
             Sender = sender;
             Receiver = receiver;
             _burst = [.. Enumerable.Repeat(frame, Burst).SelectMany(bytes => bytes)];
         }
 
-        public LeanClient Sender { get; }
+        public LoadClient Sender { get; }
 
-        public LeanClient Receiver { get; }
+        public LoadClient Receiver { get; }
 
         public async Task<long> RunAsync(TimeSpan length)
         {
-            Receiver.CandidatesCame = count => _arrived.Release(count);
+            Receiver.CandidatesReceived = count => _arrived.Release(count);
             long start = Stopwatch.GetTimestamp(), sent = 0, received = 0;
             while (Stopwatch.GetElapsedTime(start) < length)
             {
                 Sender.Send(_burst);
                 sent += Burst;
-                for (; sent - received >= Burst * BurstsUnderWay; received++)
+                for (; sent - received >= Burst * BurstsInFlight; received++)
                     await OneAsync(sent, received);
             }
 

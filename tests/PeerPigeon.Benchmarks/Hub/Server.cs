@@ -34,10 +34,10 @@ internal static class Server
         };
         await Console.Out.WriteLineAsync(server is HubServer hub ? hub.Urls[0] : ((RawRelay)server).Url);
         while (await Console.In.ReadLineAsync() is not null)
-            await Console.Out.WriteLineAsync(Use());
+            await Console.Out.WriteLineAsync(Usage());
     }
 
-    private static string Use()
+    private static string Usage()
     {
         for (var i = 0; i < 3; i++)
         {

@@ -17,7 +17,7 @@ internal sealed class ServerProcess(ChildProcess process, IPEndPoint address) : 
     }
 
     /// <summary>The server's working set after a full garbage collection, and its CPU time so far.</summary>
-    public async Task<(long WorkingSet, TimeSpan Cpu)> UseAsync()
+    public async Task<(long WorkingSet, TimeSpan Cpu)> GetUsageAsync()
     {
         process.WriteLine("");
         string[] parts = (await process.ReadLineAsync() ?? throw new BenchmarkFailedException("the server is gone")).Split(' ');

@@ -37,7 +37,7 @@ internal sealed class NodePeer : IAsyncDisposable
         JObject round = JObject.Parse(answer);
         if ((int?)round["delivered"] != lines || (long?)round["sent"] != (long)lines * sends)
             throw new BenchmarkFailedException($"1.1.3 delivered {round["delivered"]} of {lines} and sent {round["sent"]}");
-        timer.Took((double)round["seconds"]!, lines);
+        timer.Record((double)round["seconds"]!, lines);
     }
 
     public ValueTask DisposeAsync() => _process.CloseAsync(TimeSpan.FromSeconds(15));

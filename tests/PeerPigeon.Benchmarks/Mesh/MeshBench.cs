@@ -13,7 +13,7 @@ namespace PeerPigeon.Benchmarks;
 internal sealed class MeshBench : IAsyncDisposable
 {
     private const int InFlight = 128;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly HubServer _hub;
     private readonly IHost _host;
@@ -69,8 +69,8 @@ internal sealed class MeshBench : IAsyncDisposable
 
         timer.Start();
         await Task.WhenAll(
-            _members.Take(senders).SelectMany(sender => Enumerable.Range(0, InFlight).Select(lane => SendAsync(sender, label, lane, each))));
-        await Task.WhenAll(_members.Select(member => member.AllReceived)).WaitAsync(Patience)
+            _members.Take(senders).SelectMany(sender => Enumerable.Range(0, InFlight).Select(worker => SendAsync(sender, label, worker, each))));
+        await Task.WhenAll(_members.Select(member => member.AllReceived)).WaitAsync(WaitTimeout)
             .ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         timer.Stop(all);
         foreach (Member member in _members)
@@ -84,21 +84,21 @@ internal sealed class MeshBench : IAsyncDisposable
         await _hub.DisposeAsync();
     }
 
-    private static async Task SendAsync(Member sender, string label, int lane, int messages)
+    private static async Task SendAsync(Member sender, string label, int worker, int messages)
     {
-        for (int i = lane; i < messages; i += InFlight)
+        for (int i = worker; i < messages; i += InFlight)
             await sender.Mesh.SendMessageAsync($"{label} {i} {Samples.Text}");
     }
 
     // A mesh does not report that it has stopped seeking links, so this waits until the link counts have been high enough for a second.
     private async Task FormAsync()
     {
-        DateTimeOffset giveUp = DateTimeOffset.UtcNow + Patience;
+        DateTimeOffset giveUp = DateTimeOffset.UtcNow + WaitTimeout;
         int wanted = Math.Min(3, _members.Length - 1) * _members.Length / 2 * 2;
         for (var quiet = 0; quiet < 10; quiet++)
         {
             if (DateTimeOffset.UtcNow > giveUp)
-                throw new BenchmarkFailedException($"{_members.Length} meshes did not form within {Patience.TotalSeconds} s; links: {Degrees}");
+                throw new BenchmarkFailedException($"{_members.Length} meshes did not form within {WaitTimeout.TotalSeconds} s; links: {Degrees}");
             await Task.Delay(100);
             if (_members.Sum(member => member.Mesh.GetStatus().ConnectedCount) < wanted - 2
                 || _members.Any(member => member.Mesh.GetStatus().ConnectedCount == 0))

@@ -7,7 +7,7 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>The baseline: the same rows, each in a transaction of its own, on the calling thread.</summary>
 internal static class PlainSqlite
 {
-    public static Task InsertAsync(RoundTimer timer, DiskSync sync, int count) => RecordDisk.WithFileAsync(file =>
+    public static Task InsertAsync(RoundTimer timer, DiskSync sync, int count) => SqliteRounds.WithFileAsync(file =>
     {
         ProvenRecord[] records = RecordSamples.Make(count, version: 1);
         using var connection = new SqliteConnection($"Data Source={file};Pooling=False");

@@ -21,10 +21,10 @@ internal static class RecordsBenchmark
         int count = run.Size(50_000, 2_000);
         ProvenRecord[] records = RecordSamples.Make(count, version: 1), newer = RecordSamples.Make(count, version: 2);
 
-        Figure? theirs = await run.MeasureJavaScriptAsync(
+        Figure? legacy = await run.MeasureJavaScriptAsync(
             "take a record, read already", [RecordSamples.Network.Value, "store"], RecordSamples.Lines(records));
-        if (theirs is not null)
-            await PutAsync(theirs);
+        if (legacy is not null)
+            await PutAsync(legacy);
         Figure dictionary = await run.MeasureAsync("dictionary: put (baseline)", Unit.PerSecond, timer => RecordSamples.Time(timer, count, Fill));
         await PutAsync(dictionary);
         await run.MeasureAsync("memory: put, newer records of the same keys", Unit.PerSecond, timer =>
@@ -81,16 +81,16 @@ internal static class RecordsBenchmark
         {
             int count = batch * run.Size(200, 20);
             await run.MeasureAsync(
-                $"{name}: put and commit, {batch} per commit", Unit.PerSecond, timer => RecordDisk.PutAsync(timer, sync, count, batch), plain,
+                $"{name}: put and commit, {batch} per commit", Unit.PerSecond, timer => SqliteRounds.PutAsync(timer, sync, count, batch), plain,
                 rounds: 3);
         }
 
         await run.MeasureAsync(
-            $"{name}: put and commit each, 64 under way", Unit.PerSecond, timer => RecordDisk.PutTogetherAsync(timer, sync, run.Size(200, 20), 64),
+            $"{name}: put and commit each, 64 under way", Unit.PerSecond, timer => SqliteRounds.PutTogetherAsync(timer, sync, run.Size(200, 20), 64),
             plain, rounds: 3);
         if (sync == DiskSync.Normal)
             await run.MeasureAsync(
-                $"{name}: records read at a start", Unit.PerSecond, timer => RecordDisk.LoadAsync(timer, run.Size(20_000, 2_000)), rounds: 3);
+                $"{name}: records read at a start", Unit.PerSecond, timer => SqliteRounds.LoadAsync(timer, run.Size(20_000, 2_000)), rounds: 3);
     }
 
     private static DhtKey Key(string stored) =>

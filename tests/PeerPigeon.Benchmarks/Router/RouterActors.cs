@@ -7,12 +7,12 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Benchmarks;
 
 /// <summary>Replaces the network actor: creates the router and the remote peer actors, and attaches opened links to the router.</summary>
-internal sealed class NetworkStandIn : ReceiveActor
+internal sealed class FakeNetworkActor : ReceiveActor
 {
     private readonly IActorRef _router;
     private int _open;
 
-    public NetworkStandIn(
+    public FakeNetworkActor(
         MeshContext mesh, CountingLinks links, int count, IActorRef application, TaskCompletionSource<IActorRef> opened, PeerId? tree)
     {
         _router = Context.ActorOf(NetworkRouterActor.Props(mesh, Samples.Network, application), "router");
@@ -40,9 +40,9 @@ internal sealed class NetworkStandIn : ReceiveActor
 }
 
 /// <summary>Replaces the mesh actor: verifies a delivered frame's signature if the router did not, and releases the frame.</summary>
-internal sealed class ApplicationStandIn : ReceiveActor
+internal sealed class FakeMeshActor : ReceiveActor
 {
-    public ApplicationStandIn(ISignatureVerifier verifier) => Receive<NetworkRouterProtocol.Deliver>(deliver =>
+    public FakeMeshActor(ISignatureVerifier verifier) => Receive<NetworkRouterProtocol.Deliver>(deliver =>
     {
         if (deliver is { Standing: FrameStanding.Unchecked, Frame.Signature: { } signature } && !IsVerified(deliver.Frame, signature, verifier))
             return;
@@ -70,7 +70,7 @@ internal sealed class Publisher : ReceiveActor
         _messages = messages;
         _done = done;
         Receive<NetworkRouterProtocol.Published>(_ => OnPublished());
-        Receive<Go>(_ =>
+        Receive<StartPublishing>(_ =>
         {
             while (_sent < window)
                 Publish();
@@ -94,7 +94,7 @@ internal sealed class Publisher : ReceiveActor
 }
 
 /// <summary>Tells the <see cref="Publisher"/> to start.</summary>
-internal sealed class Go
+internal sealed class StartPublishing
 {
-    public static readonly Go Instance = new();
+    public static readonly StartPublishing Instance = new();
 }

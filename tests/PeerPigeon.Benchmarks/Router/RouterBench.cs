@@ -40,8 +40,8 @@ internal sealed class RouterBench : IAsyncDisposable
         MeshSettings settings = MeshSettings.Parse(system.Settings.Config, new() { MaxPeers = Math.Max(3, links) });
         var mesh = new MeshContext(key?.Id ?? Samples.Peer(0xffff), ports, settings, new());
         var opened = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
-        IActorRef application = system.ActorOf(Props.Create(() => new ApplicationStandIn(verifier)));
-        IActorRef network = system.ActorOf(Props.Create(() => new NetworkStandIn(mesh, transport, links, application, opened, tree)));
+        IActorRef application = system.ActorOf(Props.Create(() => new FakeMeshActor(verifier)));
+        IActorRef network = system.ActorOf(Props.Create(() => new FakeNetworkActor(mesh, transport, links, application, opened, tree)));
 
         Action[] onSent = [static () => { }];
         List<CountingLink> open = [];
@@ -77,7 +77,7 @@ internal sealed class RouterBench : IAsyncDisposable
         IActorRef publisher = _system.ActorOf(Props.Create(() => new Publisher(Router, messages, window, done)));
         Task sent = ExpectSends((long)messages * _links.Length);
         timer.Start();
-        publisher.Tell(Go.Instance);
+        publisher.Tell(StartPublishing.Instance);
         await Within(Task.WhenAll(done.Task, sent));
         timer.Stop(messages);
         await publisher.GracefulStop(TimeSpan.FromSeconds(10));

@@ -30,12 +30,12 @@ internal static class RouterBenchmark
         foreach (int links in (int[])[3, 8])
         {
             int messages = run.Size(60_000, 5_000);
-            Figure? theirs = await run.MeasureJavaScriptAsync(
+            Figure? legacy = await run.MeasureJavaScriptAsync(
                 $"deliver and relay to {links} links, unsigned",
                 [Samples.Network.Value, "relay", $"{links}"],
                 [.. Enumerable.Range(1, messages).Select(number => Encoding.UTF8.GetString(Samples.Encode(Samples.Peer(0xabcd), number)))],
                 sends: links);
-            await RelayAsync(run, system, "unsigned", links, messages, key: null, verifier, theirs: theirs);
+            await RelayAsync(run, system, "unsigned", links, messages, key: null, verifier, legacy: legacy);
         }
 
         await RelayAsync(run, system, "simulated key", links: 3, messages: run.Size(60_000, 5_000), simple, simple);
@@ -53,7 +53,7 @@ internal static class RouterBenchmark
 
     private static async Task RelayAsync(
         BenchmarkRun run, ActorSystem system, string how, int links, int messages,
-        IPeerKey? key, ISignatureVerifier verifier, bool inTree = false, Figure? theirs = null)
+        IPeerKey? key, ISignatureVerifier verifier, bool inTree = false, Figure? legacy = null)
     {
         Signer? signer = key is null ? null : new(key);
         PeerId origin = key?.Id ?? Samples.Peer(0xabcd);
@@ -61,7 +61,7 @@ internal static class RouterBenchmark
         string what = inTree
             ? $"gossip through a router of degree {links + 1}, one link in full and {links - 1} by id"
             : $"deliver and relay to {links} links";
-        await run.MeasureAsync($"{what}, {how}", Unit.PerSecond, Round, theirs, rounds: 3);
+        await run.MeasureAsync($"{what}, {how}", Unit.PerSecond, Round, legacy, rounds: 3);
 
         // Each round needs a new router, because the previous one would drop the same frames as duplicates.
         async Task Round(RoundTimer timer)

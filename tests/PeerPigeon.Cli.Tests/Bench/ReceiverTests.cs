@@ -10,21 +10,21 @@ public class ReceiverTests
     public void Repeated_message_counts_as_a_duplicate()
     {
         foreach (int number in (int[])[0, 1, 1, 2, 1])
-            _receiver.Take(Line(number));
+            _receiver.OnMessage(Line(number));
 
-        Assert.Equal((3, 2), (_receiver.Count, _receiver.Doubled));
+        Assert.Equal((3, 2), (_receiver.Count, _receiver.Duplicates));
     }
 
     [Fact]
     public void Latencies_are_kept_only_between_begin_and_end()
     {
-        _receiver.Take(Line(0));
+        _receiver.OnMessage(Line(0));
         _receiver.Begin();
-        _receiver.Take(Line(1));
-        _receiver.Take(Line(2));
+        _receiver.OnMessage(Line(1));
+        _receiver.OnMessage(Line(2));
 
         Assert.Equal(2, _receiver.End().Count);
-        _receiver.Take(Line(3));
+        _receiver.OnMessage(Line(3));
         Assert.Equal(4, _receiver.Count);
     }
 

@@ -49,7 +49,7 @@ public sealed class LabFileTests : IDisposable
             ],
             plan.Peers);
         Assert.Equal<string>(["gamer-1", "gamer-2", "hub"], Assert.IsType<LabStep.Kill>(plan.Steps[0]).Names);
-        Assert.Equal<string>([LabPlan.Everybody], Assert.IsType<LabStep.Linked>(plan.Steps[1]).Peers);
+        Assert.Equal<string>([LabPlan.AllPeers], Assert.IsType<LabStep.Linked>(plan.Steps[1]).Peers);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class LabFileTests : IDisposable
             """);
 
         Assert.Equal(["hub-1", "hub-2"], plan.Hubs.Select(hub => hub.Name));
-        Assert.Equal("40 ms ± 5 ms, 1.5 % lost", plan.Machines[0].Line.ToString());
+        Assert.Equal("40 ms ± 5 ms, 1.5 % lost", plan.Machines[0].Impairment.ToString());
         Assert.Equal<string>(["hub-1", "p-1", "p-2"], Assert.IsType<LabStep.Kill>(plan.Steps[0]).Names);
         Assert.Equal<string>(["far"], Assert.IsType<LabStep.Cut>(plan.Steps[1]).From);
     }

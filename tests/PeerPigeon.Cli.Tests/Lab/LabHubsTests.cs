@@ -17,10 +17,10 @@ public sealed class LabHubsTests : IDisposable
         LabPeer peer = new("ada", NetworkName.Global, IsStrict: false, 3, "direct", KeepsState: false);
         LabPlan plan = new("lab", "", HoconValue.Parse(""), [peer], []) { Hubs = [new("one"), new("two")] };
         LabHubs hubs = new(plan, machines: null, _directory);
-        Assert.StartsWith("the hub was never started", Assert.Throws<LabFault>(() => hubs.UrlsFor(peer)).Message, StringComparison.Ordinal);
+        Assert.StartsWith("the hub was never started", Assert.Throws<LabException>(() => hubs.UrlsFor(peer)).Message, StringComparison.Ordinal);
 
-        hubs.Listens(plan.Hubs[1], "http://127.0.0.1:3002");
-        hubs.Listens(plan.Hubs[0], "http://127.0.0.1:3001");
+        hubs.SetUrl(plan.Hubs[1], "http://127.0.0.1:3002");
+        hubs.SetUrl(plan.Hubs[0], "http://127.0.0.1:3001");
 
         Assert.Equal(["http://127.0.0.1:3001", "http://127.0.0.1:3002"], hubs.UrlsFor(peer));
         Assert.Equal(["hub", "--listen", "http://127.0.0.1:3001"], hubs.Arguments(plan.Hubs[0]));

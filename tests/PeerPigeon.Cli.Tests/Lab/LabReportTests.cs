@@ -35,7 +35,7 @@ public sealed class LabReportTests : IDisposable
     [Fact]
     public void Each_step_and_each_invariant_is_a_test_case()
     {
-        XElement suite = LabJUnit.Of(Result("one", fault: "gamer-1 has not heard 'one'", "bob heard 'one' of ada more than once")).Root!.Element("testsuite")!;
+        XElement suite = JUnitReport.Of(Result("one", fault: "gamer-1 has not heard 'one'", "bob heard 'one' of ada more than once")).Root!.Element("testsuite")!;
 
         Assert.Equal(
             ["1: one: held", "2: one: failure", "3: one: skipped"],
@@ -55,7 +55,7 @@ public sealed class LabReportTests : IDisposable
     [Fact]
     public void Page_shows_step_outcomes_and_process_events()
     {
-        string page = LabPage.Of(Result("one", fault: "nobody heard it"));
+        string page = HtmlReport.Of(Result("one", fault: "nobody heard it"));
 
         XElement body = XDocument.Parse(page[page.IndexOf("<html", StringComparison.Ordinal)..]).Root!.Element("body")!;
         Assert.Equal("✕ Did not hold", body.Element("header")!.Element("p")!.Value);
@@ -72,14 +72,14 @@ public sealed class LabReportTests : IDisposable
     public void Page_shows_cuts_the_delay_mechanism_and_other_builds()
     {
         LabResult result = Result("one", fault: "nobody heard it");
-        LabLine line = new(TimeSpan.FromMilliseconds(40), TimeSpan.Zero, 0.01);
-        string page = LabPage.Of(result with
+        NetworkImpairment line = new(TimeSpan.FromMilliseconds(40), TimeSpan.Zero, 0.01);
+        string page = HtmlReport.Of(result with
         {
             Plan = result.Plan with { Machines = [new(1, "near", ["hub"], line), new(2, "far", ["ada"], line)] },
-            LinesBy = "netem",
-            Notes = [
-                Note(0, LabNoteKind.Starts, "0.1.0"), Note(0, LabNoteKind.Ready), Note(1, LabNoteKind.Stopped),
-                Note(0.5, LabNoteKind.Cut, "near") with { Name = "far" }, Note(1, LabNoteKind.Healed) with { Name = "far" }],
+            ImpairmentMethod = "netem",
+            Events = [
+                Note(0, LabEventKind.Starts, "0.1.0"), Note(0, LabEventKind.Ready), Note(1, LabEventKind.Stopped),
+                Note(0.5, LabEventKind.Cut, "near") with { Name = "far" }, Note(1, LabEventKind.Healed) with { Name = "far" }],
         });
 
         XElement body = XDocument.Parse(page[page.IndexOf("<html", StringComparison.Ordinal)..]).Root!.Element("body")!;
@@ -93,7 +93,7 @@ public sealed class LabReportTests : IDisposable
     [InlineData("p-1 p-2", "p-1 and p-2")]
     [InlineData("hub p-1 p-2 p-3 p-5 q-6 q", "hub, p-1 to p-3, p-5, q-6 and q")]
     public void Consecutive_group_members_are_shown_as_a_range(string names, string words) =>
-        Assert.Equal(words, LabWords.Names([.. names.Split(' ')]));
+        Assert.Equal(words, StepDescriptions.Names([.. names.Split(' ')]));
 
     private static LabResult Result(string text, string fault, params string[] violations)
     {
@@ -106,11 +106,11 @@ public sealed class LabReportTests : IDisposable
             violations, (1, 1), TimeSpan.FromSeconds(2))
         {
             Began = new(2026, 2, 3, 4, 5, 6, TimeSpan.Zero),
-            Notes = [
-                Note(0, LabNoteKind.Starts), Note(0.5, LabNoteKind.Ready), Note(0.5, LabNoteKind.Network, "gaming"), Note(1, LabNoteKind.Frozen),
-                Note(1.5, LabNoteKind.Thawed), Note(2, LabNoteKind.Lost)],
+            Events = [
+                Note(0, LabEventKind.Starts), Note(0.5, LabEventKind.Ready), Note(0.5, LabEventKind.Network, "gaming"), Note(1, LabEventKind.Frozen),
+                Note(1.5, LabEventKind.Thawed), Note(2, LabEventKind.Lost)],
         };
     }
 
-    private static LabNote Note(double at, LabNoteKind kind, string detail = "") => new(TimeSpan.FromSeconds(at), "ada", kind, detail);
+    private static LabEvent Note(double at, LabEventKind kind, string detail = "") => new(TimeSpan.FromSeconds(at), "ada", kind, detail);
 }

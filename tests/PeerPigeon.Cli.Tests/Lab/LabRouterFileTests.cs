@@ -38,7 +38,7 @@ public sealed class LabRouterFileTests
                 "Move laptop behind router six", "Give router wifi another address",
                 "Expect the links between ada and bob to be on path “relay” for 2 s",
             ],
-            plan.Steps.Select(LabWords.Of));
+            plan.Steps.Select(StepDescriptions.Of));
         Assert.Equal(TimeSpan.FromSeconds(10), plan.Steps[2].Within);
     }
 

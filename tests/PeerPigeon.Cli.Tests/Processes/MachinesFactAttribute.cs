@@ -21,7 +21,7 @@ internal sealed class MachinesFactAttribute : FactAttribute
             Tap.Create($"pr{Environment.ProcessId}").Dispose();
             return null;
         }
-        catch (LabFault refused)
+        catch (LabException refused)
         {
             return refused.Message;
         }

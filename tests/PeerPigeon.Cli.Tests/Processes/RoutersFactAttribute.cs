@@ -32,7 +32,7 @@ internal sealed class RoutersFactAttribute : FactAttribute
             await NetworkTool.RunAsync(tool, arguments);
             return null;
         }
-        catch (LabFault refused)
+        catch (LabException refused)
         {
             return refused.Message;
         }

@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+using Newtonsoft.Json.Linq;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Checks the path of links, as peers report it in their reply to the <c>peers</c> command.</summary>
+internal static class LinkPathCheck
+{
+    /// <summary>The values of the <c>path</c> field.</summary>
+    public static readonly ImmutableArray<string> Known = ["direct", "relay"];
+
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Asks each peer for its links.</summary>
+    /// <returns>Why not every pair has an open link on this path at both ends; null if every pair has.</returns>
+    public static async Task<string?> CheckAsync(IReadOnlyList<LabProcess> peers, string path, CancellationToken stop)
+    {
+        if (peers.Count < 2)
+            throw new LabException("a link needs two peers; start another one first");
+        return StepRunner.JoinFailures(await Task.WhenAll(peers.Select(async peer =>
+        {
+            (JToken? links, string? fault) = await peer.CommandAsync("peers", [], ReplyTimeout, stop);
+            return fault ?? StepRunner.JoinFailures(
+                peers.Where(other => other != peer).Select(other => Check(peer.Snapshot, links!, other.Snapshot, path)));
+        })));
+    }
+
+    /// <summary>Why <paramref name="links"/>, the reply of <paramref name="peer"/>, shows no open link to the other peer on this path.</summary>
+    public static string? Check(PeerSnapshot peer, JToken links, PeerSnapshot other, string path)
+    {
+        JToken? link = links.FirstOrDefault(link => (string?)link["peerId"] == other.Id && (string?)link["networkName"] == peer.Network);
+        if (link is null || !peer.Links.Contains(other.Id))
+            return $"{peer.Name} has no link to {other.Name}";
+        return (string?)link["path"] switch
+        {
+            null => $"{peer.Name} reports no path for its link to {other.Name}",
+            var actual when actual != path => $"the link from {peer.Name} to {other.Name} is on path {actual}",
+            _ => null,
+        };
+    }
+}

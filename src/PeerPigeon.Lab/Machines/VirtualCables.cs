@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using System.Globalization;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>
+/// Creates each machine's virtual Ethernet cable, with its delay and loss. One end is the machine's <c>eth0</c>; the other is a port in the namespace
+/// of a bridge.
+/// </summary>
+internal sealed class VirtualCables
+{
+    private bool _hasNetem;
+
+    /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
+    public string? ImpairmentMethod { get; private set; }
+
+    /// <summary>The name of the interface at the bridge's end.</summary>
+    public static string Port(LabMachine machine) => $"m{machine.Number}";
+
+    /// <summary>Creates the cables, with both ends down.</summary>
+    /// <param name="machines">All machines.</param>
+    /// <param name="bridgeOf">The namespace that gets a machine's port.</param>
+    public async Task CreateAsync(ImmutableArray<LabMachine> machines, Func<LabMachine, string> bridgeOf)
+    {
+        LabMachine[] impaired = [.. machines.Where(machine => !machine.Impairment.IsNone)];
+        _hasNetem = impaired.Length > 0 && await HasNetemAsync();
+        LabMachine[] relayed = _hasNetem ? [] : impaired;
+        foreach (LabMachine machine in relayed)
+            await RelayAsync(machine, bridgeOf(machine));
+        await LabNamespaces.ConfigureAsync(
+            LabNamespaces.Backbone,
+            machines.Except(relayed).Select(
+                machine => $"link add {Port(machine)} netns {bridgeOf(machine)} type veth peer name eth0 netns {LabNamespaces.Of(machine)}"));
+        if (_hasNetem)
+            await Task.WhenAll(impaired.Select(machine => ShapeBothEndsAsync(machine, bridgeOf(machine))));
+        ImpairmentMethod = impaired.Length == 0 ? null : _hasNetem ? "netem" : "a relay of the lab's own, for this kernel has no netem";
+    }
+
+    /// <summary>Moves a machine's port to another namespace, where it arrives down and outside any bridge.</summary>
+    public async Task MoveAsync(LabMachine machine, string from, string to)
+    {
+        await LabNamespaces.ConfigureAsync(from, [$"link set {Port(machine)} netns {to}"]);
+        // An interface loses its queueing discipline when it changes namespace.
+        if (_hasNetem && !machine.Impairment.IsNone)
+            await ShapeAsync(to, Port(machine), machine.Impairment);
+    }
+
+    private static async Task<bool> HasNetemAsync()
+    {
+        try
+        {
+            await NetworkTool.RunAsync("tc", ["-n", LabNamespaces.Backbone, "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms"]);
+            return true;
+        }
+        catch (LabException)
+        {
+            return false;
+        }
+    }
+
+    // One tap is the machine's interface, the other one is its port at the bridge.
+    private static async Task RelayAsync(LabMachine machine, string bridge)
+    {
+        string card = $"pl{Environment.ProcessId}-{machine.Number}a", port = $"pl{Environment.ProcessId}-{machine.Number}b";
+        ImpairmentRelay.Start(Tap.Create(card), Tap.Create(port), machine.Impairment);
+        await NetworkTool.RunAsync(
+            "ip", [], [$"link set {card} netns {LabNamespaces.Of(machine)} name eth0", $"link set {port} netns {bridge} name {Port(machine)}"]);
+    }
+
+    // Without gso_max_segs netem would drop dozens of segments at once.
+    private static async Task ShapeBothEndsAsync(LabMachine machine, string bridge)
+    {
+        await LabNamespaces.ConfigureAsync(LabNamespaces.Of(machine), ["link set eth0 gso_max_segs 1"]);
+        await ShapeAsync(LabNamespaces.Of(machine), "eth0", machine.Impairment);
+        await ShapeAsync(bridge, Port(machine), machine.Impairment);
+    }
+
+    // With a rate, even one that is never reached, netem keeps packets in order.
+    private static async Task ShapeAsync(string space, string device, NetworkImpairment impairment)
+    {
+        (double delay, double jitter, double loss) = (impairment.Delay.TotalMilliseconds, impairment.Jitter.TotalMilliseconds, impairment.Loss * 100);
+        string netem = string.Create(
+            CultureInfo.InvariantCulture, $"root netem limit 20000 delay {delay:0.###}ms {jitter:0.###}ms loss {loss:0.####}% rate 10gbit");
+        await NetworkTool.RunAsync("tc", ["-n", space], [$"qdisc replace dev {device} {netem}"]);
+    }
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Xml.Linq;
+using PeerPigeon.Cli.Output;
+using static PeerPigeon.Lab.Report.Markup;
+
+namespace PeerPigeon.Lab.Report;
+
+/// <summary>Renders a lab result as a self-contained HTML page, for readers who have not seen the lab file.</summary>
+internal static class HtmlReport
+{
+    private const string Style = "lab-report.css";
+
+    public static string Of(LabResult result) =>
+        "<!DOCTYPE html>\n" + new XElement("html", new XAttribute("lang", "en"), Head(result), Body(result)).ToString(SaveOptions.DisableFormatting);
+
+    private static XElement Head(LabResult result)
+    {
+        using StreamReader style = new(Assembly.GetExecutingAssembly().GetManifestResourceStream(Style)!);
+        return new(
+            "head",
+            Element("meta", At("charset", "utf-8")),
+            Element("meta", At("name", "viewport"), At("content", "width=device-width, initial-scale=1")),
+            Element("title", $"{result.Plan.Name}: {Verdict(result.Passed)}"),
+            new XElement("style", style.ReadToEnd()));
+    }
+
+    private static XElement Body(LabResult result) => Element(
+        "body",
+        Element(
+            "header",
+            Element("p", Class(result.Passed ? "verdict good" : "verdict bad"), result.Passed ? "✓ Held" : "✕ Did not hold"),
+            Element("h1", result.Plan.Name),
+            Element("p", Class("lead"), result.Plan.Description),
+            Element("dl", Class("facts"), Facts(result).Select(fact => Element("div", Element("dt", fact.Name), Element("dd", fact.Value))))),
+        Element(
+            "section", Element("h2", "Time line"),
+            Element("div", Class("wide"), new TimelineChart(result).Draw()),
+            Legend(result.Plan)),
+        Element("section", Element("h2", "What was tried"), Steps(result)),
+        Element("section", Element("h2", "Promised all along"), Element("ul", Class("promises"), result.Invariants.Select(Invariant))),
+        Element("section", Element("h2", "Who took part"), Processes(result.Plan)),
+        result.Plan.Machines.IsEmpty ? null : Element("section", Element("h2", "Machines"), Machines(result)),
+        result.Plan.Routers.IsEmpty ? null : Element("section", Element("h2", "Routers"), Routers(result.Plan)),
+        Element("footer", $"{result.Began.UtcDateTime.ToString("d MMMM yyyy, HH:mm", CultureInfo.InvariantCulture)} UTC · pigeon {Version} · {RuntimeInformation.OSDescription}, {Counted.Of(Environment.ProcessorCount, "processor")}"));
+
+    private static string Version => Assembly.GetExecutingAssembly().GetName().Version!.ToString(3);
+
+    private static IEnumerable<(string Name, string Value)> Facts(LabResult result) =>
+    [
+        ("Steps that held", $"{result.Outcomes.Count(outcome => outcome.Fault is null)} of {result.Plan.Steps.Length}"),
+        ("Machines", $"{Math.Max(1, result.Plan.Machines.Length)}"),
+        ("Processes", $"{result.Plan.Hubs.Length + result.Plan.Peers.Length}"),
+        ("Lines said", $"{result.Messages.Sent}"),
+        ("Times heard", $"{result.Messages.Received}"),
+        ("Took", Seconds(result.StepsDuration)),
+    ];
+
+    private static XElement Steps(LabResult result) => Table(
+        ["", "step", "at", "took", "verdict"],
+        result.Plan.Steps.Select((step, index) => (step, result.Outcomes.ElementAtOrDefault(index))).Select(
+            (pair, index) => Element(
+                "tr",
+                pair.Item2 is null ? Class("skipped") : null,
+                Element("td", Class("number"), $"{index + 1}"),
+                Element("td", StepDescriptions.Of(pair.step)),
+                Element("td", Class("number"), pair.Item2 is { } begun ? Seconds(begun.At) : "–"),
+                Element("td", Class("number"), pair.Item2 is { } over ? Seconds(over.Took) : "–"),
+                pair.Item2 switch
+                {
+                    null => Element("td", "not played"),
+                    { Fault: null } => Element("td", Class("good"), "✓ held"),
+                    { Fault: { } fault } => Element("td", Class("bad"), $"✕ {fault}"),
+                })));
+
+    private static XElement Invariant(LabInvariant invariant) => Element(
+        "li",
+        Element("span", Class(invariant.Violations.Count == 0 ? "good" : "bad"), invariant.Violations.Count == 0 ? "✓ " : "✕ "),
+        invariant.Text,
+        invariant.Violations.Count == 0 ? null : Element("ul", invariant.Violations.Select(violation => Element("li", Class("bad"), violation))));
+
+    private static XElement Processes(LabPlan plan) => Table(
+        ["process", "is", "home", "links", "stays at home", "keeps its records"],
+        [
+            .. plan.Hubs.Select(hub => Row(hub.Name, "hub", "", "", "", "")),
+            .. plan.Clients.Select(clients => Row(clients.Name, $"{clients.Count} clients", $"{clients.Networks} of their own", "", "", "")),
+            .. plan.Peers.Select(peer => Row(
+                peer.Name, "peer", peer.Network.Value, $"{peer.MaxPeers} at most, {peer.Link}", YesNo(peer.IsStrict), YesNo(peer.KeepsState))),
+        ]);
+
+    private static IEnumerable<XElement> Machines(LabResult result) =>
+    [
+        Table(["machine", "runs", "its line"], result.Plan.Machines.Select(machine => Row(machine.Name, StepDescriptions.Names(machine.Runs), $"{machine.Impairment}"))),
+        Element(
+            "p", Class("legend"),
+            $"Each machine is a network namespace of its own.{(result.ImpairmentMethod is { } means ? $" Delay and loss, each way, are made by {means}." : "")}"),
+    ];
+
+    private static XElement Routers(LabPlan plan) => Table(
+        ["router", "kind", "addresses", "uplink", "machines at the start"],
+        plan.Routers.Select(router => Row(
+            router.Name, router.KindName, router.FamilyNames, router.Uplink!.Name,
+            string.Join(", ", plan.Machines.Where(machine => machine.Router == router).Select(machine => machine.Name)))));
+
+    private static string YesNo(bool value) => value ? "yes" : "no";
+
+    private static XElement Row(params IEnumerable<string> cells) => Element("tr", cells.Select(cell => Element("td", cell)));
+
+    private static XElement Legend(LabPlan plan) => Element(
+        "p", Class("legend"),
+        plan.Networks.Select(network => Sample(TimelineChart.ColorClass(plan, network), network)),
+        Sample(TimelineChart.ColorClass(plan, ""), "hub"), Sample("starting", "starting"), Sample("frozen", "stands still"),
+        plan.Machines.IsEmpty ? null : Sample("cut", "cut off"),
+        Element("span", Element("b", Class("killed"), "✕ "), "killed"), Element("span", Element("b", "■ "), "ended"),
+        plan.Steps.OfType<LabStep.Start>().Any(start => start.Build is not null) ? Element("span", "pale: another version") : null);
+
+    private static XElement Sample(string kind, string text) => Element("span", Element("i", Class(kind), ""), text);
+
+    private static XElement Table(IEnumerable<string> titles, IEnumerable<XElement> rows) => Element(
+        "div", Class("wide"), Element("table", Element("thead", Element("tr", titles.Select(title => Element("th", title)))), Element("tbody", rows)));
+
+    private static string Verdict(bool held) => held ? "held" : "did not hold";
+
+    private static string Seconds(TimeSpan time) => string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.0} s");
+}

@@ -1,0 +1,46 @@
+using System.Globalization;
+using System.Xml.Linq;
+using static PeerPigeon.Lab.Report.Markup;
+
+namespace PeerPigeon.Lab.Report;
+
+/// <summary>Renders a lab result as JUnit XML, with a test case for each step and each invariant.</summary>
+internal static class JUnitReport
+{
+    private const string NotPlayed = "not played: a step before it did not hold";
+
+    public static XDocument Of(LabResult result)
+    {
+        XElement[] cases =
+        [
+            .. result.Plan.Steps.Select((step, index) => Case(result, $"{index + 1}: {step.Text}", result.Outcomes.ElementAtOrDefault(index))),
+            .. result.Invariants.Select(invariant => Case(result, invariant.Text, TimeSpan.Zero, Failure(invariant.Violations))),
+        ];
+        int Count(string outcome) => cases.Count(one => one.Element(outcome) is not null);
+        return new(
+            Element(
+                "testsuites",
+                Element(
+                    "testsuite",
+                    At("name", result.Plan.Name), At("package", "pigeon.lab"), At("id", 0),
+                    At("tests", cases.Length), At("failures", Count("failure")), At("errors", 0), At("skipped", Count("skipped")),
+                    At("time", Seconds(result.Took)), At("hostname", "localhost"),
+                    At("timestamp", result.Began.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss", CultureInfo.InvariantCulture)),
+                    Element("properties", Element("property", At("name", "description"), At("value", result.Plan.Description))),
+                    cases,
+                    Element("system-out", ""),
+                    Element("system-err", ""))));
+    }
+
+    private static XElement Case(LabResult result, string name, StepOutcome? outcome) => outcome is null
+        ? Case(result, name, TimeSpan.Zero, Element("skipped", At("message", NotPlayed)))
+        : Case(result, name, outcome.Took, Failure(outcome.Fault is { } fault ? [fault] : []));
+
+    private static XElement Case(LabResult result, string name, TimeSpan took, XElement? verdict) =>
+        Element("testcase", At("classname", $"pigeon.lab.{result.Plan.Name}"), At("name", name), At("time", Seconds(took)), verdict);
+
+    private static XElement? Failure(IReadOnlyList<string> faults) => faults.Count == 0 ? null
+        : Element("failure", At("message", faults[0]), At("type", "did not hold"), string.Join("; ", faults));
+
+    private static string Seconds(TimeSpan time) => time.TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
+}

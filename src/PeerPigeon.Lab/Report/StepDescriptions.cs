@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Globalization;
+
+namespace PeerPigeon.Lab.Report;
+
+/// <summary>Describes steps as English sentences for the HTML report.</summary>
+internal static class StepDescriptions
+{
+    // Shorter runs of names are listed one by one.
+    private const int MinRangeLength = 3;
+
+    public static string Of(LabStep step) => step switch
+    {
+        LabStep.Start start => $"Start {Names(start.Names)}{(start.Build is { } build ? $", of version {build.Version}" : "")}",
+        LabStep.Stop stop => $"Stop {Names(stop.Names)}, with goodbye",
+        LabStep.Kill kill => $"Kill {Names(kill.Names)}{(kill.Names is [not LabPlan.AllPeers] ? "" : ", in one instant")}",
+        LabStep.Ends ends => $"Expect {Names(ends.Names)} to end without being told",
+        LabStep.Freeze freeze => $"Let {Names(freeze.Names)} stand still",
+        LabStep.Thaw thaw => $"Let {Names(thaw.Names)} go on",
+        LabStep.Cut cut => $"Cut {Names(cut.Machines)} off from {Names(cut.From)}",
+        LabStep.Heal heal => $"Connect {Names(heal.Machines)} with {Names(heal.From)} again",
+        LabStep.Move move => $"Move {move.Machine.Name} behind router {move.To.Name}",
+        LabStep.Renumber renumber => $"Give router {renumber.Router.Name} another address",
+        LabStep.Wait wait => $"Wait {Time(wait.Time)}",
+        LabStep.Linked linked => $"Expect {Names(linked.Peers)} to be linked, in one piece",
+        LabStep.Unbroken unbroken => $"Expect {Names(unbroken.Peers)} to have kept all their links",
+        LabStep.Path path =>
+            $"Expect the links between {Names(path.Between)} to be on path “{path.Name}”"
+            + (path.Lasts > TimeSpan.Zero ? $" for {Time(path.Lasts)}" : ""),
+        LabStep.Connected connected => $"Expect the clients of {Names(connected.Names)} to have a hub",
+        LabStep.Served served => $"Expect the clients of {Names(served.Names)} to reach each other by their hub",
+        LabStep.Counted counted => $"Expect the clients of {Names(counted.Names)} to be told how many they are",
+        LabStep.Network network =>
+            $"Expect {Names(network.Of)} to be in network “{network.Name}”{(network.Lasts > TimeSpan.Zero ? $", and to stay there for {Time(network.Lasts)}" : "")}",
+        LabStep.Say say => $"Say “{say.Line}” from {Names(say.From)}; expect {Names(say.Receivers)} to hear it",
+        LabStep.Talk talk => $"Let {Names(talk.Peers)} say a line every {Time(talk.Every)}",
+        LabStep.Hush { IsByAny: true } hush => $"Hush {Names(hush.Peers)}; expect each line to have reached {Names(hush.Receivers, "or")}",
+        LabStep.Hush hush => $"Hush {Names(hush.Peers)}; expect {Names(hush.Receivers)} to have heard every line",
+        LabStep.Direct direct =>
+            $"Send {(direct.Count is { } count ? $"{count} direct messages" : "direct messages")} from {Names(direct.From)} to {Names(direct.To)}; expect each to be acknowledged, and to arrive",
+        LabStep.Put { Records: [var (key, value)] } put => $"Write “{value}” under “{key}”, by {Names(put.By)}",
+        LabStep.Put put => $"Write {put.Records.Length} records, by {Names(put.By)}",
+        LabStep.Get { Records: [var (key, value)] } get =>
+            $"Expect {Names(get.By)} to find {(value is null ? "nothing" : $"“{value}”")} under “{key}”",
+        LabStep.Get get => $"Expect {Names(get.By)} to find {(get.Records[0].Value is null ? "none of " : "")}{get.Records.Length} records",
+        _ => throw new UnreachableException(step.GetType().Name),
+    };
+
+    /// <summary>Lists names, as in <c>hub, gamer-1 and gamer-2</c>. Consecutive members of a group become a range.</summary>
+    public static string Names(ImmutableArray<string> names, string before = "and")
+    {
+        List<string> parts = [];
+        for (var index = 0; index < names.Length;)
+        {
+            int length = Range(names, index);
+            if (length >= MinRangeLength)
+                parts.Add($"{names[index]} to {names[index + length - 1]}");
+            else
+                parts.AddRange(names.AsSpan(index, length));
+            index += length;
+        }
+
+        return parts.Count == 1 ? parts[0] : $"{string.Join(", ", parts.SkipLast(1))} {before} {parts[^1]}";
+    }
+
+    public static string Time(TimeSpan time) => time < TimeSpan.FromSeconds(1)
+        ? string.Create(CultureInfo.InvariantCulture, $"{time.TotalMilliseconds:0.#} ms")
+        : string.Create(CultureInfo.InvariantCulture, $"{time.TotalSeconds:0.##} s");
+
+    // The length of the run of consecutively numbered names that starts at this index.
+    private static int Range(ImmutableArray<string> names, int from)
+    {
+        int dash = names[from].LastIndexOf('-'), length = 1;
+        if (dash < 0 || !int.TryParse(names[from].AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int first))
+            return 1;
+        while (from + length < names.Length && names[from + length] == $"{names[from][..dash]}-{first + length}")
+            length++;
+        return length;
+    }
+}

@@ -1,0 +1,167 @@
+using System.Diagnostics;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Cli.Output;
+using PeerPigeon.Lab.Clients;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>The outcome of one step.</summary>
+/// <param name="Number">The step's number, from 1.</param>
+/// <param name="Text">The step as written in the file.</param>
+/// <param name="Fault">The failure; null if the step passed.</param>
+/// <param name="At">When it began, from the beginning of the lab.</param>
+/// <param name="Took">How long it took.</param>
+internal sealed record StepOutcome(int Number, string Text, string? Fault, TimeSpan At, TimeSpan Took);
+
+/// <summary>Executes the steps of a lab against its processes and machines.</summary>
+internal sealed class StepRunner
+{
+    private readonly ProcessManager _processes;
+    private readonly ConditionPoller _poller;
+    private readonly MessageSteps _messageSteps;
+    private readonly LabEventLog _eventLog;
+    private readonly CancellationToken _stop;
+
+    public StepRunner(ProcessManager processes, DeliveryTracker tracker, LabEventLog eventLog, CancellationToken stop)
+    {
+        _eventLog = eventLog;
+        _processes = processes;
+        _poller = new(processes, stop);
+        _messageSteps = new(processes, tracker, _poller, stop);
+        _stop = stop;
+    }
+
+    /// <summary>Executes one step.</summary>
+    /// <exception cref="OperationCanceledException">The lab was cancelled.</exception>
+    public async Task<StepOutcome> RunAsync(int number, LabStep step)
+    {
+        TimeSpan begins = _eventLog.Now;
+        string? fault;
+        try
+        {
+            fault = await RunAsync(step, number) ?? _processes.FindUnexpectedExit();
+        }
+        catch (LabException known)
+        {
+            fault = known.Message;
+        }
+
+        _stop.ThrowIfCancellationRequested();
+        return new(number, step.Text, fault, begins, _eventLog.Now - begins);
+    }
+
+    /// <summary>Joins the first few failures into one message; null if there are none.</summary>
+    public static string? JoinFailures(IEnumerable<string?> faults) => faults.OfType<string>().ToArray() is { Length: > 0 } some
+        ? string.Join("; ", some.Take(3)) + (some.Length > 3 ? $"; and {some.Length - 3} more" : "")
+        : null;
+
+    private async Task<string?> RunAsync(LabStep step, int number)
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        switch (step)
+        {
+            case LabStep.Start start:
+                await _processes.StartAsync(start.Names, start.Build, start.Within, _stop);
+                return null;
+            case LabStep.Stop end:
+                return JoinFailures(
+                    await Task.WhenAll(_processes.Find(end.Names).Select(process => _processes.StopAsync(process, end.Within, _stop))));
+            case LabStep.Kill kill:
+                await _processes.KillAsync(_processes.Find(kill.Names));
+                return null;
+            case LabStep.Ends ends:
+                return JoinFailures(
+                    await Task.WhenAll(_processes.Find(ends.Names).Select(process => _processes.AwaitEndAsync(process, ends.Within, _stop))));
+            case LabStep.Freeze freeze:
+                foreach (LabProcess process in _processes.Find(freeze.Names))
+                    process.Freeze();
+                return null;
+            case LabStep.Thaw thaw:
+                foreach (LabProcess process in _processes.Find(thaw.Names))
+                    process.Thaw();
+                return null;
+            case LabStep.Cut cut:
+                await _processes.Machines!.ConnectAsync(cut.Machines, cut.From, isConnected: false);
+                return null;
+            case LabStep.Heal heal:
+                await _processes.Machines!.ConnectAsync(heal.Machines, heal.From, isConnected: true);
+                return null;
+            case LabStep.Move move:
+                await _processes.Machines!.Routers!.MoveAsync(move.Machine, move.To);
+                return null;
+            case LabStep.Renumber renumber:
+                await _processes.Machines!.Routers!.RenumberAsync(renumber.Router);
+                return null;
+            case LabStep.Wait wait:
+                return await _poller.HoldsAsync(static string? () => null, wait.Time);
+            case LabStep.Linked linked:
+                return await _poller.UntilAsync(
+                    () => ConnectivityCheck.Check([.. _processes.Find(linked.Peers).Select(peer => peer.Snapshot)]), linked.Within);
+            case LabStep.Unbroken unbroken:
+                return JoinFailures(_processes.Find(unbroken.Peers).Select(
+                    static peer => peer.LostLinks is > 0 and var lost ? $"{peer.Name} has lost {Counted.Of(lost, "link")}" : null));
+            case LabStep.Path path:
+                return await _poller.UntilAsync(() => CheckPathAsync(path), path.Within)
+                    ?? await _poller.HoldsAsync(() => CheckPathAsync(path), path.Lasts);
+            case LabStep.Connected connected:
+                return await _poller.UntilAsync(() => Check(connected.Names, report => report.CheckConnected(now)), connected.Within);
+            case LabStep.Served served:
+                return await _poller.UntilAsync(() => Check(served.Names, report => report.CheckServed(now)), served.Within);
+            case LabStep.Counted counted:
+                return await _poller.UntilAsync(() => Check(counted.Names, static report => report.CheckCounted()), counted.Within);
+            case LabStep.Network network:
+                return await _poller.UntilAsync(() => CheckNetwork(network), network.Within)
+                    ?? await _poller.HoldsAsync(() => CheckNetwork(network), network.Lasts);
+            case LabStep.Say say:
+                return await _messageSteps.RunAsync(say, number);
+            case LabStep.Talk talk:
+                return _messageSteps.Run(talk, number);
+            case LabStep.Hush hush:
+                return await _messageSteps.RunAsync(hush);
+            case LabStep.Direct direct:
+                return await _messageSteps.RunAsync(direct, number);
+            case LabStep.Put put:
+                IReadOnlyList<LabProcess> writers = _processes.Find(put.By);
+                return JoinFailures(
+                    await Task.WhenAll(put.Records.Select((record, index) => PutAsync(writers[index % writers.Count], record, put.Within))));
+            case LabStep.Get get:
+                return JoinFailures(await Task.WhenAll(_processes.Find(get.By).Select(peer => GetAsync(peer, get))));
+            default:
+                throw new UnreachableException(step.GetType().Name);
+        }
+    }
+
+    private string? Check(IEnumerable<string> clients, Func<ClientsReport, string?> check) => JoinFailures(_processes.Find(clients).Select(
+        process => process.Clients is { } report ? check(report) : $"{process.Name} have said nothing yet"));
+
+    private Task<string?> CheckPathAsync(LabStep.Path step) => LinkPathCheck.CheckAsync(_processes.Find(step.Between), step.Name, _stop);
+
+    private string? CheckNetwork(LabStep.Network step) =>
+        _processes.Find(step.Of).Select(peer => peer.Snapshot).FirstOrDefault(peer => peer.Network != step.Name.Value) is { } other
+            ? $"{other.Name} is in {other.Network ?? "no network yet"}"
+            : null;
+
+    private async Task<string?> PutAsync(LabProcess peer, (string Key, string Value) record, TimeSpan within) =>
+        (await peer.CommandAsync("dhtPut", new() { ["key"] = record.Key, ["value"] = record.Value }, within, _stop)).Fault;
+
+    // Sequential, because concurrent reads would test the neighbours' rate limits instead of the presence of the records.
+    private async Task<string?> GetAsync(LabProcess peer, LabStep.Get step)
+    {
+        long start = Stopwatch.GetTimestamp();
+        TimeSpan Left() => step.Within - Stopwatch.GetElapsedTime(start) is var left && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        foreach ((string Key, string? Value) record in step.Records)
+        {
+            if (await _poller.UntilAsync(() => GetAsync(peer, record, Left()), Left()) is { } fault)
+                return fault;
+        }
+
+        return null;
+    }
+
+    private async Task<string?> GetAsync(LabProcess peer, (string Key, string? Value) record, TimeSpan within)
+    {
+        (JToken? result, string? fault) = await peer.CommandAsync("dhtGet", new() { ["key"] = record.Key }, within, _stop);
+        string? found = result is JObject ? result["value"]!.ToString() : null;
+        return fault ?? (found == record.Value ? null : $"{peer.Name} found {(found is null ? "nothing" : $"'{found}'")} under {record.Key}");
+    }
+}
