@@ -6,11 +6,11 @@ using static PeerPigeon.Actors.DhtShardProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>The records of one slice of a network's key space.</summary>
+/// <summary>Stores the records of one slice of a network's key space.</summary>
 /// <remarks>Nothing is acknowledged before it is durable (<see cref="ShardCommits"/>).</remarks>
 internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 {
-    // Changed records that are looked at before their turn; more wait for the next look at all.
+    // The maximum number of changed records that are replicated early; the rest wait for the next full scan.
     private const int MostFresh = 4096;
 
     private readonly MeshContext _mesh;
@@ -23,6 +23,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private IRecordStore? _store;
     private ShardCommits? _commits;
     private int _held;
+    private long _lastRequest;
 
     public DhtShardActor(MeshContext mesh, NetworkName network, int slice)
     {
@@ -55,10 +56,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             opening.AsTask().PipeTo(Self, useConfigureAwait: true, success: store => new Opened(store), failure: error => new OpenFailed(error));
     }
 
-    protected override void PostRestart(Exception reason)
+    protected override void PreRestart(Exception reason, object message)
     {
-        base.PostRestart(reason);
-        Context.Parent.Tell(new Restarted());
+        base.PreRestart(reason, message);
+        Context.Parent.Tell(new Restarted(_lastRequest));
     }
 
     protected override void PostStop() => _mesh.Counters.Dht.Holds(-_held, _slice, _settings.Shards);
@@ -75,9 +76,11 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
     private void Serving(object message)
     {
+        if (message is Request request)
+            _lastRequest = request.Number;
         switch (message)
         {
-            case Read m: Sender.Tell(new ReadDone(Store.Get(m.Key, Now), m.Then)); break;
+            case Read m: Sender.Tell(new ReadDone(m.Number, Store.Get(m.Key, Now))); break;
             case Write m: OnWrite(m); break;
             case Compare m: OnCompare(m); break;
             case LookThrough m: OnLookThrough(m); break;
@@ -95,7 +98,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         _commits = new(opened.Store, Self, Context.Parent);
         CountHeld();
         Become(Serving);
-        _commits.Flush();      // what had expired while nobody looked
+        _commits.Flush();      // commits the removal of records that expired while the store was closed
         Stash.UnstashAll();
     }
 
@@ -118,7 +121,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
         if (write.Holder is { } holder && held is not null && verdict.IsHeld())
             _replication.Held(holder, DhtShards.VersionOf(held), now);
-        var written = new Written(verdict, held, write.Then);
+        var written = new Written(write.Number, verdict, held);
         if (verdict.IsHeld())
         {
             Commits.Add(written);
@@ -127,10 +130,10 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 
         Context.Parent.Tell(written);
         if (verdict == RecordVerdict.Full)
-            Commits.Flush();      // it may be full of what a failing disk did not take, and the disk be well again
+            Commits.Flush();      // the store may be full of changes that a failing disk rejected, and the disk may have recovered
     }
 
-    // To check a signature is what a write costs; that of the very record that is held was checked before.
+    // Signature verification dominates the cost of a write, so skip it if the identical record is already stored.
     private ProvenRecord Prove(DhtRecord record, ProvenRecord? held) =>
         held is not null && held.Record.Fingerprint == record.Fingerprint && held.Record.Signature == record.Signature
             ? held
@@ -146,7 +149,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             && (held.Record.Timestamp, held.Record.Publisher).CompareTo((entry.Timestamp, entry.Publisher)) > 0;
         if (same)
             _replication.Held(compare.Holder, DhtShards.VersionOf(held!), now);
-        Sender.Tell(new Compared(same || better, better ? held : null, compare.Then));
+        Sender.Tell(new Compared(compare.Number, same || better, better ? held : null));
     }
 
     private void OnHeldBy(HeldBy held)

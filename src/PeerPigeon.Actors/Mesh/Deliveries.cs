@@ -1,35 +1,37 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using Newtonsoft.Json.Linq;
 using PeerPigeon.Protocol;
 using PeerPigeon.Transport;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What others say, on its way to the application.</summary>
-/// <remarks>A frame is given back when the application has seen the message: so one that is
-/// slow slows its neighbours down.</remarks>
+/// <summary>Delivers incoming messages, binary data and streams to the application.</summary>
+/// <remarks>
+/// A frame is released only after the application has handled its message, so a slow application applies backpressure to its neighbours.
+/// </remarks>
 /// <param name="mesh">Checks signatures, and counts.</param>
-/// <param name="view">Where messages come out.</param>
-/// <param name="handlers">Call the application.</param>
-/// <param name="bridged">Admits what bridges bring.</param>
-internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHandlers handlers, BridgedMessages bridged)
+/// <param name="view">Raises the events.</param>
+/// <param name="bridged">Filters bridged messages.</param>
+/// <param name="log">Receives the exceptions of the application's handlers.</param>
+internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessages bridged, ILoggingAdapter log)
 {
-    /// <summary>A message arrived.</summary>
+    /// <summary>Checks a message's signature and delivers it.</summary>
     /// <param name="deliver">The frame that carries it.</param>
-    /// <param name="router">Learns the way to its origin, if the signature is valid.</param>
+    /// <param name="router">Learns the route to the origin, if the signature is valid.</param>
     /// <param name="now">The time.</param>
     public void Deliver(NetworkRouterProtocol.Deliver deliver, IActorRef router, DateTimeOffset now)
     {
         GossipFrame frame = deliver.Frame;
         FrameStanding standing = deliver.Standing == FrameStanding.Unchecked ? mesh.Ports.Verifier.Judge(frame) : deliver.Standing;
         bool verified = standing == FrameStanding.Verified;
-        // What was routed may have come by a detour; what was flooded has not.
+        // Only a flooded frame confirms a route: a routed one may have taken a detour.
         if (verified && frame.To is null)
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
         if (standing == FrameStanding.Forged)
             mesh.Counters.Drop(DropReason.ForgedSignature);
-        else if (!verified && mesh.IsKeyKnown(frame.From))
+        else if (!verified && mesh.Ports.PeerKeys.IsProven(frame.From))
             mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
         else if (bridged.Admit(frame, verified, now, out BridgeTrail? trail))
         {
@@ -45,7 +47,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
 
     /// <summary>A neighbour sent bytes.</summary>
     public void Deliver(NetworkProtocol.BinaryArrived arrived) =>
-        handlers.Hand(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
+        Raise(() => view.Raise(new MeshBinary(arrived.Peer, arrived.Network, arrived.Bytes)), arrived.Frame.Release);
 
     /// <summary>A neighbour began a stream.</summary>
     public void Deliver(MeshStream stream)
@@ -54,7 +56,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
         if (!view.HasStreamReader)
             stream.Abort("nobody takes streams here");
         else
-            handlers.Hand(() => view.Raise(stream));
+            Raise(() => view.Raise(stream));
     }
 
     private static MeshMessage Read(GossipFrame frame, NetworkRouterProtocol.Deliver deliver, bool verified, BridgeTrail? trail, GroupKeys groups)
@@ -78,6 +80,21 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, ApplicationHan
         var claim = new FrameClaim(frame, feeds.Length + 1);
         foreach (MessageFeed feed in feeds)
             feed.Add(message, claim);
-        handlers.Hand(() => view.Raise(message), claim.Release);
+        Raise(() => view.Raise(message), claim.Release);
     }
+
+    // The handler queue needs no limit here: the receive windows of the links bound it.
+    private void Raise(Action raise, Action? release = null) => view.Handlers.Run(() =>
+    {
+        try
+        {
+            raise();
+        }
+        catch (Exception error)
+        {
+            MeshLog.HandlerThrew.To(log, error);
+        }
+
+        release?.Invoke();
+    });
 }

@@ -7,13 +7,13 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>Links that are opened on demand, for streams to members that are not neighbours. The topology knows nothing of them.</summary>
+/// <summary>Manages links that are opened on demand for streams to members that are not neighbours. They are not part of the topology.</summary>
 /// <remarks>Streams go only from the peer that opened a link, so two peers that open one to each other need not agree on anything.</remarks>
-/// <param name="mesh">Who we are, and the limits.</param>
+/// <param name="mesh">The context of the local mesh.</param>
 /// <param name="network">The network.</param>
 /// <param name="context">Makes the actors of the links. Its parent passes signals on.</param>
 /// <param name="isUsed">Whether an incoming transfer needs a link.</param>
-/// <param name="clock">When to look for idle links.</param>
+/// <param name="clock">Schedules the check for idle links.</param>
 internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorContext context, Func<IActorRef, bool> isUsed, IActorClock clock)
 {
     private const int MaxAttempts = 3;
@@ -25,8 +25,6 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
 
     /// <summary>The members of the network.</summary>
     public ImmutableArray<MemberFact> Members { get; set; } = [];
-
-    private bool IsHome => (mesh.Home?.Invoke() ?? network) == network;
 
     public void Open(TransferProtocol.OpenToMember open, IActorRef asker)
     {
@@ -56,7 +54,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             mesh.Counters.Drop(DropReason.StaleSignal);
     }
 
-    /// <summary>The actor of a link says something.</summary>
+    /// <summary>Handles a message from the actor of a link.</summary>
     public void On(object message, IActorRef actor)
     {
         if (_links.Find(known => known.Actor.Equals(actor)) is not { } link)
@@ -93,7 +91,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         }
     }
 
-    /// <summary>The network ends.</summary>
+    /// <summary>Fails all waiting streams because the network is stopping.</summary>
     public void RefuseAll()
     {
         foreach (StreamLink link in _links)
@@ -119,7 +117,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
     {
         if (link is not null)
             return link.Waiting.Count < MaxWaiting ? null : OutgoingStreams.Busy(_settings, open.To);
-        string? obstacle = !IsHome ? "in the fallback network streams reach only neighbours"
+        string? obstacle = mesh.IsFallbackNetwork ? "in the fallback network streams reach only neighbours"
             : FindMember(open.To) is not { } member ? $"it is not a known member of '{network}'"
             : open.Stream.Transfer is null || !member.Capabilities.Contains(Capabilities.Streams) ? "its version takes streams only from neighbours"
             : mesh.Ports.Key is null ? "members open a link for a stream only to a peer with a key; do not set a peer id"
@@ -136,7 +134,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         StreamLink? link = Find(from, isOurs: false);
         MemberFact? member = FindMember(from);
         ILinkTransport? transport = mesh.Ports.Links.FirstOrDefault(kind => kind.Handles(offer));
-        string? refusal = !IsHome || member is not { IsProven: true } || !member.Capabilities.Contains(Capabilities.Streams)
+        string? refusal = mesh.IsFallbackNetwork || member is not { IsProven: true } || !member.Capabilities.Contains(Capabilities.Streams)
                 ? "it does not know this peer as a proven member of its home network"
             : transport is null ? "no kind of link in common"
             : link is null && !HasRoom(isOurs: false) ? $"it has {_settings.Links} links for streams already (stream.links)"
@@ -149,7 +147,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             return;
         }
 
-        // A link that stands is replaced only once the new one has opened with its proof.
+        // An open link is replaced only after the new one has opened and proved the peer's id.
         link ??= Add(member!, isOurs: false);
         link.UsedAt = clock.Now;
         link.Actor.Tell(new TakeOffer(transport!, offer, mesh.Self, member!.Capabilities));

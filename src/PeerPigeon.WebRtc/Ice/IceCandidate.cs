@@ -13,11 +13,11 @@ internal enum IceCandidateType
     Relayed,
 }
 
-/// <summary>One address at which a side may be reached (RFC 8839 §5.1).</summary>
+/// <summary>An ICE candidate, with parsing and formatting of its SDP attribute (RFC 8839 §5.1).</summary>
 /// <param name="Foundation">The same for candidates that likely work or fail together.</param>
 /// <param name="Component">1 for data; candidates of others are ignored.</param>
 /// <param name="Priority">Higher is tried first.</param>
-/// <param name="Address">Where; the default (port 0) when <see cref="HostName"/> stands for it.</param>
+/// <param name="Address">The transport address; the default (port 0) if <see cref="HostName"/> is set instead.</param>
 /// <param name="Type">How it was found.</param>
 internal sealed record IceCandidate(string Foundation, int Component, uint Priority, UdpAddress Address, IceCandidateType Type)
 {
@@ -33,19 +33,19 @@ internal sealed record IceCandidate(string Foundation, int Component, uint Prior
     /// <summary>The port that goes with <see cref="HostName"/>.</summary>
     public ushort NamePort { get; init; }
 
-    /// <summary>For candidates that are not host: what they were made from; 0.0.0.0:0 keeps it secret.</summary>
+    /// <summary>The related address (raddr, rport) of a non-host candidate; 0.0.0.0:0 hides it.</summary>
     public UdpAddress? Related { get; init; }
 
     /// <summary><c>udp</c> or <c>tcp</c>, lower case.</summary>
     public string Protocol { get; init; } = "udp";
 
-    /// <summary>Of a TCP candidate.</summary>
+    /// <summary>The <c>tcptype</c> of a TCP candidate.</summary>
     public string? TcpType { get; init; }
 
-    /// <summary>Which description it belongs to, if it says so.</summary>
+    /// <summary>The username fragment of its description, if given.</summary>
     public string? Ufrag { get; init; }
 
-    /// <summary>Of a local candidate: 0 for our socket, else the TURN allocation that it is. Not part of the line.</summary>
+    /// <summary>The base of a local candidate: 0 for the socket, otherwise the number of its TURN allocation. Not part of the SDP line.</summary>
     public int Relay { get; init; }
 
     /// <summary>The priority by RFC 8445 §5.1.2.1 for component 1.</summary>

@@ -3,7 +3,7 @@ using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
-/// <summary>A test that needs lab machines. Skipped where network namespaces cannot be created.</summary>
+/// <summary>A test that needs lab machines. It is skipped if network namespaces cannot be created.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class MachinesFactAttribute : FactAttribute
 {
