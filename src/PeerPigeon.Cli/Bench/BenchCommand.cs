@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.CommandLine.Parsing;
+using PeerPigeon.Bench;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
@@ -8,12 +9,9 @@ using PeerPigeon.WebRtc;
 
 namespace PeerPigeon.Cli.Bench;
 
-/// <summary>The arguments of <c>bench</c>.</summary>
+/// <summary>Defines the arguments and the help of <c>pigeon bench</c>.</summary>
 internal static class BenchCommand
 {
-    /// <summary>The process at the other end of <c>bench webrtc</c>; started by it, of no use to people.</summary>
-    public const string Peer = "webrtc-peer";
-
     private const double DefaultSeconds = 2;
     private const double QuickSeconds = 0.3;
 
@@ -90,7 +88,7 @@ internal static class BenchCommand
         if (name is null)
             throw Unusable($"no benchmark given; there are {Benchmark.Names}");
         return Benchmark.All.FirstOrDefault(known => known.Name == name) ?? throw Unusable(
-            $"no benchmark '{Values.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } near ? $"; did you mean {near}?" : "")}; there are {Benchmark.Names}");
+            $"no benchmark '{Values.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } local ? $"; did you mean {local}?" : "")}; there are {Benchmark.Names}");
     }
 
     private static DatagramSocketKind? ReadSockets(string? text) => text switch
@@ -104,8 +102,8 @@ internal static class BenchCommand
 
     private static Task<int> RunAsync(ParseResult parsed, Surroundings around)
     {
-        if (parsed.GetValue(Name) == Peer)
-            return BenchPeerVerb.RunAsync(around);
+        if (parsed.GetValue(Name) == RemoteAgentVerb.Name)
+            return RemoteAgentVerb.RunAsync(around);
         (Benchmark benchmark, BenchArguments arguments) = Read(parsed);
         return BenchVerb.RunAsync(benchmark, arguments, around);
     }

@@ -2,7 +2,6 @@ using Akka.Configuration;
 using PeerPigeon.Actors;
 using PeerPigeon.Cli.Shell;
 using PeerPigeon.Hocon;
-using PeerPigeon.Hub;
 
 namespace PeerPigeon.Cli.Hosting;
 
@@ -12,8 +11,6 @@ internal static class Overlay
     // Used with inline socket completions: an actor runs on the socket thread that sent it a message.
     private static readonly string LocalFirst =
         $"akka.actor.default-dispatcher.type = \"{typeof(LocalFirstDispatcherConfigurator).AssemblyQualifiedName}\"";
-
-    private static readonly KnownSettings Known = new(MeshSettings.Reference.WithFallback(HubConfig.Reference));
 
     /// <summary>Returns the settings that override the built-in defaults: those of the file, and then those of the program.</summary>
     /// <exception cref="CliException">The file cannot be read or is not HOCON.</exception>
@@ -52,7 +49,7 @@ internal static class Overlay
     }
 
     /// <summary>Finds the unknown settings in a file, which are misspelt or belong to another version.</summary>
-    internal static IEnumerable<UnknownSetting> Unknown(HoconValue given) => Known.FindUnknown(given);
+    internal static IEnumerable<UnknownSetting> Unknown(HoconValue given) => ProgramSettings.Known.FindUnknown(given);
 
     /// <summary>Creates the error for invalid settings.</summary>
     public static CliException Refused(string verb, FileInfo? file, Exception refused) => new(

@@ -1,16 +1,11 @@
 using System.CommandLine;
 using PeerPigeon.Cli.CommandLine;
 using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab;
 
 namespace PeerPigeon.Cli.Lab;
 
-/// <summary>What <c>lab</c> was asked for.</summary>
-/// <param name="File">The lab file.</param>
-/// <param name="Report">Where to keep what was said; null: nowhere.</param>
-/// <param name="Json">JSON Lines.</param>
-internal sealed record LabArguments(FileInfo File, string? Report, bool Json);
-
-/// <summary>The arguments of <c>lab</c>.</summary>
+/// <summary>Defines the arguments and the help of <c>pigeon lab</c>.</summary>
 internal static class LabCommand
 {
     private static readonly Argument<FileInfo?> File = Values.FileArgument("FILE", "What to play (HOCON); see hocon/lab");
@@ -42,7 +37,7 @@ internal static class LabCommand
                 "  routers { NAME { kind = KIND, ip = 4, behind = ROUTER } }    ip: 4, 6 or both; behind nests it in another router's LAN",
                 "  steps = [ { start = [hub, NAME] }, … ]",
                 "}",
-                $"NAME of several means all, NAME-1 the first, {LabPlan.Everybody} all peers, and that of a machine all that run on it.",
+                $"NAME of several means all, NAME-1 the first, {LabPlan.AllPeers} all peers, and that of a machine all that run on it.",
                 "With state = on, who is started again has its key and records. Without machines all run at the loopback address.",
             ]),
             ("Kinds of routers",

@@ -1,6 +1,8 @@
+using PeerPigeon.Bench.Hub;
+
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>The hub in a process of its own, under clients that do next to nothing.</summary>
+/// <summary>Measures joins, relayed signals and idle memory of a hub in a child process, with a bare Kestrel relay as the baseline.</summary>
 internal static class HubBenchmark
 {
     private static readonly Yardstick Joins = new(1_000 / 11.4, "1.1.3's hub");
@@ -29,28 +31,26 @@ internal static class HubBenchmark
         async Task RoundAsync(string kind, RoundTimer timer)
         {
             await using ServerProcess server = await ServerProcess.StartAsync(kind);
-            Clients.Dispose(await Clients.JoinAsync(server.Port, 50, number => kind == Server.Hub ? $"warm-up-{number % 5}" : null));
+            (await ConnectAsync(server, 50, number => kind == Server.Hub ? $"warm-up-{number % 5}" : null)).Dispose();
             timer.Start();
-            LoadClient[] clients = await Clients.JoinAsync(server.Port, joins, _ => kind == Server.Hub ? "bench" : null);
+            using LoadClientPool pool = await ConnectAsync(server, joins, _ => kind == Server.Hub ? "bench" : null);
             if (kind == Server.Raw)
                 timer.Stop(joins);
             else
             {
-                (frames, long lastAt) = await Clients.SettleAsync(clients);
+                (frames, long lastAt) = await Quiescence.WaitAsync(pool.Clients);
                 timer.Stop(joins, lastAt);
-                CheckIntroductions(clients);
+                CheckIntroductions(pool.Clients);
             }
-
-            Clients.Dispose(clients);
         }
     }
 
-    // Each is greeted and told of somebody.
-    private static void CheckIntroductions(LoadClient[] clients)
+    // Each client must have received the greeting and at least one introduction.
+    private static void CheckIntroductions(IReadOnlyList<LoadClient> clients)
     {
         int alone = clients.Count(client => client.Frames < 2 || client.IsClosed);
         if (alone > 0)
-            throw new BenchmarkFailedException($"{alone} of {clients.Length} clients were dropped or introduced to nobody");
+            throw new BenchmarkFailedException($"{alone} of {clients.Count} clients were dropped or introduced to nobody");
     }
 
     private static async Task RelayAsync(BenchmarkRun run)
@@ -62,13 +62,13 @@ internal static class HubBenchmark
     private static async Task<Figure> MeasureRelaysAsync(BenchmarkRun run, string kind, string name, Figure? baseline)
     {
         await using ServerProcess server = await ServerProcess.StartAsync(kind);
-        await using RelayLoad load = await RelayLoad.ConnectAsync(server.Port, pairs: 8, announce: kind == Server.Hub);
+        using RelayLoad load = await RelayLoad.ConnectAsync(server.Address, pairs: 8, announce: kind == Server.Hub);
         TimeSpan length = run.Size(TimeSpan.FromSeconds(3), TimeSpan.FromMilliseconds(500));
-        TimeSpan before = (await server.UseAsync()).Cpu;
+        TimeSpan before = (await server.GetUsageAsync()).Cpu;
         long relayed = 0;
         Figure figure = await run.MeasureAsync(
             $"relays between 8 pairs, {name}", Unit.PerSecond, Round, baseline, kind == Server.Hub ? Relays : null, rounds: 3, allocation: false);
-        double cpu = ((await server.UseAsync()).Cpu - before).TotalSeconds / relayed;
+        double cpu = ((await server.GetUsageAsync()).Cpu - before).TotalSeconds / relayed;
         run.Show(new($"server's time per relay, {name}", Unit.Microseconds, cpu * 1e6, cpu * 1e6));
         return figure;
 
@@ -92,19 +92,21 @@ internal static class HubBenchmark
     private static async Task<Figure> MeasureIdleAsync(BenchmarkRun run, string kind, string name, int sessions, Figure? baseline)
     {
         await using ServerProcess server = await ServerProcess.StartAsync(kind);
-        LoadClient[] warm = await Clients.JoinAsync(server.Port, 200, number => Network(kind, number));
-        await Clients.SettleAsync(warm);
-        long before = (await server.UseAsync()).WorkingSet;
-        LoadClient[] clients = await Clients.JoinAsync(server.Port, sessions, number => Network(kind, number + 200));
+        using LoadClientPool warm = await ConnectAsync(server, 200, number => Network(kind, number));
+        await Quiescence.WaitAsync(warm.Clients);
+        long before = (await server.GetUsageAsync()).WorkingSet;
+        using LoadClientPool pool = await ConnectAsync(server, sessions, number => Network(kind, number + 200));
         if (kind == Server.Hub)
-            await Clients.SettleAsync(clients);
-        double bytes = ((await server.UseAsync()).WorkingSet - before) / (double)sessions;
-        int lost = clients.Count(client => client.IsClosed);
-        Clients.Dispose(warm.Concat(clients));
+            await Quiescence.WaitAsync(pool.Clients);
+        double bytes = ((await server.GetUsageAsync()).WorkingSet - before) / (double)sessions;
+        int lost = pool.Closed;
         if (lost > 0)
             throw new BenchmarkFailedException($"the server closed {lost} of {sessions} idle connections");
         return run.Show(new(name, Unit.Bytes, bytes, bytes), baseline);
     }
+
+    private static Task<LoadClientPool> ConnectAsync(ServerProcess server, int count, Func<int, string?> networkOf) =>
+        LoadClientPool.ConnectAsync([server.Address], count, networkOf, CancellationToken.None);
 
     private static string? Network(string kind, int number) => kind == Server.Hub ? $"network-{number / 100}" : null;
 }

@@ -1,12 +1,14 @@
 using System.Diagnostics;
+using System.Net;
+using PeerPigeon.Bench.Hub;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Pairs of clients of which one sends candidates to the other, with so many under way.</summary>
-internal sealed class RelayLoad : IAsyncDisposable
+/// <summary>Pairs of clients that send ICE candidates through the server, with a bounded number in flight.</summary>
+internal sealed class RelayLoad : IDisposable
 {
     private const int Burst = 16;
-    private const int BurstsUnderWay = 4;
+    private const int BurstsInFlight = 4;
     private const string Network = "bench";
     private readonly List<Pair> _pairs = [];
 
@@ -14,41 +16,36 @@ internal sealed class RelayLoad : IAsyncDisposable
     {
     }
 
-    public static async Task<RelayLoad> ConnectAsync(int port, int pairs, bool announce)
+    public static async Task<RelayLoad> ConnectAsync(IPEndPoint server, int pairs, bool announce)
     {
         var load = new RelayLoad();
         for (var i = 0; i < pairs; i++)
         {
             string from = i.ToString("x39") + "0", to = i.ToString("x39") + "1";
-            var pair = new Pair(await LoadClient.ConnectAsync(port, from), await LoadClient.ConnectAsync(port, to), Candidate(to));
-            load._pairs.Add(pair);
-            if (announce)
-            {
-                await pair.Sender.SendAsync(Clients.Announce(from, Network));
-                await pair.Receiver.SendAsync(Clients.Announce(to, Network));
-            }
+            load._pairs.Add(new(await ClientAsync(from), await ClientAsync(to), Candidate(to)));
         }
 
-        await Clients.SettleAsync([.. load._pairs.SelectMany(pair => new[] { pair.Sender, pair.Receiver })]);
+        await Quiescence.WaitAsync([.. load._pairs.SelectMany(pair => new[] { pair.Sender, pair.Receiver })]);
         return load;
+
+        Task<LoadClient> ClientAsync(string id) => LoadClient.ConnectAsync(server, id, announce ? Network : null, CancellationToken.None);
     }
 
-    /// <summary>Sends for so long, then waits for what is under way.</summary>
-    /// <returns>Relayed in all.</returns>
+    /// <summary>Sends for the given time, then waits for the candidates in flight.</summary>
+    /// <returns>The total number of candidates relayed.</returns>
     public async Task<long> RunAsync(TimeSpan length)
     {
         long[] counts = await Task.WhenAll(_pairs.Select(pair => Task.Run(() => pair.RunAsync(length))));
         return counts.Sum();
     }
 
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         foreach (Pair pair in _pairs)
             pair.Dispose();
-        return ValueTask.CompletedTask;
     }
 
-    private static byte[] Candidate(string to) => LoadClient.Frame(
+    private static byte[] Candidate(string to) => WebSocketFrame.Of(
         """{"type":"ice-candidate","data":{"candidate":"candidate:1 1 udp 2113937151 192.0.2.7 50012 typ host generation 0 ufrag Ab3d network-cost 999","""
         + $$""" "sdpMid":"0","sdpMLineIndex":0,"usernameFragment":"Ab3d"},"maxPeers":3,"networkName":"{{Network}}","targetPeerId":"{{to}}"}""");
 
@@ -70,13 +67,13 @@ internal sealed class RelayLoad : IAsyncDisposable
 
         public async Task<long> RunAsync(TimeSpan length)
         {
-            Receiver.Arrived = count => _arrived.Release(count);
+            Receiver.CandidatesReceived = count => _arrived.Release(count);
             long start = Stopwatch.GetTimestamp(), sent = 0, received = 0;
             while (Stopwatch.GetElapsedTime(start) < length)
             {
-                await Sender.SendAsync(_burst);
+                Sender.Send(_burst);
                 sent += Burst;
-                for (; sent - received >= Burst * BurstsUnderWay; received++)
+                for (; sent - received >= Burst * BurstsInFlight; received++)
                     await OneAsync(sent, received);
             }
 

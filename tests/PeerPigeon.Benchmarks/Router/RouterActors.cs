@@ -6,13 +6,13 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Stands where the network's actor stands: makes the router and the remote peers, and joins opened links to the router.</summary>
-internal sealed class NetworkStandIn : ReceiveActor
+/// <summary>Replaces the network actor: creates the router and the remote peer actors, and attaches opened links to the router.</summary>
+internal sealed class FakeNetworkActor : ReceiveActor
 {
     private readonly IActorRef _router;
     private int _open;
 
-    public NetworkStandIn(
+    public FakeNetworkActor(
         MeshContext mesh, CountingLinks links, int count, IActorRef application, TaskCompletionSource<IActorRef> opened, PeerId? tree)
     {
         _router = Context.ActorOf(NetworkRouterActor.Props(mesh, Samples.Network, application), "router");
@@ -39,10 +39,10 @@ internal sealed class NetworkStandIn : ReceiveActor
     }
 }
 
-/// <summary>Stands where the mesh's actor stands: checks the signature as that does, if the router did not, and releases the frame.</summary>
-internal sealed class ApplicationStandIn : ReceiveActor
+/// <summary>Replaces the mesh actor: verifies a delivered frame's signature if the router did not, and releases the frame.</summary>
+internal sealed class FakeMeshActor : ReceiveActor
 {
-    public ApplicationStandIn(ISignatureVerifier verifier) => Receive<NetworkRouterProtocol.Deliver>(deliver =>
+    public FakeMeshActor(ISignatureVerifier verifier) => Receive<NetworkRouterProtocol.Deliver>(deliver =>
     {
         if (deliver is { Standing: FrameStanding.Unchecked, Frame.Signature: { } signature } && !IsVerified(deliver.Frame, signature, verifier))
             return;
@@ -55,7 +55,7 @@ internal sealed class ApplicationStandIn : ReceiveActor
         && verifier.Verify(signature.Key, frame.SignedBytes(), Base64Url.DecodeFromChars(signature.Value));
 }
 
-/// <summary>Publishes with so many publications under way.</summary>
+/// <summary>Publishes messages through the router, with a fixed number in flight.</summary>
 internal sealed class Publisher : ReceiveActor
 {
     private readonly IActorRef _router;
@@ -70,7 +70,7 @@ internal sealed class Publisher : ReceiveActor
         _messages = messages;
         _done = done;
         Receive<NetworkRouterProtocol.Published>(_ => OnPublished());
-        Receive<Go>(_ =>
+        Receive<StartPublishing>(_ =>
         {
             while (_sent < window)
                 Publish();
@@ -93,8 +93,8 @@ internal sealed class Publisher : ReceiveActor
     }
 }
 
-/// <summary>Begin.</summary>
-internal sealed class Go
+/// <summary>Tells the <see cref="Publisher"/> to start.</summary>
+internal sealed class StartPublishing
 {
-    public static readonly Go Instance = new();
+    public static readonly StartPublishing Instance = new();
 }

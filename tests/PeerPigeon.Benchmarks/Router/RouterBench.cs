@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>One shipped router with shipped remote peers, on links that count.</summary>
+/// <summary>The fixture of the router benchmark: a real router and real remote peer actors on <see cref="CountingLinks"/>.</summary>
 internal sealed class RouterBench : IAsyncDisposable
 {
     private readonly IActorRef _network;
@@ -40,8 +40,8 @@ internal sealed class RouterBench : IAsyncDisposable
         MeshSettings settings = MeshSettings.Parse(system.Settings.Config, new() { MaxPeers = Math.Max(3, links) });
         var mesh = new MeshContext(key?.Id ?? Samples.Peer(0xffff), ports, settings, new());
         var opened = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
-        IActorRef application = system.ActorOf(Props.Create(() => new ApplicationStandIn(verifier)));
-        IActorRef network = system.ActorOf(Props.Create(() => new NetworkStandIn(mesh, transport, links, application, opened, tree)));
+        IActorRef application = system.ActorOf(Props.Create(() => new FakeMeshActor(verifier)));
+        IActorRef network = system.ActorOf(Props.Create(() => new FakeNetworkActor(mesh, transport, links, application, opened, tree)));
 
         Action[] onSent = [static () => { }];
         List<CountingLink> open = [];
@@ -56,9 +56,9 @@ internal sealed class RouterBench : IAsyncDisposable
     }
 
     /// <summary>Frames arrive on the first link: each is delivered, and forwarded to all others. A frame follows when one was released.</summary>
-    /// <param name="timer">Runs meanwhile.</param>
-    /// <param name="frames">What arrives.</param>
-    /// <param name="window">Frames unreleased at once.</param>
+    /// <param name="timer">Times the round.</param>
+    /// <param name="frames">The incoming frames.</param>
+    /// <param name="window">The maximum number of unreleased frames.</param>
     /// <param name="full">Links that get each frame in full.</param>
     public async Task RelayAsync(RoundTimer timer, IReadOnlyList<byte[]> frames, int window, int full)
     {
@@ -77,7 +77,7 @@ internal sealed class RouterBench : IAsyncDisposable
         IActorRef publisher = _system.ActorOf(Props.Create(() => new Publisher(Router, messages, window, done)));
         Task sent = ExpectSends((long)messages * _links.Length);
         timer.Start();
-        publisher.Tell(Go.Instance);
+        publisher.Tell(StartPublishing.Instance);
         await Within(Task.WhenAll(done.Task, sent));
         timer.Stop(messages);
         await publisher.GracefulStop(TimeSpan.FromSeconds(10));
@@ -112,7 +112,7 @@ internal sealed class RouterBench : IAsyncDisposable
         }
     }
 
-    /// <summary>Keeps so many frames unreleased, as a link's receive window does.</summary>
+    /// <summary>Injects frames while limiting the number of unreleased ones, as a link's receive window does.</summary>
     private sealed class Feed(ILinkReceiver receiver, IReadOnlyList<byte[]> frames) : IFrameOwner
     {
         private readonly TaskCompletionSource _allReleased = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -7,12 +7,14 @@ using PeerPigeon.Transport;
 
 namespace PeerPigeon.Benchmarks;
 
-/// <summary>Frames per second through one router: decoded, judged, delivered, re-written, queued on each link; no socket.</summary>
+/// <summary>
+/// Measures frames per second through one router, without sockets: decoding, validation, delivery, rewriting and queueing on each link.
+/// </summary>
 internal static class RouterBenchmark
 {
     private const int Window = 512;
 
-    // One link brings here what many bring elsewhere, and every signature is checked.
+    // Lifts the rate limits: here one link carries the traffic of many, and every signature must be verified.
     private const string Unbounded = """
         akka.loglevel = WARNING
         peerpigeon.scoring { frames-per-second = 1000000, frame-burst = 1000000, checks-per-second = 1000000, checks-in-total = 1000000 }
@@ -28,12 +30,12 @@ internal static class RouterBenchmark
         foreach (int links in (int[])[3, 8])
         {
             int messages = run.Size(60_000, 5_000);
-            Figure? theirs = await run.MeasureJavaScriptAsync(
+            Figure? legacy = await run.MeasureJavaScriptAsync(
                 $"deliver and relay to {links} links, unsigned",
                 [Samples.Network.Value, "relay", $"{links}"],
                 [.. Enumerable.Range(1, messages).Select(number => Encoding.UTF8.GetString(Samples.Encode(Samples.Peer(0xabcd), number)))],
                 sends: links);
-            await RelayAsync(run, system, "unsigned", links, messages, key: null, verifier, theirs: theirs);
+            await RelayAsync(run, system, "unsigned", links, messages, key: null, verifier, legacy: legacy);
         }
 
         await RelayAsync(run, system, "simulated key", links: 3, messages: run.Size(60_000, 5_000), simple, simple);
@@ -51,7 +53,7 @@ internal static class RouterBenchmark
 
     private static async Task RelayAsync(
         BenchmarkRun run, ActorSystem system, string how, int links, int messages,
-        IPeerKey? key, ISignatureVerifier verifier, bool inTree = false, Figure? theirs = null)
+        IPeerKey? key, ISignatureVerifier verifier, bool inTree = false, Figure? legacy = null)
     {
         Signer? signer = key is null ? null : new(key);
         PeerId origin = key?.Id ?? Samples.Peer(0xabcd);
@@ -59,9 +61,9 @@ internal static class RouterBenchmark
         string what = inTree
             ? $"gossip through a router of degree {links + 1}, one link in full and {links - 1} by id"
             : $"deliver and relay to {links} links";
-        await run.MeasureAsync($"{what}, {how}", Unit.PerSecond, Round, theirs, rounds: 3);
+        await run.MeasureAsync($"{what}, {how}", Unit.PerSecond, Round, legacy, rounds: 3);
 
-        // A new router each round: to one that has seen them, the same frames are duplicates.
+        // Each round needs a new router, because the previous one would drop the same frames as duplicates.
         async Task Round(RoundTimer timer)
         {
             await using RouterBench bench = await RouterBench.CreateAsync(system, links + 1, key: null, verifier, inTree ? origin : null);

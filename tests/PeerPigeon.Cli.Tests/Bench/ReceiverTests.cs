@@ -1,4 +1,4 @@
-using PeerPigeon.Cli.Bench.Gossip;
+using PeerPigeon.Bench.Gossip;
 
 namespace PeerPigeon.Cli.Tests.Bench;
 
@@ -7,29 +7,29 @@ public class ReceiverTests
     private readonly Receiver _receiver = new();
 
     [Fact]
-    public void A_message_that_comes_again_is_counted_as_doubled_and_not_as_another()
+    public void Repeated_message_counts_as_a_duplicate()
     {
         foreach (int number in (int[])[0, 1, 1, 2, 1])
-            _receiver.Take(Line(number));
+            _receiver.OnMessage(Line(number));
 
-        Assert.Equal((3, 2), (_receiver.Count, _receiver.Doubled));
+        Assert.Equal((3, 2), (_receiver.Count, _receiver.Duplicates));
     }
 
     [Fact]
     public void Latencies_are_kept_only_between_begin_and_end()
     {
-        _receiver.Take(Line(0));
+        _receiver.OnMessage(Line(0));
         _receiver.Begin();
-        _receiver.Take(Line(1));
-        _receiver.Take(Line(2));
+        _receiver.OnMessage(Line(1));
+        _receiver.OnMessage(Line(2));
 
         Assert.Equal(2, _receiver.End().Count);
-        _receiver.Take(Line(3));
+        _receiver.OnMessage(Line(3));
         Assert.Equal(4, _receiver.Count);
     }
 
     [Fact]
-    public void A_message_has_the_promised_length_and_is_found_in_the_line_that_brings_it()
+    public void Message_has_the_fixed_length_and_is_parsed_from_its_event_line()
     {
         NumberedMessage message = new(4711, 1234567890123);
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using PeerPigeon.Cli.Lab;
 using PeerPigeon.Hocon;
+using PeerPigeon.Lab;
 using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Cli.Tests.Lab;
@@ -12,22 +12,22 @@ public sealed class LabHubsTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Peers_are_told_of_every_hub_that_has_listened_in_the_order_of_the_file()
+    public void Peers_get_the_URLs_of_all_started_hubs_in_file_order()
     {
         LabPeer peer = new("ada", NetworkName.Global, IsStrict: false, 3, "direct", KeepsState: false);
         LabPlan plan = new("lab", "", HoconValue.Parse(""), [peer], []) { Hubs = [new("one"), new("two")] };
         LabHubs hubs = new(plan, machines: null, _directory);
-        Assert.StartsWith("the hub was never started", Assert.Throws<LabFault>(() => hubs.UrlsFor(peer)).Message, StringComparison.Ordinal);
+        Assert.StartsWith("the hub was never started", Assert.Throws<LabException>(() => hubs.UrlsFor(peer)).Message, StringComparison.Ordinal);
 
-        hubs.Listens(plan.Hubs[1], "http://127.0.0.1:3002");
-        hubs.Listens(plan.Hubs[0], "http://127.0.0.1:3001");
+        hubs.SetUrl(plan.Hubs[1], "http://127.0.0.1:3002");
+        hubs.SetUrl(plan.Hubs[0], "http://127.0.0.1:3001");
 
         Assert.Equal(["http://127.0.0.1:3001", "http://127.0.0.1:3002"], hubs.UrlsFor(peer));
         Assert.Equal(["hub", "--listen", "http://127.0.0.1:3001"], hubs.Arguments(plan.Hubs[0]));
     }
 
     [Fact]
-    public void Each_process_of_a_hub_has_a_key_and_a_certificate_of_the_labs_authority()
+    public void Each_clustered_hub_has_a_key_and_a_certificate_from_the_lab_CA()
     {
         LabCertificates certificates = new(_directory, [("hub-1", "10.0.0.1"), ("hub-2", "10.0.0.2")]);
 

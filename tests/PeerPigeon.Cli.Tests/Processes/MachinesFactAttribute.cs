@@ -1,5 +1,5 @@
-using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Lab;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
@@ -21,7 +21,7 @@ internal sealed class MachinesFactAttribute : FactAttribute
             Tap.Create($"pr{Environment.ProcessId}").Dispose();
             return null;
         }
-        catch (LabFault refused)
+        catch (LabException refused)
         {
             return refused.Message;
         }

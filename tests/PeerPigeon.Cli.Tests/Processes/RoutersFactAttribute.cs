@@ -1,5 +1,5 @@
-using PeerPigeon.Cli.Lab;
-using PeerPigeon.Cli.Lab.Machines;
+using PeerPigeon.Lab;
+using PeerPigeon.Lab.Machines;
 
 namespace PeerPigeon.Cli.Tests.Processes;
 
@@ -32,7 +32,7 @@ internal sealed class RoutersFactAttribute : FactAttribute
             await NetworkTool.RunAsync(tool, arguments);
             return null;
         }
-        catch (LabFault refused)
+        catch (LabException refused)
         {
             return refused.Message;
         }

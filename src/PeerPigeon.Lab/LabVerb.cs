@@ -1,0 +1,51 @@
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab.Machines;
+using PeerPigeon.Lab.Report;
+
+namespace PeerPigeon.Lab;
+
+/// <summary>Runs <c>pigeon lab</c>: reads the lab file, executes its steps, stops all processes, and writes the reports.</summary>
+internal static class LabVerb
+{
+    public static async Task<int> RunAsync(LabArguments arguments, Surroundings around)
+    {
+        LabPlan plan = LabFile.Read(arguments.File);
+        string? report = arguments.Report is { } path ? LabReport.Open(path) : null;
+        using StopSignals signals = new(around.Time);
+        return await signals.RunAsync(() => RunAsync(plan, report, around.Time, new(around, arguments.Json), signals.Stopping));
+    }
+
+    private static async Task<int> RunAsync(LabPlan plan, string? report, TimeProvider time, LabView view, CancellationToken stop)
+    {
+        DateTimeOffset began = time.GetUtcNow();
+        LabEventLog eventLog = new();
+        DeliveryTracker tracker = new(plan);
+        List<StepOutcome> outcomes = [];
+        IReadOnlyList<LabEvent> events;
+        await using LabMachines? machines = plan.Machines.IsEmpty ? null : await LabMachines.CreateAsync(plan, eventLog, stop);
+        view.Begin(plan, machines?.ImpairmentMethod);
+        await using (ProcessManager processes = new(plan, tracker, eventLog, machines, report))
+        {
+            using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            StepRunner run = new(processes, tracker, eventLog, over.Token);
+            // Stops at the first failed step, because later steps depend on it.
+            for (var index = 0; index < plan.Steps.Length && outcomes.All(outcome => outcome.Fault is null); index++)
+            {
+                outcomes.Add(await run.RunAsync(index + 1, plan.Steps[index]));
+                view.Add(outcomes[^1]);
+            }
+
+            events = eventLog.Close();
+            await over.CancelAsync();       // stops the periodic senders that are still running
+        }
+
+        LabResult result = new(plan, outcomes, tracker.Violations(), tracker.Totals, eventLog.Now)
+        {
+            Events = events, Began = began, ImpairmentMethod = machines?.ImpairmentMethod
+        };
+        if (report is not null)
+            LabReport.Write(report, result);
+        view.End(result);
+        return result.Passed ? ExitCodes.Done : ExitCodes.DidNotHold;
+    }
+}

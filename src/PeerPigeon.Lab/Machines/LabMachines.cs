@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Net;
+using PeerPigeon.Cli.Shell;
+using PeerPigeon.Lab.Routers;
+
+namespace PeerPigeon.Lab.Machines;
+
+/// <summary>The machines of a lab, each in a network namespace. No interface or route leads from them to the host's own networks.</summary>
+internal sealed class LabMachines : IAsyncDisposable
+{
+    /// <summary>The maximum number of machines.</summary>
+    public const int Max = 50;
+
+    // The host's HTTP proxy is unreachable from the namespaces.
+    private static readonly string[] ProxyVariables = ["http_proxy", "https_proxy", "all_proxy", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
+
+    private readonly ImmutableArray<LabMachine> _machines;
+    private readonly LabEventLog _eventLog;
+    private readonly VirtualCables _cables = new();
+    private readonly ILabTopology _topology;
+    private readonly HashSet<(LabMachine From, LabMachine To)> _cuts = [];
+
+    private LabMachines(LabPlan plan, LabEventLog eventLog)
+    {
+        _machines = plan.Machines;
+        _eventLog = eventLog;
+        _topology = plan.Routers.IsEmpty ? new SingleLan(_machines, _cables) : new RoutedTopology(plan, _cables);
+    }
+
+    /// <summary>The mechanism that emulates delay and loss; null if no machine has any.</summary>
+    public string? ImpairmentMethod => _cables.ImpairmentMethod;
+
+    /// <summary>The routers; null if the lab has none.</summary>
+    public RoutedTopology? Routers => _topology as RoutedTopology;
+
+    /// <exception cref="CliException">A tool or a permission is missing.</exception>
+    public static async Task<LabMachines> CreateAsync(LabPlan plan, LabEventLog eventLog, CancellationToken stop)
+    {
+        LabMachines machines = new(plan, eventLog);
+        try
+        {
+            if (!OperatingSystem.IsLinux())
+                throw new LabException("this is no Linux");
+            await machines._topology.BuildAsync(stop);
+            return machines;
+        }
+        catch (Exception fault) when (fault is LabException or OperationCanceledException)
+        {
+            await machines.DisposeAsync();
+            stop.ThrowIfCancellationRequested();        // Ctrl+C on a terminal also ends the tool that was running
+            string remedy = plan.Routers.IsEmpty
+                ? "has machines; run it on Linux, as root and with iproute2, or leave out 'machines'"
+                : "has routers; run it on Linux, as root and with iproute2 and nftables, and with conntrack if it has a renumber step";
+            throw new CliException(ExitCodes.Unusable, Printable.Of($"pigeon lab: {plan.Name} {remedy}: {fault.Message}"));
+        }
+    }
+
+    /// <summary>The address of the machine on which a process runs.</summary>
+    public IPAddress AddressOf(string process) => _topology.AddressOf(Of(process));
+
+    /// <summary>The address that a hub listens on.</summary>
+    public IPAddress ListenAddressOf(string hub) => _topology.ListenAddressOf(Of(hub));
+
+    /// <summary>The addresses at which a process reaches a hub, in the order to try them.</summary>
+    public IEnumerable<IPAddress> AddressesOf(string hub, string client) => _topology.AddressesOf(Of(hub), Of(client));
+
+    /// <summary>Changes the start info so that the process runs in its machine's namespace. <c>ip netns exec</c> keeps the process id.</summary>
+    public void RunInMachine(string process, ProcessStartInfo start)
+    {
+        foreach ((int index, string part) in new[] { "netns", "exec", LabNamespaces.Of(Of(process)), start.FileName }.Index())
+            start.ArgumentList.Insert(index, part);
+        start.FileName = "ip";
+        foreach (string variable in ProxyVariables)
+            start.Environment.Remove(variable);
+    }
+
+    /// <summary>Cuts or restores the connection between two sets of machines. A cut drops packets silently.</summary>
+    public async Task ConnectAsync(ImmutableArray<string> these, ImmutableArray<string> those, bool isConnected)
+    {
+        (LabMachine From, LabMachine To)[] pairs = [
+            .. from one in _machines
+               from other in _machines
+               where one != other && (IsNamed(one, other) || IsNamed(other, one))
+               select (one, other)];
+        if (isConnected)
+            _cuts.ExceptWith(pairs);
+        else
+            _cuts.UnionWith(pairs);
+        await Task.WhenAll(pairs.Select(pair => pair.From).Distinct().Select(ApplyCutsAsync));
+
+        bool IsNamed(LabMachine from, LabMachine to) => these.Contains(from.Name) && those.Contains(to.Name);
+    }
+
+    /// <summary>Removes the namespaces. Their processes must have exited.</summary>
+    public async ValueTask DisposeAsync() => await LabNamespaces.RemoveAsync();
+
+    private async Task ApplyCutsAsync(LabMachine machine)
+    {
+        LabMachine[] lost = [.. _machines.Where(other => _cuts.Contains((machine, other)))];
+        await _topology.IsolateAsync(machine, lost);
+        _eventLog.Add(machine.Name, lost.Length == 0 ? LabEventKind.Healed : LabEventKind.Cut, string.Join(", ", lost.Select(other => other.Name)));
+    }
+
+    private LabMachine Of(string process) => _machines.First(machine => machine.Runs.Contains(process));
+}
