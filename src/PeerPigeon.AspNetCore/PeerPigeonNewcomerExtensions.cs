@@ -46,8 +46,8 @@ public static class PeerPigeonNewcomerExtensions
         // The server waits for open requests, and each newcomer holds one. The event takes no asynchronous handler, so this one blocks.
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(() => hub.StopAsync().GetAwaiter().GetResult());
         ILogger log = services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Newcomers") ?? NullLogger.Instance;
-        HubEntrance entrance = new(() => hub.Hub, hub, log, services);
+        AdmissionFilter filter = new(() => hub.Hub, hub, log, services);
         return HubEndpointExtensions.MapSockets(
-            endpoints, pattern, new(() => hub.Hub, entrance, services.GetService<TimeProvider>() ?? TimeProvider.System));
+            endpoints, pattern, new(() => hub.Hub, filter, services.GetService<TimeProvider>() ?? TimeProvider.System));
     }
 }

@@ -5,10 +5,10 @@ namespace PeerPigeon.Bench;
 /// <summary>Runs one benchmark, handles stop signals, and returns the exit code of <c>pigeon bench</c>.</summary>
 internal static class BenchVerb
 {
-    public static async Task<int> RunAsync(Benchmark benchmark, BenchArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(Benchmark benchmark, BenchArguments arguments, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time);
-        BenchView view = new(around, arguments.Json);
+        using StopSignals signals = new(env.Time);
+        BenchView view = new(env, arguments.Json);
         view.Begin(benchmark.Subject);
         try
         {
@@ -25,6 +25,6 @@ internal static class BenchVerb
         }
 
         view.End(benchmark.Options.Contains(Benchmark.SecondsOption) ? arguments.Seconds : null);
-        return view.Passed ? ExitCodes.Done : ExitCodes.DidNotHold;
+        return view.Passed ? ExitCodes.Success : ExitCodes.CheckFailed;
     }
 }

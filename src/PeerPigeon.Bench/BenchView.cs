@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 namespace PeerPigeon.Bench;
 
 /// <summary>Prints benchmark results as they arrive, as a table or as JSON Lines.</summary>
-internal sealed class BenchView(Surroundings around, bool isJson)
+internal sealed class BenchView(CliEnvironment env, bool isJson)
 {
     private const int LabelWidth = 50;
 
@@ -31,7 +31,7 @@ internal sealed class BenchView(Surroundings around, bool isJson)
         _cases.Add(json);
         if (isJson)
         {
-            WriteLine(EventLine.Of(around.Time, "case", peer: null, [.. json.Properties().Select(field => (field.Name, (JToken?)field.Value))]));
+            WriteLine(EventLine.Of(env.Time, "case", peer: null, [.. json.Properties().Select(field => (field.Name, (JToken?)field.Value))]));
             return;
         }
 
@@ -51,7 +51,7 @@ internal sealed class BenchView(Surroundings around, bool isJson)
     public void Note(string text)
     {
         _notes.Add(text);
-        around.Error.WriteLine(Printable.Of($"pigeon bench: {text}"));
+        env.Error.WriteLine(Printable.Of($"pigeon bench: {text}"));
     }
 
     /// <summary>Reports a failure that makes the measured values unreliable.</summary>
@@ -67,7 +67,7 @@ internal sealed class BenchView(Surroundings around, bool isJson)
         if (isJson)
         {
             WriteLine(EventLine.Of(
-                around.Time, "result", peer: null, ("machine", MachineInfo.Describe()), ("load", MachineInfo.Load()), ("seconds", seconds),
+                env.Time, "result", peer: null, ("machine", MachineInfo.Describe()), ("load", MachineInfo.Load()), ("seconds", seconds),
                 ("cases", _cases), ("notes", _notes)));
             return;
         }
@@ -91,8 +91,8 @@ internal sealed class BenchView(Surroundings around, bool isJson)
 
     private void WriteLine(string line)
     {
-        around.Out.Write(line);
-        around.Out.Write('\n');
-        around.Out.Flush();
+        env.Out.Write(line);
+        env.Out.Write('\n');
+        env.Out.Flush();
     }
 }

@@ -12,15 +12,15 @@ internal static class RemoteAgentVerb
     /// <summary>The hidden benchmark name that starts this process.</summary>
     public const string Name = "webrtc-peer";
 
-    public static async Task<int> RunAsync(Surroundings around)
+    public static async Task<int> RunAsync(CliEnvironment env)
     {
         // Ctrl+C reaches every process of the terminal; this one ends when its input does.
-        using StopSignals ignored = new(around.Time, static _ => { });
-        await using LineWriter output = new(around.Out);
+        using StopSignals ignored = new(env.Time, static _ => { });
+        await using LineWriter output = new(env.Out);
         await using RemoteAgent peer = new(json => output.Write(JsonText.Of(json)));
-        using StreamReader input = new(around.In, Encoding.UTF8);
+        using StreamReader input = new(env.In, Encoding.UTF8);
         while (await input.ReadLineAsync() is { } line)
             await peer.HandleAsync(JObject.Parse(line));
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 }

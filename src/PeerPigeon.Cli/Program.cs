@@ -13,14 +13,14 @@ AppDomain.CurrentDomain.UnhandledException += static (_, fault) =>
 
 // Standard output is reserved for events and replies. Akka.Hosting would print startup errors there, with a stack trace.
 Console.SetOut(TextWriter.Null);
-if (!StandardStreams.IsGiven(StandardStreams.Error))
+if (!StandardStreams.IsInherited(StandardStreams.Error))
     Console.SetError(TextWriter.Null);
 
 // Telemetry exporters create their own HTTP clients, which must also bypass the proxy for a local collector.
 HttpClient.DefaultProxy = new OutboundProxy(HttpClient.DefaultProxy);
 
-SqliteLibrary.Offer();
+SqliteLibrary.RegisterResolver();
 if (args is [var verb, ..] && SocketThreads.ReadLinksFor(verb))
-    SocketThreads.TakeOver();
+    SocketThreads.EnableInlineCompletions();
 OwnProgram.EndWithParent(Environment.GetEnvironmentVariable, static () => Environment.Exit(ExitCodes.Failed));
-return await PigeonProgram.RunAsync(args, Surroundings.OfProcess());
+return await PigeonProgram.RunAsync(args, CliEnvironment.OfProcess());

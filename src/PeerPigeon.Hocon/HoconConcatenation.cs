@@ -41,7 +41,7 @@ internal sealed class HoconConcatenation(HoconResolver resolver, HoconConcatNode
         var elements = new List<HoconValue>();
         foreach (var (_, piece, value) in pieces)
         {
-            resolver.Spend(value.Length, piece);
+            resolver.ChargeWork(value.Length, piece);
             elements.AddRange(value.IsArray() ? value.GetArray() : throw Mixed(piece, "an array"));
         }
         return HoconValue.Of([.. elements]);
@@ -52,7 +52,7 @@ internal sealed class HoconConcatenation(HoconResolver resolver, HoconConcatNode
         var joined = new StringBuilder();
         foreach (var (space, piece, value) in pieces)
         {
-            resolver.Spend(value.Length + space.Length, piece);
+            resolver.ChargeWork(value.Length + space.Length, piece);
             joined.Append(space).Append(value.IsString() ? value.GetString() ?? "null" : throw Mixed(piece, "text"));
         }
         return HoconValue.Of(joined.ToString());

@@ -15,25 +15,25 @@ internal sealed class HoconCursor(string text)
     public bool AtEnd => At >= text.Length;
 
     /// <summary>The current character; NUL at the end of the text, which matches no token.</summary>
-    public char Here => AtEnd ? '\0' : text[At];
+    public char Current => AtEnd ? '\0' : text[At];
 
-    public bool Sees(string expected) => text.AsSpan(At).StartsWith(expected, StringComparison.Ordinal);
+    public bool IsAt(string expected) => text.AsSpan(At).StartsWith(expected, StringComparison.Ordinal);
 
-    public bool SeesComment => Here == '#' || Sees("//");
+    public bool IsAtComment => Current == '#' || IsAt("//");
 
-    public bool SeesSpace => !AtEnd && Here != '\n' && (char.IsWhiteSpace(Here) || Here == '\ufeff');
+    public bool IsAtSpace => !AtEnd && Current != '\n' && (char.IsWhiteSpace(Current) || Current == '\ufeff');
 
-    public bool SeesUnquoted =>
-        !AtEnd && !char.IsWhiteSpace(Here) && !char.IsControl(Here) && Here != '\ufeff' && !NotUnquoted.Contains(Here) && !SeesComment;
+    public bool IsAtUnquoted =>
+        !AtEnd && !char.IsWhiteSpace(Current) && !char.IsControl(Current) && Current != '\ufeff' && !NotUnquoted.Contains(Current) && !IsAtComment;
 
     /// <summary>
     /// Whether an unsupported <c>include "file"</c> or <c>include file(…)</c> follows. As a key, <c>include</c> is an ordinary word.
     /// </summary>
-    public bool SeesInclude
+    public bool IsAtInclude
     {
         get
         {
-            if (!Sees("include"))
+            if (!IsAt("include"))
                 return false;
             var rest = text.AsSpan(At + "include".Length);
             var what = rest.TrimStart();
@@ -47,7 +47,7 @@ internal sealed class HoconCursor(string text)
     public string SkipSpaces()
     {
         var start = At;
-        while (SeesSpace)
+        while (IsAtSpace)
             At++;
         return text[start..At];
     }
@@ -58,12 +58,12 @@ internal sealed class HoconCursor(string text)
         for (var lineEnded = false; ;)
         {
             SkipSpaces();
-            if (SeesComment)
+            if (IsAtComment)
             {
                 var end = text.IndexOf('\n', At);
                 At = end < 0 ? text.Length : end;
             }
-            if (Here != '\n' || AtEnd)
+            if (Current != '\n' || AtEnd)
                 return lineEnded;
             lineEnded = true;
             At++;
@@ -75,7 +75,7 @@ internal sealed class HoconCursor(string text)
     {
         int start = At;
         SkipBlank();
-        if (Here != next)
+        if (Current != next)
             At = start;
     }
 
@@ -83,7 +83,7 @@ internal sealed class HoconCursor(string text)
     public string Unquoted(bool key)
     {
         var start = At;
-        while (SeesUnquoted && !(key && (Here == '.' || Sees("+="))))
+        while (IsAtUnquoted && !(key && (Current == '.' || IsAt("+="))))
             At++;
         return text[start..At];
     }
@@ -92,11 +92,11 @@ internal sealed class HoconCursor(string text)
     {
         var start = At++;
         var value = new StringBuilder();
-        for (; Here != '"'; At++)
+        for (; Current != '"'; At++)
         {
-            if (AtEnd || Here == '\n')
+            if (AtEnd || Current == '\n')
                 throw Fault($"expected a closing quote but found {Found()}; the text opens at {Place(start)} (several lines need three quotes)");
-            value.Append(Here == '\\' ? Escape() : Here);
+            value.Append(Current == '\\' ? Escape() : Current);
         }
         At++;
         return value.ToString();
@@ -121,12 +121,12 @@ internal sealed class HoconCursor(string text)
 
     public HoconParserException Fault(int at, string fault) => new(HoconPosition.Of(text, at), fault);
 
-    public string Found() => Here switch
+    public string Found() => Current switch
     {
         _ when AtEnd => "the end of the text",
         '\n' => "the end of the line",
-        < ' ' or '\u007f' or '\ufeff' => string.Create(CultureInfo.InvariantCulture, $"character U+{(int)Here:X4}"),
-        _ => $"'{Here}'",
+        < ' ' or '\u007f' or '\ufeff' => string.Create(CultureInfo.InvariantCulture, $"character U+{(int)Current:X4}"),
+        _ => $"'{Current}'",
     };
 
     public string Place(int at)
@@ -138,10 +138,10 @@ internal sealed class HoconCursor(string text)
     private char Escape()
     {
         At++;
-        if (Here != 'u')
-            return Here switch
+        if (Current != 'u')
+            return Current switch
             {
-                '"' or '\\' or '/' => Here,
+                '"' or '\\' or '/' => Current,
                 'b' => '\b',
                 'f' => '\f',
                 'n' => '\n',
@@ -154,9 +154,9 @@ internal sealed class HoconCursor(string text)
         for (var i = 0; i < 4; i++)
         {
             At++;
-            if (!char.IsAsciiHexDigit(Here))
+            if (!char.IsAsciiHexDigit(Current))
                 throw Fault($"expected four hex digits after \\u but found {Found()}");
-            unit = unit * 16 + Convert.ToInt32(Here.ToString(), 16);
+            unit = unit * 16 + Convert.ToInt32(Current.ToString(), 16);
         }
         return (char)unit;
     }

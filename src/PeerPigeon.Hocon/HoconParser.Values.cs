@@ -24,15 +24,15 @@ internal sealed partial class HoconParser
 
     private bool ContinuesAfterBrace()
     {
-        while (_text.SeesSpace)
+        while (_text.IsAtSpace)
             _text.Step();
-        return _text.Here == '{' || _text.Sees("${");
+        return _text.Current == '{' || _text.IsAt("${");
     }
 
     private HoconNode? Piece(HoconAssignment owner, bool first)
     {
         var start = _text.At;
-        switch (_text.Here)
+        switch (_text.Current)
         {
             case '{':
                 var below = new HoconObjectNode(start);
@@ -41,10 +41,10 @@ internal sealed partial class HoconParser
             case '[':
                 return Array(owner);
             case '"':
-                return new HoconScalarNode(start, HoconValue.Of(_text.Sees("\"\"\"") ? _text.TripleQuoted() : _text.Quoted()));
+                return new HoconScalarNode(start, HoconValue.Of(_text.IsAt("\"\"\"") ? _text.TripleQuoted() : _text.Quoted()));
             case '$':
                 return Substitution(owner);
-            case var _ when _text.SeesUnquoted:
+            case var _ when _text.IsAtUnquoted:
                 var text = _text.Unquoted(key: false);
                 return new HoconScalarNode(start, text switch
                 {
@@ -58,7 +58,7 @@ internal sealed partial class HoconParser
             case '}' or ']' or ',' or '\n' or '#':
                 return null;
             default:
-                return _text.AtEnd || _text.SeesComment ? null : throw Unquotable();
+                return _text.AtEnd || _text.IsAtComment ? null : throw Unquotable();
         }
     }
 
@@ -69,18 +69,18 @@ internal sealed partial class HoconParser
         var start = _text.At;
         var elements = new List<HoconNode>();
         _text.Step();
-        Deeper(start, 1);
+        IncreaseDepth(start, 1);
         _text.SkipBlank();
-        while (_text.Here != ']')
+        while (_text.Current != ']')
         {
             elements.Add(Value(owner, "an element or ']'"));
             var lineEnded = _text.SkipBlank();
-            if (_text.Here == ',')
+            if (_text.Current == ',')
             {
                 _text.Step();
                 _text.SkipBlank();
             }
-            else if (!lineEnded && _text.Here != ']')
+            else if (!lineEnded && _text.Current != ']')
                 throw _text.Fault($"expected ',' or ']' but found {_text.Found()}; the array opens at {_text.Place(start)}");
         }
         _text.Step();
@@ -91,13 +91,13 @@ internal sealed partial class HoconParser
     private HoconSubstitutionNode Substitution(HoconAssignment owner)
     {
         var start = _text.At;
-        if (!_text.Sees("${"))
+        if (!_text.IsAt("${"))
             throw Unquotable();
         _text.Step(2);
-        var optional = _text.Here == '?';
+        var optional = _text.Current == '?';
         _text.Step(optional ? 1 : 0);
         var path = Path();
-        if (_text.Here != '}')
+        if (_text.Current != '}')
             throw _text.Fault($"expected '}}' after the path of a substitution but found {_text.Found()}");
         _text.Step();
         return new(start, path, optional, owner);

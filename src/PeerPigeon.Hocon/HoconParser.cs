@@ -35,10 +35,10 @@ internal sealed partial class HoconParser
     private HoconObjectNode Document()
     {
         _text.SkipBlank();
-        if (_text.Here == '[')
+        if (_text.Current == '[')
             throw _text.Fault("a configuration is an object; expected a key or '{' but found '['");
         var root = new HoconObjectNode(_text.At);
-        var braced = _text.Here == '{';
+        var braced = _text.Current == '{';
         if (braced)
             Braced(root);
         else
@@ -53,10 +53,10 @@ internal sealed partial class HoconParser
     {
         var start = _text.At;
         _text.Step();
-        Deeper(start, 1);
+        IncreaseDepth(start, 1);
         Fields(target);
         _depth--;
-        if (_text.Here != '}')
+        if (_text.Current != '}')
             throw _text.Fault(_text.AtEnd
                 ? $"expected '}}' but found {_text.Found()}; the object opens at {_text.Place(start)}"
                 : $"expected a key or '}}' but found {_text.Found()}");
@@ -66,16 +66,16 @@ internal sealed partial class HoconParser
     private void Fields(HoconObjectNode target)
     {
         _text.SkipBlank();
-        while (_text.Here == '"' || _text.Here == '.' || _text.SeesUnquoted)
+        while (_text.Current == '"' || _text.Current == '.' || _text.IsAtUnquoted)
         {
             var closedByBrace = Field(target);
             var lineEnded = _text.SkipBlank();
-            if (_text.Here == ',')
+            if (_text.Current == ',')
             {
                 _text.Step();
                 _text.SkipBlank();
             }
-            else if (!lineEnded && !closedByBrace && _text.Here != '}' && !_text.AtEnd)
+            else if (!lineEnded && !closedByBrace && _text.Current != '}' && !_text.AtEnd)
                 throw _text.Fault($"expected ',', '}}' or the end of the line after a value but found {_text.Found()}");
         }
     }
@@ -84,16 +84,16 @@ internal sealed partial class HoconParser
     private bool Field(HoconObjectNode target)
     {
         var start = _text.At;
-        if (_text.SeesInclude)
+        if (_text.IsAtInclude)
             throw _text.Fault("include is not supported; put the files together with WithFallback, or quote \"include\" if it is a key");
         var path = Path();
         _text.SkipBlankTo('{');      // it may stand on a line of its own
-        var appends = _text.Sees("+=");
-        var braced = _text.Here == '{';
-        if (!appends && !braced && _text.Here is not ('=' or ':'))
+        var appends = _text.IsAt("+=");
+        var braced = _text.Current == '{';
+        if (!appends && !braced && _text.Current is not ('=' or ':'))
             throw _text.Fault($"expected '=', ':', '+=' or '{{' after key {HoconPath.Join(path)} but found {_text.Found()}");
 
-        Deeper(start, path.Count - 1);
+        IncreaseDepth(start, path.Count - 1);
         var field = target.Field(path[0]);
         foreach (var segment in path.Skip(1))
             field = field.Descend(start).Field(segment);
@@ -129,7 +129,7 @@ internal sealed partial class HoconParser
     private List<string> Path()
     {
         var path = new List<string> { Segment() };
-        while (_text.Here == '.')
+        while (_text.Current == '.')
         {
             _text.Step();
             path.Add(Segment());
@@ -144,7 +144,7 @@ internal sealed partial class HoconParser
         var (started, start) = (false, _text.At);
         for (var space = _text.SkipSpaces(); ; space = _text.SkipSpaces())
         {
-            var quoted = _text.Here == '"';
+            var quoted = _text.Current == '"';
             var part = quoted ? _text.Quoted() : _text.Unquoted(key: true);
             if (!quoted && part.Length == 0)
                 return started ? segment.ToString() : throw _text.Fault(start, $"expected a key but found {_text.Found()}; "
@@ -154,7 +154,7 @@ internal sealed partial class HoconParser
         }
     }
 
-    private void Deeper(int at, int levels)
+    private void IncreaseDepth(int at, int levels)
     {
         if ((_depth += levels) > HoconLimits.MaxDepth)
             throw _text.Fault(at, Limit("nested deeper than", HoconLimits.MaxDepth, "levels"));

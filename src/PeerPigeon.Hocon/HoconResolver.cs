@@ -72,11 +72,11 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
         if (_resolved.TryGetValue(node, out var value))
             return value;
         if (!_waiting.Add((node, "")))
-            throw Fault(node, $"substitution {Shown(node)} leads back to itself");
+            throw Fault(node, $"substitution {Format(node)} leads back to itself");
         value = Lookup(root, node.Path, 0, node.Owner) ?? FromEnvironment(node.Path);
         _waiting.Remove((node, ""));
         if (value is null && !node.Optional)
-            throw Fault(node, $"substitution {Shown(node)} finds nothing in this text or the environment; "
+            throw Fault(node, $"substitution {Format(node)} finds nothing in this text or the environment; "
                 + $"define it, or write ${{?{HoconPath.Join(node.Path)}}}");
         return _resolved[node] = value;
     }
@@ -136,13 +136,13 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
 
     private HoconValue? LookupThrough(HoconSubstitutionNode node, List<string> path, int at)
     {
-        Spend(HoconLimits.SearchStepWork, node);
+        ChargeWork(HoconLimits.SearchStepWork, node);
         var rest = path[at..];
         if (_resolved.TryGetValue(node, out var value))
             return rest.Aggregate(value, (under, key) => under?.GetChildObject(key));
         var waiting = (node, HoconPath.Join(rest));
         if (!_waiting.Add(waiting))
-            throw Fault(node, $"substitution {Shown(node)} leads back to itself");
+            throw Fault(node, $"substitution {Format(node)} leads back to itself");
         value = Lookup(root, [.. node.Path, .. rest], 0, node.Owner);
         _waiting.Remove(waiting);
         return value;
@@ -155,11 +155,11 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
 
     internal HoconValue Merge(HoconValue under, HoconValue over, HoconNode node)
     {
-        Spend(under.Length + over.Length, node);
+        ChargeWork(under.Length + over.Length, node);
         return under.MergeWith(over);
     }
 
-    internal void Spend(long characters, HoconNode node)
+    internal void ChargeWork(long characters, HoconNode node)
     {
         if ((_work += characters) > HoconLimits.MaxResolveWork)
             throw Fault(node, HoconParser.Limit("putting substitutions in handles more than", HoconLimits.MaxResolveWork, "characters"));
@@ -171,7 +171,7 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
     {
         if (++_depth > HoconLimits.MaxResolveDepth)
             throw Fault(node, HoconParser.Limit("substitutions wait for one another over more than", HoconLimits.MaxResolveDepth, "steps"));
-        Spend(1, node);
+        ChargeWork(1, node);
     }
 
     private HoconValue? Bounded(HoconValue? value, HoconNode node)
@@ -183,5 +183,5 @@ internal sealed class HoconResolver(HoconCursor text, HoconObjectNode root)
         return value;
     }
 
-    private static string Shown(HoconSubstitutionNode node) => $"${{{(node.Optional ? "?" : "")}{HoconPath.Join(node.Path)}}}";
+    private static string Format(HoconSubstitutionNode node) => $"${{{(node.Optional ? "?" : "")}{HoconPath.Join(node.Path)}}}";
 }

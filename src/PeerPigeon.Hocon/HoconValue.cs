@@ -17,7 +17,7 @@ public sealed class HoconValue
 
     /// <summary>Parses a file with LF, CRLF or CR line endings.</summary>
     /// <exception cref="HoconParserException">The file is not HOCON, or not in UTF-8; the message names line and column.</exception>
-    internal static HoconValue ParseFile(string path) => Parse(TextFile.LonelyReturn().Replace(TextFile.Read(path), "\n"));
+    internal static HoconValue ParseFile(string path) => Parse(TextFile.BareCarriageReturn().Replace(TextFile.Read(path), "\n"));
 
     internal static HoconValue Null { get; } = new(null, depth: 0, length: 1);
 

@@ -13,7 +13,7 @@ internal static partial class TextFile
     /// <summary>The maximum file size: enough for the longest text that the parser accepts.</summary>
     public const int MaxBytes = HoconLimits.MaxTextLength * 4;
 
-    private static readonly Encoding[] Marked =
+    private static readonly Encoding[] BomEncodings =
     [
         new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
         new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),     // before UTF-16, whose mark it begins with
@@ -41,11 +41,11 @@ internal static partial class TextFile
 
     /// <summary>Matches a carriage return that no line feed follows (a classic Mac OS line ending).</summary>
     [GeneratedRegex(@"\r(?!\n)", RegexOptions.CultureInvariant, matchTimeoutMilliseconds: 10_000)]
-    public static partial Regex LonelyReturn();
+    public static partial Regex BareCarriageReturn();
 
     internal static string Decode(ReadOnlySpan<byte> bytes)
     {
-        foreach (var encoding in Marked)
+        foreach (var encoding in BomEncodings)
         {
             if (bytes.StartsWith(encoding.Preamble))
                 return Decode(encoding, bytes[encoding.Preamble.Length..]);
@@ -54,7 +54,7 @@ internal static partial class TextFile
         // ASCII characters in UTF-16 contain a zero byte, which is valid UTF-8 but does not occur in real text.
         var zero = bytes.IndexOf((byte)0);
         return zero < 0
-            ? Decode(Marked[0], bytes)
+            ? Decode(BomEncodings[0], bytes)
             : throw Fault(bytes, zero, "the file seems to be in UTF-16 without a byte-order mark; save it as UTF-8");
     }
 
@@ -68,7 +68,7 @@ internal static partial class TextFile
         {
             if (encoding is not UTF8Encoding)
                 throw new HoconParserException(new(1, 1), $"the file begins as {encoding.WebName} does, and does not go on as it; save it as UTF-8");
-            var at = Utf8Until(bytes);
+            var at = ValidUtf8Length(bytes);
             throw Fault(
                 bytes, at, string.Create(
                     CultureInfo.InvariantCulture,
@@ -76,7 +76,7 @@ internal static partial class TextFile
         }
     }
 
-    private static int Utf8Until(ReadOnlySpan<byte> bytes)
+    private static int ValidUtf8Length(ReadOnlySpan<byte> bytes)
     {
         var at = 0;
         while (Rune.DecodeFromUtf8(bytes[at..], out _, out var length) == System.Buffers.OperationStatus.Done)

@@ -13,7 +13,7 @@ namespace PeerPigeon.Hub.Cluster;
 internal sealed class HubCluster : IHubCluster
 {
     private const string Ids = "/user/hub/ids";
-    private const string NewsPath = "/user/hub/news";
+    private const string SyncPath = "/user/hub/news";
     private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(2);
 
     // Nothing is stored: shards move when members join or leave, and the processes then send their state again. Idle id registries and networks must
@@ -27,7 +27,7 @@ internal sealed class HubCluster : IHubCluster
     private readonly bool _isAlone;
     private readonly Action<ActorSystem>? _onStart;
     private readonly BrokenConnections _broken = new();
-    private IActorRef _books = ActorRefs.Nobody;
+    private IActorRef _registries = ActorRefs.Nobody;
     private IActorRef _networks = ActorRefs.Nobody;
 
     /// <param name="system">The actor system of this process.</param>
@@ -68,9 +68,9 @@ internal sealed class HubCluster : IHubCluster
         ClusterShardingSettings settings = ClusterShardingSettings.Create(
             Sharding.WithFallback(_system.Settings.Config.GetConfig("akka.cluster.sharding")),
             _system.Settings.Config.GetConfig("akka.cluster.singleton")).WithRole(_role);
-        _books = sharding.Start("peerpigeon-hub-ids", IdBookActor.Props(), settings, new BookExtractor());
+        _registries = sharding.Start("peerpigeon-hub-ids", IdRegistryActor.Props(), settings, new IdRegistryExtractor());
         _networks = sharding.Start("peerpigeon-hub-networks", NetworkEntity.Props(context), settings, new NetworkExtractor());
-        _system.ActorOf(ReunionActor.Props(_broken, _role, _isAlone), "peerpigeon-hub-reunions");
+        _system.ActorOf(ClusterListenerActor.Props(_broken, _role, _isAlone), "peerpigeon-hub-reunions");
         if (context.Relay is { } relay)
             relay.Cluster = new RelayActor.Port(_system.ActorOf(RelayActor.Props(relay, () => Others($"/user/{RelayActor.Name}")), RelayActor.Name));
         _onStart?.Invoke(_system);
@@ -82,26 +82,26 @@ internal sealed class HubCluster : IHubCluster
     }
 
     /// <inheritdoc />
-    Props IHubCluster.Ids(HubContext context) => IdsActor.Props(context, _books, () => Others(Ids));
+    Props IHubCluster.Ids(HubContext context) => IdClaimsActor.Props(context, _registries, () => Others(Ids));
 
     /// <inheritdoc />
-    public Props Network(NetworkName network, HubContext context) => OutpostActor.Props(network, context, _networks);
+    public Props Network(NetworkName network, HubContext context) => NetworkProxyActor.Props(network, context, _networks);
 
     /// <inheritdoc />
-    public Props HomeCounts(HubContext context) => SeatsActor.Props(_networks);
+    public Props HomeCounts(HubContext context) => PresenceActor.Props(_networks);
 
     /// <inheritdoc />
-    public Props News(HubContext context) => NewsActor.Props(() => Others(NewsPath), address => At(address, NewsPath), context);
+    public Props Sync(HubContext context) => HubSyncActor.Props(() => Others(SyncPath), address => At(address, SyncPath), context);
 
     /// <inheritdoc />
-    public async Task<IReadOnlyList<HubNews.Networks>> AskOthersAsync() =>
-        [.. (await Task.WhenAll(Others(NewsPath).Select(AskAsync))).OfType<HubNews.Networks>()];
+    public async Task<IReadOnlyList<HubSyncMessages.Networks>> AskOthersAsync() =>
+        [.. (await Task.WhenAll(Others(SyncPath).Select(AskAsync))).OfType<HubSyncMessages.Networks>()];
 
-    private static async Task<HubNews.Networks?> AskAsync(ActorSelection other)
+    private static async Task<HubSyncMessages.Networks?> AskAsync(ActorSelection other)
     {
         try
         {
-            return await other.Ask<HubNews.Networks>(HubNews.GetNetworks.Instance, AnswerWait);
+            return await other.Ask<HubSyncMessages.Networks>(HubSyncMessages.GetNetworks.Instance, AnswerWait);
         }
         catch (AskTimeoutException)
         {
@@ -123,12 +123,12 @@ internal sealed class HubCluster : IHubCluster
     private void CheckFrameSize(long messageBytes)
     {
         const string Key = "akka.remote.dot-netty.tcp.maximum-frame-size";
-        const int Around = 4_096;      // envelope overhead for a client's message between processes
-        if (_system.Settings.Config.GetByteSize(Key) is { } most && most < messageBytes + Around)
+        const int Overhead = 4_096;      // envelope overhead for a client's message between processes
+        if (_system.Settings.Config.GetByteSize(Key) is { } most && most < messageBytes + Overhead)
         {
             throw new ConfigurationException(
                 $"{Key} is {most} bytes, and a client may say {messageBytes} (peerpigeon.hub.limits.message-bytes): "
-                + $"raise the first to {messageBytes + Around} at least, or lower the second");
+                + $"raise the first to {messageBytes + Overhead} at least, or lower the second");
         }
     }
 }

@@ -16,7 +16,7 @@ public static class HubClusterServer
 
     // Without a role, Akka.Cluster.Sharding waits for min-nr-of-members each time it moves, which would stall a hub that has shrunk.
     private const string Role = "peerpigeon-hub";
-    private const int MostNeeded = 100;
+    private const int MaxQuorum = 100;
 
     private static readonly Config Settings = HoconConfig.FromResource("PeerPigeon.Hub.Cluster.server.conf", typeof(HubClusterServer).Assembly);
 
@@ -38,7 +38,7 @@ public static class HubClusterServer
         }
 
         if (cluster.Discovery is not null)
-            address = CheckSearch(cluster, address);
+            address = CheckDiscovery(cluster, address);
         string protocol = tls is null ? "akka.tcp" : "akka.ssl.tcp";
         IEnumerable<string> first = cluster.Members.Count > 0 || cluster.Discovery is not null ? cluster.Members : [cluster.Address];
         string seeds = string.Join(", ", first.Select(ReadAddress).Select(member => $"\"{protocol}://{System}@{Shown(member.Host)}:{member.Port}\""));
@@ -49,7 +49,7 @@ public static class HubClusterServer
             akka.cluster.seed-nodes = [{{seeds}}]
             akka.cluster.min-nr-of-members = {{(cluster.Discovery is null ? 1 : cluster.Quorum)}}
             """);
-        HubExtension.Wanted hub = new(system => new HubCluster(system, Role, isAlone: true, started => StartActors(started, cluster, tls)));
+        HubExtension.HubSetup hub = new(system => new HubCluster(system, Role, isAlone: true, started => StartActors(started, cluster, tls)));
         return options with
         {
             Config = options.Config.WithFallback(own).WithFallback(Settings).WithFallback(HubClusterHostingExtensions.Reference),
@@ -73,14 +73,14 @@ public static class HubClusterServer
     }
 
     // If two clusters form anyway, one below the quorum accepts no clients, because min-nr-of-members is set to the quorum.
-    private static DnsEndPoint CheckSearch(HubClusterOptions cluster, DnsEndPoint address)
+    private static DnsEndPoint CheckDiscovery(HubClusterOptions cluster, DnsEndPoint address)
     {
         if (cluster.Members.Count > 0)
             throw new ConfigurationException("the processes of a hub are either named or looked up: leave out the list of members, or what finds them");
         if (string.IsNullOrWhiteSpace(cluster.Service))
             throw new ConfigurationException("what is to be looked up to find the processes of the hub is empty: give a name for DNS, or labels of pods");
-        if (cluster.Quorum is < 1 or > MostNeeded)
-            throw new ConfigurationException($"{cluster.Quorum} processes are to be there before the hub begins; say 1 to {MostNeeded}, more than half of all");
+        if (cluster.Quorum is < 1 or > MaxQuorum)
+            throw new ConfigurationException($"{cluster.Quorum} processes are to be there before the hub begins; say 1 to {MaxQuorum}, more than half of all");
         if (!IPAddress.TryParse(address.Host, out IPAddress? own) || own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any) || address.Port == 0)
         {
             throw new ConfigurationException(
@@ -97,12 +97,12 @@ public static class HubClusterServer
         {
             Membership membership = new(system, CoordinatedShutdown.ClusterDowningReason.Instance);
             ProcessFinder finder = new(discovery, cluster.Service, membership.Self);
-            system.ActorOf(SearchActor.Props(membership, finder, cluster.Quorum, cluster.Settle), SearchActor.Name);
+            system.ActorOf(DiscoveryActor.Props(membership, finder, cluster.Quorum, cluster.Settle), DiscoveryActor.Name);
         }
         else
         {
             ImmutableArray<Address> seeds = [.. Akka.Cluster.Cluster.Get(system).Settings.SeedNodes];
-            system.ActorOf(SeedProbeActor.Props(new Membership(system, RejoinReason.Instance), seeds, cluster.Settle), SearchActor.Name);
+            system.ActorOf(SeedProbeActor.Props(new Membership(system, RejoinReason.Instance), seeds, cluster.Settle), DiscoveryActor.Name);
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
     public long NextSession() => Interlocked.Increment(ref _sessions);
 
     /// <summary>Enforces connection limits and bans.</summary>
-    public HubDoor Door { get; } = new(Settings);
+    public ConnectionLimiter Limiter { get; } = new(Settings);
 
     /// <summary>Null: the hub does not answer STUN.</summary>
     public HubStun? Stun { get; } = Settings.Stun is { } stun ? new(stun, Counters.Traversal) : null;
@@ -45,7 +45,7 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
     public RelayServer? Relay { get; } = Settings.Relay is { } relay ? new(relay, Settings.Limits.OwnMachine, Counters, TimeProvider.System) : null;
 
     /// <summary>Sessions that the hub actor has not processed yet.</summary>
-    public Arrivals Arrivals { get; } = new();
+    public PendingSessions PendingSessions { get; } = new();
 
     /// <summary>The reply to a client's <c>ice-servers</c>.</summary>
     /// <param name="session">The client.</param>
@@ -55,11 +55,11 @@ internal sealed record HubContext(HubSettings Settings, ProtocolLimits Limits, H
         IPAddress? client = IPAddress.TryParse(session.RemoteAddress, out IPAddress? ip) && ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip;
         IceServersData reply = new() { Address = client?.ToString() };
         reply = Stun?.AddTo(reply, client, (session.Socket as WebSocketHubSocket)?.LocalPort) ?? reply;
-        return Settings.IceServers?.AddTo(reply, session.Peer, session.Pass is { IsAuthenticated: true }, now) ?? reply;
+        return Settings.IceServers?.AddTo(reply, session.Peer, session.Ticket is { IsAuthenticated: true }, now) ?? reply;
     }
 
     /// <summary>Closes a socket that opened while the hub was stopping or had stopped.</summary>
-    public void TurnAway(HubSession session)
+    public void RefuseStopping(HubSession session)
     {
         Counters.Refuse(Refusal.Stopping);
         session.Refuse(1000, "Server shutting down");

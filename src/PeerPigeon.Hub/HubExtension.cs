@@ -28,12 +28,12 @@ public sealed class HubExtension : IExtension
     public static HubGate? Find(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
-        return system.HasExtension<HubExtension>() || system.Settings.Setup.Get<Wanted>().HasValue ? Of(system) : null;
+        return system.HasExtension<HubExtension>() || system.Settings.Setup.Get<HubSetup>().HasValue ? Of(system) : null;
     }
 
     /// <summary>Marks an actor system, before any actor runs, as one that hosts a hub.</summary>
     /// <param name="cluster">Creates the cluster extension; null for a single-process hub.</param>
-    internal sealed class Wanted(Func<ExtendedActorSystem, IHubCluster>? cluster) : Setup
+    internal sealed class HubSetup(Func<ExtendedActorSystem, IHubCluster>? cluster) : Setup
     {
         public IHubCluster? ClusterOf(ExtendedActorSystem system) => cluster?.Invoke(system);
     }
@@ -43,8 +43,8 @@ public sealed class HubExtension : IExtension
         public override HubExtension CreateExtension(ExtendedActorSystem system)
         {
             UnknownHubSettings.Warn(system);
-            Option<Wanted> wanted = system.Settings.Setup.Get<Wanted>();
-            IHubCluster? cluster = wanted.HasValue ? wanted.Value.ClusterOf(system) : null;
+            Option<HubSetup> setup = system.Settings.Setup.Get<HubSetup>();
+            IHubCluster? cluster = setup.HasValue ? setup.Value.ClusterOf(system) : null;
             var gate = HubGate.Start(system, HubSettings.From(system.Settings.Config), new SecureRandom(), "hub", verifier: null, cluster);
             HubMeters.Add(gate.Counters);
             system.RegisterOnTermination(() => HubMeters.Remove(gate.Counters));
@@ -58,7 +58,7 @@ public sealed class HubExtension : IExtension
             var connector = new WebSocketSignalingConnector();
             system.RegisterOnTermination(connector.Dispose);
             foreach (Uri hub in gate.Settings.ForeignHubs)
-                system.ActorOf(ForeignHubActor.Props(hub, gate, connector, new SecureRandom()));
+                system.ActorOf(LegacyHubActor.Props(hub, gate, connector, new SecureRandom()));
         }
     }
 }
@@ -107,7 +107,7 @@ public static class HubHostingExtensions
         return builder
             .AddHocon(HubConfig.Reference, HoconAddMode.Append)
             .AddHocon(HostsLifetime, HoconAddMode.Append)
-            .AddSetup(new HubExtension.Wanted(cluster))
+            .AddSetup(new HubExtension.HubSetup(cluster))
             .WithActors((system, _) => HubExtension.Of(system));
     }
 }

@@ -8,7 +8,7 @@ namespace PeerPigeon.Hub;
 public sealed partial class HubGate
 {
     /// <summary>The active bans, latest expiry first.</summary>
-    public IReadOnlyList<HubBan> Bans => _context.Door.BansAt(_time.Now);
+    public IReadOnlyList<HubBan> Bans => _context.Limiter.BansAt(_time.Now);
 
     /// <summary>Bans an IP address, or the /64 prefix of an IPv6 address, and closes its sessions.</summary>
     /// <param name="address">The address as the hub sees it. Behind a proxy whose forwarded headers are not trusted, that is the proxy's.</param>
@@ -29,16 +29,16 @@ public sealed partial class HubGate
     public bool Unban(IPAddress address)
     {
         ArgumentNullException.ThrowIfNull(address);
-        return Unban(new HubNews.Pardoned(AddressKey.Of(address), Peer: null));
+        return Unban(new HubSyncMessages.Unbanned(AddressKey.Of(address), Peer: null));
     }
 
     /// <summary>Lifts the bans of a peer id at all addresses. Bans of whole addresses remain.</summary>
     /// <returns>Whether any ban was lifted.</returns>
-    public bool Unban(PeerId peer) => Unban(new HubNews.Pardoned(Address: null, peer));
+    public bool Unban(PeerId peer) => Unban(new HubSyncMessages.Unbanned(Address: null, peer));
 
-    private bool Unban(HubNews.Pardoned who)
+    private bool Unban(HubSyncMessages.Unbanned who)
     {
-        bool wasBanned = _context.Door.Unban(who);
+        bool wasBanned = _context.Limiter.Unban(who);
         if (_context.Cluster is not null)
             _hub.Tell(who, ActorRefs.NoSender);      // for the other processes
         return wasBanned;
@@ -48,7 +48,7 @@ public sealed partial class HubGate
     {
         if (duration is { } given && (given <= TimeSpan.Zero || given >= Read.LongestTime))
             throw new ArgumentOutOfRangeException(nameof(duration), duration, $"a ban lasts more than 0 and less than {Read.LongestTime.TotalDays} days");
-        HubBan ban = _context.Door.Ban(address, peer, duration, _time.Now);
+        HubBan ban = _context.Limiter.Ban(address, peer, duration, _time.Now);
         _hub.Tell(new HubProtocol.Enforce(ban), ActorRefs.NoSender);
         return ban;
     }

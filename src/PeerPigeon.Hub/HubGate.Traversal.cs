@@ -24,9 +24,9 @@ public sealed partial class HubGate
             HubLog.AdmissionBypassed(_log, hub);
     }
 
-    internal RelayAccess RelayAccessOf(string? address, PeerId peer, HubPass? pass) => new(
-        network => pass?.AskAsync(network) ?? Task.FromResult(HubVerdict.Admitted),
-        () => _context.Door.IsBanned(address, peer, _time.Now) ? Refusal.Banned : pass?.HasEnded(_time.Now) == true ? Refusal.AdmissionEnded : null,
+    internal RelayAccess RelayAccessOf(string? address, PeerId peer, AdmissionTicket? ticket) => new(
+        network => ticket?.AdmitAsync(network) ?? Task.FromResult(HubVerdict.Admitted),
+        () => _context.Limiter.IsBanned(address, peer, _time.Now) ? Refusal.Banned : ticket?.HasExpired(_time.Now) == true ? Refusal.AdmissionEnded : null,
         Settings.Limits.HalfOpen + Settings.AdmissionWait);
 
     private void StopTraversal()

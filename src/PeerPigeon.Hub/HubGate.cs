@@ -17,8 +17,8 @@ public sealed partial class HubGate
     private const int ProofKeys = 64;
 
     // A process outside its cluster refuses clients, because they could not find peers at other processes.
-    private static readonly Knock Alone = new(
-        null, Refusal.NoCluster, "this process of the hub has not joined the others yet, or was cut off; try another", TimeSpan.FromSeconds(1), IsNews: false, Ban: null);
+    private static readonly ConnectResult NotInCluster = new(
+        null, Refusal.NoCluster, "this process of the hub has not joined the others yet, or was cut off; try another", TimeSpan.FromSeconds(1), ShouldReport: false, Ban: null);
 
     private readonly IActorRef _hub;
     private readonly HubContext _context;
@@ -102,60 +102,60 @@ public sealed partial class HubGate
     public IHubSession Open(string? peerId, IHubSocket socket)
     {
         ArgumentNullException.ThrowIfNull(socket);
-        Knock knock = Knock(AddressKey.Of(socket.RemoteAddress), peerId);
-        if (knock.Visit is { } visit)
-            return Open(peerId, socket, visit, pass: null);
+        ConnectResult result = TryConnect(AddressKey.Of(socket.RemoteAddress), peerId);
+        if (result.Lease is { } lease)
+            return Open(peerId, socket, lease, ticket: null);
         HubSession refused = new(socket, Settings.Limits.InboundMessages) { Number = _context.NextSession() };
-        refused.Refuse(1008, knock.Text);
+        refused.Refuse(1008, result.Text);
         return refused;
     }
 
     /// <summary>Checks a connection attempt against limits and bans, before a session exists.</summary>
-    internal Knock Knock(string? address, string? peerId)
+    internal ConnectResult TryConnect(string? address, string? peerId)
     {
         PeerId? peer = PeerId.TryParse(peerId, out PeerId id) ? id : null;
         DateTimeOffset now = _time.Now;
-        Knock knock = _context.Cluster is { IsMember: false } ? Alone : _context.Door.Knock(address, peer, now);
-        if (knock.Visit is not null)
-            return knock;
-        Counters.Refuse(knock.Reason);
-        if (knock.IsNews)
-            _events.Publish(new ClientRejected(now, knock.Reason, peer));
-        if (knock.Ban is { } ban)
+        ConnectResult result = _context.Cluster is { IsMember: false } ? NotInCluster : _context.Limiter.TryConnect(address, peer, now);
+        if (result.Lease is not null)
+            return result;
+        Counters.Refuse(result.Reason);
+        if (result.ShouldReport)
+            _events.Publish(new ClientRejected(now, result.Reason, peer));
+        if (result.Ban is { } ban)
             _hub.Tell(new HubProtocol.Enforce(ban), ActorRefs.NoSender);
-        return knock;
+        return result;
     }
 
     /// <summary>Opens a session for an admitted client.</summary>
     /// <param name="peerId">The unparsed <c>peerId</c> query parameter.</param>
     /// <param name="socket">The client's socket.</param>
-    /// <param name="visit">The lease that counts the connection against its address.</param>
-    /// <param name="pass">The ticket for entering networks; null if all are open.</param>
-    internal HubSession Open(string? peerId, IHubSocket socket, Visit visit, HubPass? pass)
+    /// <param name="lease">The lease that counts the connection against its address.</param>
+    /// <param name="ticket">The ticket for entering networks; null if all are open.</param>
+    internal HubSession Open(string? peerId, IHubSocket socket, ConnectionLease lease, AdmissionTicket? ticket)
     {
-        HubSession session = new(socket, Settings.Limits.InboundMessages) { Number = _context.NextSession(), Visit = visit, Pass = pass };
+        HubSession session = new(socket, Settings.Limits.InboundMessages) { Number = _context.NextSession(), Lease = lease, Ticket = ticket };
         if (_stopping)
-            _context.TurnAway(session);
+            _context.RefuseStopping(session);
         else
         {
-            _context.Arrivals.Add(session);
+            _context.PendingSessions.Add(session);
             _hub.Tell(new HubProtocol.Open(session, peerId), ActorRefs.NoSender);
-            if (_context.Arrivals.Missed(session))
-                _context.TurnAway(session);
+            if (_context.PendingSessions.Missed(session))
+                _context.RefuseStopping(session);
         }
 
         return session;
     }
 
     /// <summary>Wraps an admission check with a timeout on the hub's clock.</summary>
-    internal AdmissionDesk MakeDesk(IHubAdmission admission, ILogger log) => new(admission, _time, Settings.AdmissionWait, log);
+    internal AdmissionService CreateAdmissionService(IHubAdmission admission, ILogger log) => new(admission, _time, Settings.AdmissionWait, log);
 
     /// <summary>Records that the admission check refused a client that had passed the connection limits.</summary>
-    internal void Reject(Visit visit, PeerId? peer)
+    internal void Reject(ConnectionLease lease, PeerId? peer)
     {
         DateTimeOffset now = _time.Now;
         Counters.Refuse(Refusal.NotAdmitted);
-        if (visit.IsNews(now))
+        if (lease.ShouldReport(now))
             _events.Publish(new ClientRejected(now, Refusal.NotAdmitted, peer));
     }
 
@@ -170,8 +170,8 @@ public sealed partial class HubGate
     {
         if (_context.Cluster is not { } cluster)
             return (await GetSnapshotAsync()).Listed;
-        Task<IReadOnlyList<HubNews.Networks>> others = cluster.AskOthersAsync();
-        HubNews.Networks own = await _hub.AskWithin<HubNews.Networks>(_time, HubNews.GetNetworks.Instance, TimeSpan.FromSeconds(5), _ended);
+        Task<IReadOnlyList<HubSyncMessages.Networks>> others = cluster.AskOthersAsync();
+        HubSyncMessages.Networks own = await _hub.AskWithin<HubSyncMessages.Networks>(_time, HubSyncMessages.GetNetworks.Instance, TimeSpan.FromSeconds(5), _ended);
         return NetworkCensus.Sum([own, .. await others]);
     }
 

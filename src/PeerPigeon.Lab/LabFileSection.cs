@@ -107,7 +107,7 @@ internal sealed class LabFileSection(string file, string path, HoconValue value)
 
     public static CliException Fault(string file, string path, string what) =>
         new(
-            ExitCodes.Unusable,
+            ExitCodes.UsageError,
             Printable.Of($"pigeon lab: {Printable.Input(file)}: {path}{(path.Length > 0 ? " " : "")}{what} (see pigeon lab --help)"));
 
     private static string Suggest(string name, IEnumerable<string> known) =>

@@ -131,7 +131,7 @@ internal sealed class LabProcess : IAsyncDisposable
             Shell($"kill -TERM {_process.Id}").Dispose();
         await Task.WhenAny(_end, Task.Delay(within, stop));
         stop.ThrowIfCancellationRequested();
-        int expected = isPeer ? ExitCodes.Done : ExitCodes.Terminated;
+        int expected = isPeer ? ExitCodes.Success : ExitCodes.Terminated;
         return !HasEnded ? $"{Name} has not ended"
             : await _end != expected && (isPeer || !OperatingSystem.IsWindows()) ? $"{Name} ended with {await _end} instead of {expected}"
             : null;

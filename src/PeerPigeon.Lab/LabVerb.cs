@@ -7,12 +7,12 @@ namespace PeerPigeon.Lab;
 /// <summary>Runs <c>pigeon lab</c>: reads the lab file, executes its steps, stops all processes, and writes the reports.</summary>
 internal static class LabVerb
 {
-    public static async Task<int> RunAsync(LabArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(LabArguments arguments, CliEnvironment env)
     {
         LabPlan plan = LabFile.Read(arguments.File);
         string? report = arguments.Report is { } path ? LabReport.Open(path) : null;
-        using StopSignals signals = new(around.Time);
-        return await signals.RunAsync(() => RunAsync(plan, report, around.Time, new(around, arguments.Json), signals.Stopping));
+        using StopSignals signals = new(env.Time);
+        return await signals.RunAsync(() => RunAsync(plan, report, env.Time, new(env, arguments.Json), signals.Stopping));
     }
 
     private static async Task<int> RunAsync(LabPlan plan, string? report, TimeProvider time, LabView view, CancellationToken stop)
@@ -46,6 +46,6 @@ internal static class LabVerb
         if (report is not null)
             LabReport.Write(report, result);
         view.End(result);
-        return result.Passed ? ExitCodes.Done : ExitCodes.DidNotHold;
+        return result.Passed ? ExitCodes.Success : ExitCodes.CheckFailed;
     }
 }

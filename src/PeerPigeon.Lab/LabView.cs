@@ -5,7 +5,7 @@ using PeerPigeon.Cli.Shell;
 namespace PeerPigeon.Lab;
 
 /// <summary>Prints the outcome of each step and the final result, as text or as JSON Lines.</summary>
-internal sealed class LabView(Surroundings around, bool isJson)
+internal sealed class LabView(CliEnvironment env, bool isJson)
 {
     /// <param name="plan">The plan that is about to run.</param>
     /// <param name="impairmentMethod">The mechanism that emulates delay and loss; null if there are none.</param>
@@ -20,7 +20,7 @@ internal sealed class LabView(Surroundings around, bool isJson)
     public void Add(StepOutcome outcome)
     {
         if (isJson)
-            WriteLine(EventLine.Of(around.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
+            WriteLine(EventLine.Of(env.Time, "step", peer: null, LabResult.FieldsOf(outcome)));
         Say($"{(outcome.Fault is null ? "ok  " : "FAIL")} {outcome.Number,3}  {outcome.Took.TotalSeconds,6:0.0} s  {Printable.Of(outcome.Text)}");
         if (outcome.Fault is { } fault)
             Say($"               {Printable.Of(fault)}");
@@ -29,7 +29,7 @@ internal sealed class LabView(Surroundings around, bool isJson)
     public void End(LabResult result)
     {
         if (isJson)
-            WriteLine(EventLine.Of(around.Time, "result", peer: null, result.Fields));
+            WriteLine(EventLine.Of(env.Time, "result", peer: null, result.Fields));
         foreach (string violation in result.Violations)
             Say($"FAIL  {Printable.Of(violation)}");
         Say($"{(result.Passed ? "held" : "did not hold")}: {result.Outcomes.Count(outcome => outcome.Fault is null)} of {Counted.Of(result.Plan.Steps.Length, "step")} in {result.Took.TotalSeconds:0.0} s; {Counted.Of(result.Messages.Sent, "line")}, heard {Counted.Of(result.Messages.Received, "time")}");
@@ -43,8 +43,8 @@ internal sealed class LabView(Surroundings around, bool isJson)
 
     private void WriteLine(string line)
     {
-        around.Out.Write(line);
-        around.Out.Write('\n');
-        around.Out.Flush();
+        env.Out.Write(line);
+        env.Out.Write('\n');
+        env.Out.Flush();
     }
 }

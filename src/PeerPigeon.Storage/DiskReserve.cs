@@ -7,20 +7,20 @@ internal sealed class DiskReserve(string path)
     // Twice the write-ahead log: once that has been merged into the database, further deletions reuse it.
     private const int Bytes = 8 << 20, PieceBytes = 1 << 20;
 
-    private bool _isWhole;
+    private bool _isFullyAllocated;
 
     /// <summary>Allocates the whole reserve, so that other writes cannot use the space that deletions need.</summary>
     /// <exception cref="IOException">There is not enough free space.</exception>
     public void Fill()
     {
-        if (_isWhole || (_isWhole = new FileInfo(path) is { Exists: true, Length: Bytes }))
+        if (_isFullyAllocated || (_isFullyAllocated = new FileInfo(path) is { Exists: true, Length: Bytes }))
             return;
         try
         {
             using (FileStream file = PrivateFiles.Create($"{path}.new", FileMode.Create, Bytes))
                 file.SetLength(Bytes);
             PrivateFiles.Move($"{path}.new", path, overwrite: true);
-            _isWhole = true;
+            _isFullyAllocated = true;
         }
         catch (IOException error)
         {
@@ -31,7 +31,7 @@ internal sealed class DiskReserve(string path)
     /// <returns>False if nothing is left to give up.</returns>
     public bool ReleasePiece()
     {
-        _isWhole = false;
+        _isFullyAllocated = false;
         if (new FileInfo(path) is not { Exists: true, Length: > 0 })
             return false;
         using FileStream file = new(path, FileMode.Open, FileAccess.Write);

@@ -8,7 +8,7 @@ internal sealed class PendingChanges
 {
     private readonly Lock _gate = new();
     private Dictionary<DhtKey, ProvenRecord?> _changes = [];
-    private TaskCompletionSource<string?>? _asked;
+    private TaskCompletionSource<string?>? _requested;
     private TaskCompletionSource<string?>? _writing;
 
     public int Count
@@ -33,11 +33,11 @@ internal sealed class PendingChanges
     {
         lock (_gate)
         {
-            isFirst = _changes.Count > 0 && _asked is null;
+            isFirst = _changes.Count > 0 && _requested is null;
             if (_changes.Count == 0)
                 return _writing is null ? new((string?)null) : new(_writing.Task);
-            _asked ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return new(_asked.Task);
+            _requested ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return new(_requested.Task);
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed class PendingChanges
     {
         TaskCompletionSource<string?>? waiting;
         lock (_gate)
-            (waiting, _asked) = (_asked, null);
+            (waiting, _requested) = (_requested, null);
         waiting?.SetResult(error);
     }
 
@@ -57,7 +57,7 @@ internal sealed class PendingChanges
         {
             Dictionary<DhtKey, ProvenRecord?> taken = _changes;
             _changes = [];
-            (_writing, _asked) = (_asked, null);
+            (_writing, _requested) = (_requested, null);
             return taken;
         }
     }

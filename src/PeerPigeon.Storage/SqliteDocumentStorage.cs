@@ -13,7 +13,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     public const string FileName = "documents.db";
 
     private const double NearlyFull = 0.8;
-    private const long LittleSpace = 64 << 20;
+    private const long LowSpaceBytes = 64 << 20;
     private const int CommitsPerSpaceCheck = 64;
 
     private readonly SemaphoreSlim _gate = new(1);
@@ -178,7 +178,7 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
         try
         {
             return file.Fill >= NearlyFull ? $"'{_path}' has nearly reached its limit; delete documents, or raise dht.store.file-bytes"
-                : DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LittleSpace
+                : DiskSpace.AvailableIn(Path.GetDirectoryName(_path)!) < LowSpaceBytes
                     ? $"the disk of '{_path}' has less than 64 MiB free; free some space"
                 : null;
         }

@@ -46,7 +46,7 @@ internal static class SqliteFileOpener
 
     private static SqliteConnection Connect(string file, SqliteLayout layout, SqliteRecordOptions options)
     {
-        Make(file);
+        CreateIfMissing(file);
         var connection = new SqliteConnection(new SqliteConnectionStringBuilder
         {
             DataSource = file, Mode = SqliteOpenMode.ReadWrite, Pooling = false, DefaultTimeout = BusySeconds
@@ -64,7 +64,7 @@ internal static class SqliteFileOpener
             Run(connection, $"PRAGMA fullfsync = {(options.Sync == DiskSync.Full ? "ON" : "OFF")}");
             Run(connection, "PRAGMA checkpoint_fullfsync = ON");
             Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA journal_size_limit = {LogBytes}"));
-            MakeSchema(connection, layout);      // before the limit: a migration needs room for both layouts
+            EnsureSchema(connection, layout);      // before the limit: a migration needs room for both layouts
             Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {options.MaxFileBytes / PageBytes}"));
             return connection;
         }
@@ -76,7 +76,7 @@ internal static class SqliteFileOpener
     }
 
     // SQLite would make it readable for everybody; its log gets the rights of the file.
-    private static void Make(string file)
+    private static void CreateIfMissing(string file)
     {
         if (File.Exists(file))
             return;
@@ -104,7 +104,7 @@ internal static class SqliteFileOpener
                 $"'{file}' has layout {version}, this build knows {layout.Version}; use the build that wrote it, or move the file away to begin a new one");
     }
 
-    private static void MakeSchema(SqliteConnection connection, SqliteLayout layout)
+    private static void EnsureSchema(SqliteConnection connection, SqliteLayout layout)
     {
         long version = Number(connection, "PRAGMA user_version");
         if (version == layout.Version)

@@ -49,14 +49,14 @@ public sealed class Client : IHubSocket
     public async Task<Client> JoinAsync(string network, string moreData = "")
     {
         await HearAsync("connected");
-        await SayAsync($$$"""{"type":"announce","data":{"peerId":"{{{Id}}}"{{{moreData}}}},"networkName":"{{{network}}}"}""");
+        await SendTextAsync($$$"""{"type":"announce","data":{"peerId":"{{{Id}}}"{{{moreData}}}},"networkName":"{{{network}}}"}""");
         return this;
     }
 
-    public Task OfferAsync(Client target, string network, string sdp) => SayAsync(
+    public Task OfferAsync(Client target, string network, string sdp) => SendTextAsync(
         $$$"""{"type":"offer","data":{"type":"offer","sdp":"{{{sdp}}}"},"networkName":"{{{network}}}","targetPeerId":"{{{target.Id}}}"}""");
 
-    public Task SayAsync(string text) => Session.OnMessageAsync(Encoding.UTF8.GetBytes(text), isBinary: false).AsTask();
+    public Task SendTextAsync(string text) => Session.OnMessageAsync(Encoding.UTF8.GetBytes(text), isBinary: false).AsTask();
 
     public SendOutcome TrySend(ReadOnlyMemory<byte> utf8)
     {

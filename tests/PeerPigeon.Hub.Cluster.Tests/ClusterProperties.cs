@@ -60,7 +60,7 @@ public sealed class ClusterProperties
                 hub.LoseEntities();
                 break;
             case 10:
-                hub.Reunite();
+                hub.Reconnect();
                 break;
             default:
                 hub.Time.Advance(TimeSpan.FromSeconds(random.Next(1, 6)));

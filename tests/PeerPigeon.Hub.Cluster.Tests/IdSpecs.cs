@@ -46,7 +46,7 @@ public sealed class IdSpecs
         VirtualClient owner = hub.Connect(1, id.ToString());
         var nonce = (string)owner.Of("challenge").Single()["data"]!["nonce"]!;
         string signature = Base64Url.EncodeToString(key.SignData(KeyProof.SignedBytes(nonce, id), HashAlgorithmName.SHA256));
-        owner.Say($$$"""{"type":"proof","data":{"key":"{{{Base64Url.EncodeToString(spki)}}}","signature":"{{{signature}}}"}}""");
+        owner.SendText($$$"""{"type":"proof","data":{"key":"{{{Base64Url.EncodeToString(spki)}}}","signature":"{{{signature}}}"}}""");
         Assert.True(owner.IsConnected);
         Assert.Equal((1008, "Replaced by a newer connection"), squatter.Closed);
     }
@@ -107,7 +107,7 @@ public sealed class IdSpecs
         hub.Connect(0, new string('0', 40));
         VirtualClient present = hub.Connect(0, 1);
         hub.Time.Advance(TimeSpan.FromSeconds(10));
-        hub.CutOffBooks();
+        hub.CutOffRegistries();
         VirtualClient another = hub.Connect(1, 1);
         hub.Time.Advance(TakeOver);
         Assert.Equal((1008, "Peer already connected"), another.Closed);
@@ -119,7 +119,7 @@ public sealed class IdSpecs
     {
         using VirtualCluster hub = new(processes: 3);
         VirtualClient present = hub.Connect(0, 1);
-        hub.CutOffBooks();
+        hub.CutOffRegistries();
         VirtualClient another = hub.Connect(1, 1), stranger = hub.Connect(1, 2);
         hub.Time.Advance(TimeSpan.FromSeconds(1.5));
         Assert.True(stranger.IsConnected);      // as soon as all others have said that they do not know the id
@@ -132,14 +132,14 @@ public sealed class IdSpecs
     public void Delayed_claim_does_not_take_the_id_from_a_later_session()
     {
         using VirtualCluster hub = new();
-        hub.CutOffBooks();
+        hub.CutOffRegistries();
         VirtualClient first = hub.Connect(0, 1);
         hub.Time.Advance(TakeOver);
         Assert.True(first.IsConnected);
         first.Break();
         VirtualClient second = hub.Connect(1, 1);
         hub.Time.Advance(TakeOver);
-        hub.ReachBooks();
+        hub.RestoreRegistries();
         hub.Time.Advance(TakeOver);
         Assert.True(second.IsConnected);
         VirtualClient third = hub.Connect(0, 1);

@@ -157,7 +157,7 @@ public sealed class NetworkSpecs
         hub.DropNetworkMessages(true);
         bob.Break();
         hub.DropNetworkMessages(false);
-        hub.Reunite();
+        hub.Reconnect();
         hub.Time.Advance(TimeSpan.FromSeconds(10));
 
         Assert.Equal(bob.Id, (string?)alice.Of("peer-disconnected").Single()["data"]!["peerId"]);

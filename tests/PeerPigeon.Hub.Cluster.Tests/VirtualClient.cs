@@ -47,12 +47,12 @@ public sealed class VirtualClient : IHubSocket
     public IEnumerable<JObject> Of(string type) => Frames.Where(frame => (string?)frame["type"] == type);
 
     public void Announce(string network, string moreData = "") =>
-        Say($$$"""{"type":"announce","data":{"peerId":"{{{Id}}}"{{{moreData}}}},"networkName":"{{{network}}}"}""");
+        SendText($$$"""{"type":"announce","data":{"peerId":"{{{Id}}}"{{{moreData}}}},"networkName":"{{{network}}}"}""");
 
-    public void Offer(VirtualClient target, string network, string sdp = "v=0") => Say(
+    public void Offer(VirtualClient target, string network, string sdp = "v=0") => SendText(
         $$$"""{"type":"offer","data":{"type":"offer","sdp":"{{{sdp}}}"},"networkName":"{{{network}}}","targetPeerId":"{{{target.Id}}}"}""");
 
-    public void Say(string text)
+    public void SendText(string text)
     {
         _ = Session.OnMessageAsync(Encoding.UTF8.GetBytes(text), isBinary: false).AsTask();
         _time.RunUntilIdle();

@@ -15,7 +15,7 @@ namespace PeerPigeon.Hub.Cluster.Tests;
 internal sealed class VirtualCluster : IDisposable
 {
     private readonly ActorSystem _system;
-    private readonly IActorRef _books;
+    private readonly IActorRef _registries;
     private readonly IActorRef _networks;
     private readonly List<VirtualProcess> _processes = [];
 
@@ -24,7 +24,7 @@ internal sealed class VirtualCluster : IDisposable
         Config config = HoconConfig.Parse($"peerpigeon.hub {{ {hubSettings} }}\nakka.loglevel = WARNING").WithFallback(DeterministicRuntime.Config(seed));
         _system = ActorSystem.Create("cluster", config);
         Time = DeterministicRuntime.Of(_system)!;
-        _books = _system.ActorOf(Shards.Props(new BookExtractor(), IdBookActor.Props()), "books");
+        _registries = _system.ActorOf(Shards.Props(new IdRegistryExtractor(), IdRegistryActor.Props()), "books");
         _networks = _system.ActorOf(Shards.Props(new NetworkExtractor(), Props.Create(() => new EntityOfFirst(_processes))), "networks");
         for (var i = 0; i < processes; i++)
         {
@@ -61,7 +61,7 @@ internal sealed class VirtualCluster : IDisposable
 
     /// <summary>Connects a process to a legacy hub.</summary>
     public void Federate(int process, ISignalingConnector connector) =>
-        _system.ActorOf(ForeignHubActor.Props(new("ws://legacy.test"), this[process], connector, new Random(1)));
+        _system.ActorOf(LegacyHubActor.Props(new("ws://legacy.test"), this[process], connector, new Random(1)));
 
     /// <summary>Crashes a process, without notifying its clients.</summary>
     public void Kill(int process)
@@ -82,18 +82,18 @@ internal sealed class VirtualCluster : IDisposable
     /// <summary>Restarts the id registries and network entities, as when the process that hosts them ends.</summary>
     public void LoseEntities()
     {
-        _books.Tell(Shards.Lose.Instance);
+        _registries.Tell(Shards.Lose.Instance);
         _networks.Tell(Shards.Lose.Instance);
         Time.RunUntilIdle();
     }
 
     /// <summary>Makes the id registries unreachable, so that messages to them are buffered.</summary>
-    public void CutOffBooks() => _books.Tell(Shards.Wait.Instance);
+    public void CutOffRegistries() => _registries.Tell(Shards.Wait.Instance);
 
     /// <summary>Delivers the buffered messages to the registries, latest first, because each process sends independently.</summary>
-    public void ReachBooks()
+    public void RestoreRegistries()
     {
-        _books.Tell(Shards.GoOn.Instance);
+        _registries.Tell(Shards.GoOn.Instance);
         Time.RunUntilIdle();
     }
 
@@ -101,9 +101,9 @@ internal sealed class VirtualCluster : IDisposable
     public void DropNetworkMessages(bool isLost) => _networks.Tell(new Shards.Drop(isLost));
 
     /// <summary>All processes reach each other again.</summary>
-    public void Reunite()
+    public void Reconnect()
     {
-        _system.EventStream.Publish(new Reunion(_books.Path.Address));
+        _system.EventStream.Publish(new ProcessReconnected(_registries.Path.Address));
         Time.RunUntilIdle();
     }
 
@@ -123,17 +123,17 @@ internal sealed class VirtualCluster : IDisposable
 
         public void Start(HubContext context) => Context = context;
 
-        public Props Ids(HubContext context) => IdsActor.Props(context, cluster._books, () => Others("ids"));
+        public Props Ids(HubContext context) => IdClaimsActor.Props(context, cluster._registries, () => Others("ids"));
 
-        public Props Network(NetworkName network, HubContext context) => OutpostActor.Props(network, context, cluster._networks);
+        public Props Network(NetworkName network, HubContext context) => NetworkProxyActor.Props(network, context, cluster._networks);
 
-        public Props HomeCounts(HubContext context) => SeatsActor.Props(cluster._networks);
+        public Props HomeCounts(HubContext context) => PresenceActor.Props(cluster._networks);
 
-        public Props News(HubContext context) => NewsActor.Props(() => Others("news"), _ => Others("news")[0], context);
+        public Props Sync(HubContext context) => HubSyncActor.Props(() => Others("news"), _ => Others("news")[0], context);
 
-        public async Task<IReadOnlyList<HubNews.Networks>> AskOthersAsync() =>
-            await Task.WhenAll(Others("news").Select(other => other.AskWithin<HubNews.Networks>(
-                cluster._system.Scheduler, HubNews.GetNetworks.Instance, TimeSpan.FromSeconds(1), CancellationToken.None)));
+        public async Task<IReadOnlyList<HubSyncMessages.Networks>> AskOthersAsync() =>
+            await Task.WhenAll(Others("news").Select(other => other.AskWithin<HubSyncMessages.Networks>(
+                cluster._system.Scheduler, HubSyncMessages.GetNetworks.Instance, TimeSpan.FromSeconds(1), CancellationToken.None)));
 
         private ActorSelection[] Others(string actor) => [.. cluster._processes
             .Where(process => process != this && process.IsThere)

@@ -23,7 +23,7 @@ public sealed class AttackTests
     {
         ScenarioResult result = Play(plan, nodes);
 
-        Promises.AssertKept(result, "attack", nodes, seed: 1, options: $" --plan {plan}");
+        ScenarioAssert.NoViolations(result, "attack", nodes, seed: 1, options: $" --plan {plan}");
         Assert.Equal(0, result.Measures.Single(measure => measure.Name == $"{plan}.honestRefused").Value);
     }
 
@@ -49,10 +49,10 @@ public sealed class AttackCheckerTests : CheckerBench
     [Fact]
     public void Delivered_forgery_is_detected()
     {
-        World.Observers.Add(new NoForgeryVerified(World, Story.Findings));
+        World.Observers.Add(new NoForgeryVerified(World, Context.Findings));
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
 
-        World.Observers.Heard(one, Message(other.Id, "forged 1", verified: false));
+        World.Observers.MessageReceived(one, Message(other.Id, "forged 1", verified: false));
 
         AssertFound(nameof(NoForgeryVerified), "signed falsely");
     }
@@ -60,12 +60,12 @@ public sealed class AttackCheckerTests : CheckerBench
     [Fact]
     public void Impersonated_message_marked_as_verified_is_detected()
     {
-        World.Observers.Add(new NoForgeryVerified(World, Story.Findings));
+        World.Observers.Add(new NoForgeryVerified(World, Context.Findings));
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        World.Observers.Heard(one, Message(other.Id, "pretended 1", verified: false));
+        World.Observers.MessageReceived(one, Message(other.Id, "pretended 1", verified: false));
         AssertClean();
 
-        World.Observers.Heard(one, Message(other.Id, "pretended 1", verified: true));
+        World.Observers.MessageReceived(one, Message(other.Id, "pretended 1", verified: true));
 
         AssertFound(nameof(NoForgeryVerified), "as verified");
     }
@@ -83,11 +83,11 @@ public sealed class AttackCheckerTests : CheckerBench
     [Fact]
     public void Acknowledgement_of_an_undelivered_message_is_detected()
     {
-        var direct = new NoFalseAcknowledgement(World, Story.Findings);
+        var direct = new NoFalseAcknowledgement(World, Context.Findings);
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         direct.Send(one, other);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         World.Observers.Add(direct);
 
         AssertFound(nameof(NoFalseAcknowledgement), "which never came there");

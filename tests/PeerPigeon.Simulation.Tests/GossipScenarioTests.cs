@@ -14,7 +14,7 @@ public sealed class GossipScenarioTests
 
         ScenarioResult result = GossipScenario.Run(new(Nodes: 40, seed, maxPeers), trace);
 
-        Promises.AssertKept(result, "gossip", nodes: 40, seed, maxPeers);
+        ScenarioAssert.NoViolations(result, "gossip", nodes: 40, seed, maxPeers);
         Assert.InRange(Measure(result, "copiesRatio"), 1, 1.05);
         Assert.InRange(Measure(result, "lossCopiesRatio"), 0, 1.6);
     }
@@ -27,7 +27,7 @@ public sealed class GossipScenarioTests
 
         ScenarioResult result = GossipScenario.RunMixed(new(Nodes: 40, Seed: 1), trace, isolated: 3);
 
-        Promises.AssertKept(result, "gossip", nodes: 40, seed: 1);
+        ScenarioAssert.NoViolations(result, "gossip", nodes: 40, seed: 1);
         Assert.InRange(Measure(result, "mixedCutOff"), 3, 8);
         Assert.InRange(Measure(result, "mixedDelivery"), 0.5, 0.999);
     }
@@ -38,26 +38,26 @@ public sealed class GossipScenarioTests
     {
         const int Messages = 5_000, Lanes = 128;
         using var trace = new SimulationTrace();
-        using var story = new Story(
+        using var context = new ScenarioContext(
             new(Nodes: 6, Seed: 1, MaxPeers: 3), trace,
             HoconConfig.Parse("peerpigeon { scoring { frames-per-second = 500, frame-burst = 500 }, gossip.history-frames = 200 }"));
-        for (var i = 0; i < story.Nodes; i++)
-            story.Peer("gaming", TimeSpan.FromSeconds(2));
-        story.Pass(TimeSpan.FromSeconds(2) + Story.Settle);
-        SimulatedPeer[] members = [.. story.World.Peers];
+        for (var i = 0; i < context.Nodes; i++)
+            context.AddPeer("gaming", TimeSpan.FromSeconds(2));
+        context.Advance(TimeSpan.FromSeconds(2) + ScenarioContext.RecoveryTime);
+        SimulatedPeer[] members = [.. context.World.Peers];
         List<string> said = [];
 
         for (var lane = 0; lane < Lanes; lane++)
         {
             int first = lane;
-            story.World.Begin(() => SayAsync(first));
+            context.World.Begin(() => SayAsync(first));
         }
 
         Assert.True(
-            story.PassUntil(
+            context.AdvanceUntil(
                 () => said.Count == Messages && members[1..].All(member => said.TrueForAll(id => member.Received(id) == 1)),
                 TimeSpan.FromMinutes(2)));
-        Assert.Empty(story.Findings.All);
+        Assert.Empty(context.Findings.All);
         Assert.True(members[1..].Sum(member => member.Counters.Gossip.Slowed) > Messages);
         Assert.All(members, member => Assert.Equal(0, member.Counters.Refused));
 
@@ -72,30 +72,30 @@ public sealed class GossipScenarioTests
     public void Broadcast_during_a_partition_reaches_both_halves_after_healing_but_not_later_joiners()
     {
         using var trace = new SimulationTrace();
-        using var story = new Story(new(Nodes: 20, Seed: 5, MaxPeers: 3), trace) { Pace = 0 };
-        for (var i = 0; i < story.Nodes; i++)
-            story.Peer("gaming", TimeSpan.FromSeconds(5));
-        story.Pass(TimeSpan.FromSeconds(5) + Story.Settle);
-        SimulatedPeer[] members = [.. story.World.Peers];
+        using var context = new ScenarioContext(new(Nodes: 20, Seed: 5, MaxPeers: 3), trace) { BroadcastProbability = 0 };
+        for (var i = 0; i < context.Nodes; i++)
+            context.AddPeer("gaming", TimeSpan.FromSeconds(5));
+        context.Advance(TimeSpan.FromSeconds(5) + ScenarioContext.RecoveryTime);
+        SimulatedPeer[] members = [.. context.World.Peers];
 
-        List<Utterance> said = [];
-        using (story.World.Partition(members[..10]))
+        List<TrackedBroadcast> said = [];
+        using (context.World.Partition(members[..10]))
         {
-            story.Pass(TimeSpan.FromSeconds(30));
+            context.Advance(TimeSpan.FromSeconds(30));
             foreach (int speaker in (int[])[0, 5, 10, 15])
-                said.Add(story.Ledger.Say(members[speaker]));
-            story.Pass(TimeSpan.FromSeconds(10));
+                said.Add(context.Ledger.Broadcast(members[speaker]));
+            context.Advance(TimeSpan.FromSeconds(10));
             Assert.All(said, utterance => Assert.Equal(9, utterance.Reached.Count));
         }
 
-        story.Pass(TimeSpan.FromSeconds(40));
-        SimulatedPeer late = story.Peer("gaming", TimeSpan.Zero);
-        story.Pass(TimeSpan.FromSeconds(30));
+        context.Advance(TimeSpan.FromSeconds(40));
+        SimulatedPeer late = context.AddPeer("gaming", TimeSpan.Zero);
+        context.Advance(TimeSpan.FromSeconds(30));
 
         Assert.True(late.HasLink(late.Home));
         Assert.All(said, utterance => Assert.Equal(
             members.Where(member => member != utterance.Sender).Select(member => member.Id).Order(), utterance.Reached.Order()));
-        Assert.Empty(story.Findings.All);
+        Assert.Empty(context.Findings.All);
     }
 
     private static double Measure(ScenarioResult result, string name) => result.Measures.Single(measure => measure.Name == name).Value;

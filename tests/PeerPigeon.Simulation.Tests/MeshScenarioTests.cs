@@ -13,12 +13,12 @@ public sealed class MeshScenarioTests
     public void A_network_forms_in_one_piece_and_delivers_every_broadcast_once_to_its_own_members(int nodes, int maxPeers, int seeds)
     {
         for (var seed = 1; seed <= seeds; seed++)
-            Promises.AssertKept(Run(nodes, (ulong)seed, maxPeers), "mesh", nodes, (ulong)seed, maxPeers);
+            ScenarioAssert.NoViolations(Run(nodes, (ulong)seed, maxPeers), "mesh", nodes, (ulong)seed, maxPeers);
     }
 
     [Fact]
     [Trait("Category", "Long")]
-    public void Four_hundred_peers_form_one_network() => Promises.AssertKept(Run(400, 7, maxPeers: 3), "mesh", 400, 7);
+    public void Four_hundred_peers_form_one_network() => ScenarioAssert.NoViolations(Run(400, 7, maxPeers: 3), "mesh", 400, 7);
 
     [Fact]
     public void The_same_seed_gives_the_same_run_and_another_seed_another()

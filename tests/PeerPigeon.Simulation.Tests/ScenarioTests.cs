@@ -27,7 +27,7 @@ public sealed class ScenarioTests
     [InlineData("cut-off", 4)]
     [InlineData("storage", 6)]
     [InlineData("soak", 6)]
-    public void All_invariants_hold_with_few_peers(string name, int nodes) => Promises.AssertKept(Play(name, nodes, 1), name, nodes, 1);
+    public void All_invariants_hold_with_few_peers(string name, int nodes) => ScenarioAssert.NoViolations(Play(name, nodes, 1), name, nodes, 1);
 
     [Theory]
     [Trait("Category", "Long")]
@@ -57,7 +57,7 @@ public sealed class ScenarioTests
     public void All_invariants_hold_with_every_seed(string name, int nodes, int seeds)
     {
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
-            Promises.AssertKept(Play(name, nodes, seed), name, nodes, seed);
+            ScenarioAssert.NoViolations(Play(name, nodes, seed), name, nodes, seed);
     }
 
     // Leaders that beaconed never looked for another part of their network, so two full parts stayed apart.
@@ -67,12 +67,12 @@ public sealed class ScenarioTests
     [InlineData("partition", 20, 14)]
     [InlineData("foreign-hub", 16, 65)]
     public void Two_full_parts_of_a_network_find_each_other(string name, int nodes, ulong seed) =>
-        Promises.AssertKept(Play(name, nodes, seed), name, nodes, seed);
+        ScenarioAssert.NoViolations(Play(name, nodes, seed), name, nodes, seed);
 
     // Two peers leave the global network a second before it is looked at, and had the only links between its parts.
     [Fact]
     [Trait("Category", "Long")]
-    public void Parts_reconnect_when_the_peers_between_them_return_home() => Promises.AssertKept(Play("soak", 30, 4509), "soak", 30, 4509);
+    public void Parts_reconnect_when_the_peers_between_them_return_home() => ScenarioAssert.NoViolations(Play("soak", 30, 4509), "soak", 30, 4509);
 
     internal static ScenarioResult Play(string name, int nodes, ulong seed, int maxPeers = 3)
     {

@@ -9,7 +9,7 @@ public sealed class SoakTests
     [InlineData(30, 3)]
     [InlineData(1, 1)]
     public void All_invariants_hold_under_every_kind_of_fault(int nodes, ulong seed) =>
-        Promises.AssertKept(ScenarioTests.Play("soak", nodes, seed), "soak", nodes, seed);
+        ScenarioAssert.NoViolations(ScenarioTests.Play("soak", nodes, seed), "soak", nodes, seed);
 
     [Fact]
     public void A_soak_takes_ten_minutes_and_more_and_has_every_kind_of_fault()

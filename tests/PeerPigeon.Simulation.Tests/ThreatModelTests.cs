@@ -11,7 +11,7 @@ namespace PeerPigeon.Simulation.Tests;
 public sealed class ThreatModelTests : IDisposable
 {
     private static readonly TimeSpan Deliver = TimeSpan.FromSeconds(5);
-    private static readonly string Family = Story.Name("family");
+    private static readonly string Family = ScenarioContext.Name("family");
 
     private readonly SimulationTrace _trace = new();
     private readonly SimulatedWorld _world;
@@ -98,7 +98,7 @@ public sealed class ThreatModelTests : IDisposable
     {
         SimulatedPeer[] members = [.. Enumerable.Range(0, 2).Select(_ => _world.Add(new() { NetworkName = Family, Unlisted = isUnlisted }, Deliver))];
         SimulatedPeer stranger = _world.Add(new() { NetworkName = "global" }, TimeSpan.Zero);
-        _world.Advance(Story.Settle);
+        _world.Advance(ScenarioContext.RecoveryTime);
 
         Run(() => members[0].Mesh.SendMessageAsync("at home"));
 
@@ -121,7 +121,7 @@ public sealed class ThreatModelTests : IDisposable
         world.AddLegacyPeer(NetworkName.Global, TimeSpan.Zero, hub);
         SimulatedPeer away = world.Add(new() { NetworkName = Family, NetworkSecret = secret, AllowGlobalFallback = true }, TimeSpan.Zero, hub);
 
-        world.Advance(2 * Story.Settle);
+        world.Advance(2 * ScenarioContext.RecoveryTime);
 
         Assert.True(away.Mesh.IsUsingGlobalFallback);
         NetworkName guess = NetworkName.Parse(Family);
@@ -147,13 +147,13 @@ public sealed class ThreatModelTests : IDisposable
                 TimeSpan.FromSeconds(i),
                 hub)),
         ];
-        _world.Advance(2 * Story.Settle);
+        _world.Advance(2 * ScenarioContext.RecoveryTime);
         return members;
     }
 
     private void Run(Func<Task> call)
     {
-        _world.Runtime.Run(call, Story.Settle);
+        _world.Runtime.Run(call, ScenarioContext.RecoveryTime);
         _world.Advance(Deliver);
     }
 
@@ -187,14 +187,14 @@ public sealed class ThreatModelTests : IDisposable
 
         public List<MeshMessage> Messages { get; } = [];
 
-        public override void LinkSent(in LinkPassage passage) => Frames.Add((passage.Sender, Encoding.UTF8.GetString(passage.Payload.Span)));
+        public override void LinkSent(in ObservedFrame observed) => Frames.Add((observed.Sender, Encoding.UTF8.GetString(observed.Payload.Span)));
 
-        public override void HubMessage(in HubPassage passage)
+        public override void HubMessage(in ObservedSignal observed)
         {
-            if (passage.IsUpward)
-                ToHub.Add(Encoding.UTF8.GetString(passage.Payload.Span));
+            if (observed.IsUpward)
+                ToHub.Add(Encoding.UTF8.GetString(observed.Payload.Span));
         }
 
-        public override void Heard(SimulatedPeer peer, MeshMessage message) => Messages.Add(message);
+        public override void MessageReceived(SimulatedPeer peer, MeshMessage message) => Messages.Add(message);
     }
 }

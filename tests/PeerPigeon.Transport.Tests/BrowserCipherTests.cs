@@ -73,7 +73,7 @@ public sealed class BrowserCipherTests
 
     private static MessageCipher Keys()
     {
-        Assert.True(BrowserKey.TryRead(Public, out byte[]? point));
+        Assert.True(LegacyKeyFormat.TryRead(Public, out byte[]? point));
         using var pair = ECDiffieHellman.Create(new ECParameters
         {
             Curve = ECCurve.NamedCurves.nistP256,

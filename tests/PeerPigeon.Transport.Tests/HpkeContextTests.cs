@@ -23,13 +23,13 @@ public sealed class HpkeContextTests
         byte[] bound = Encoding.ASCII.GetBytes($"Count-{number}");
         using ECDiffieHellman recipient = Key("f3ce7fdae57e1a310d87f1ebbde6f328be0a99cdbcadf4d6589cf29de4b8ffd2");
 
-        Assert.True(HpkeContext.TrySend(
+        Assert.True(HpkeContext.TryCreateSender(
             CurvePoint.Of(recipient), Info, out byte[]? encapsulated, out HpkeContext? sender,
             Key("4995788ef4b9d6132b249ce59a77281493eb39af373d236a1fe415cb0c2d7beb")));
         Assert.Equal(Encapsulated, Convert.ToHexStringLower(encapsulated));
         Assert.Equal(encrypted, Convert.ToHexStringLower(sender.Seal(number, Message, bound)));
 
-        Assert.True(HpkeContext.TryReceive(recipient, encapsulated, Info, out HpkeContext? receiver));
+        Assert.True(HpkeContext.TryCreateRecipient(recipient, encapsulated, Info, out HpkeContext? receiver));
         Assert.True(receiver.TryOpen(number, Convert.FromHexString(encrypted), bound, out byte[]? opened));
         Assert.Equal(Message, opened);
     }
@@ -38,7 +38,7 @@ public sealed class HpkeContextTests
     public void Open_fails_with_another_key_sequence_number_info_or_associated_data_or_after_tampering()
     {
         using ECDiffieHellman recipient = Key(), other = Key();
-        Assert.True(HpkeContext.TrySend(CurvePoint.Of(recipient), Info, out byte[]? encapsulated, out HpkeContext? sender));
+        Assert.True(HpkeContext.TryCreateSender(CurvePoint.Of(recipient), Info, out byte[]? encapsulated, out HpkeContext? sender));
         byte[] encrypted = sender.Seal(7, Message, Info);
 
         Assert.True(Opens(recipient, Info, 7, encrypted, Info));
@@ -50,7 +50,7 @@ public sealed class HpkeContextTests
         Assert.False(Opens(recipient, Info, 7, [1, 2, 3], Info));
 
         bool Opens(ECDiffieHellman key, byte[] info, ulong number, byte[] message, byte[] bound) =>
-            HpkeContext.TryReceive(key, encapsulated, info, out HpkeContext? context) && context.TryOpen(number, message, bound, out _);
+            HpkeContext.TryCreateRecipient(key, encapsulated, info, out HpkeContext? context) && context.TryOpen(number, message, bound, out _);
     }
 
     [Fact]
@@ -60,8 +60,8 @@ public sealed class HpkeContextTests
 
         foreach (byte[] point in (byte[][])[[], [4], new byte[CurvePoint.Bytes], [4, .. new byte[63], 1]])
         {
-            Assert.False(HpkeContext.TrySend(point, Info, out _, out _));
-            Assert.False(HpkeContext.TryReceive(recipient, point, Info, out _));
+            Assert.False(HpkeContext.TryCreateSender(point, Info, out _, out _));
+            Assert.False(HpkeContext.TryCreateRecipient(recipient, point, Info, out _));
         }
     }
 

@@ -64,7 +64,7 @@ public sealed class KeyImportTests
 
             Assert.False(cipher.TryOpen(sealedContent with { Share = point }, "info", [], out _));
             Assert.Null(cipher.Seal(Base64Url.EncodeToString(point), "info", "text"u8, [], default));
-            Assert.False(point is [4, ..] and { Length: CurvePoint.Bytes } && BrowserCipher.IsKey(BrowserKey.Of(point)));
+            Assert.False(point is [4, ..] and { Length: CurvePoint.Bytes } && BrowserCipher.IsKey(LegacyKeyFormat.Of(point)));
         }
     }
 

@@ -56,7 +56,7 @@ public sealed class PreparedEcdsaTests
     public void The_DER_form_is_that_of_RFC_3279_and_reads_back()
     {
         Random random = new(1);
-        var der = new byte[DerSignature.MostBytes];
+        var der = new byte[DerSignature.MaxDerBytes];
         for (var round = 0; round < 20_000; round++)
         {
             var signature = new byte[64];

@@ -26,14 +26,14 @@ public sealed class ProtocolPageTests
     public void Documented_sealed_message_decrypts_with_the_documented_keys()
     {
         Assert.True(DirectHello.TryRead(Encoding.UTF8.GetBytes(ProtocolPage.Under("pigeon-hello")), out DirectHello? caller));
-        Assert.True(caller.HasCallersShare(Verifier));
-        using SealShare three = ShareOf(3), four = ShareOf(4);
+        Assert.True(caller.HasValidShareSignature(Verifier));
+        using LinkKeyShare three = ShareOf(3), four = ShareOf(4);
         Assert.Equal(caller.Share, three.Public);
         using var key = EcdsaPeerKey.Create();
-        DirectHello listener = (caller with { Role = DirectHello.Listener, From = caller.To, To = caller.From }).With(key, four.Public, caller.Share);
-        byte[] transcript = [.. caller.SharedBytes(callers: null), .. listener.SharedBytes(caller.Share)];
+        DirectHello listener = (caller with { Role = DirectHello.Listener, From = caller.To, To = caller.From }).WithKeyShare(key, four.Public, caller.Share);
+        byte[] transcript = [.. caller.KeyShareSignedBytes(callerShare: null), .. listener.KeyShareSignedBytes(caller.Share)];
 
-        Assert.True(four.TryAgree(caller.Share!, transcript, isCaller: false, out MessageSeal? seal));
+        Assert.True(four.TryAgree(caller.Share!, transcript, isCaller: false, out LinkCipher? seal));
         string hex = ProtocolPage.Lines.SkipWhile(line => line != "#### Sealed messages").SkipWhile(line => line != "```text").ElementAt(1);
         byte[] message = Convert.FromHexString(hex);
         Assert.True(seal.TryOpen(message, out byte[]? opened, out bool isBinary));
@@ -62,10 +62,10 @@ public sealed class ProtocolPageTests
         Assert.True(SessionDescription.TryRead(offer.Data, out SessionDescription? offered, out _));
         Assert.True(SessionDescription.TryRead(answer.Data, out SessionDescription? answered, out _));
         PeerId offerer = answer.Target!.Value, answerer = offer.Target!.Value;
-        ReadOnlyMemory<byte> first = SdpFacts.Read(offered.Sdp).Fingerprint, second = SdpFacts.Read(answered.Sdp).Fingerprint;
+        ReadOnlyMemory<byte> first = SdpIdentity.Read(offered.Sdp).Fingerprint, second = SdpIdentity.Read(answered.Sdp).Fingerprint;
 
         LinkHandshake atAnswerer = new(answerer, offerer, offer.Network!.Value, RequireProof: true);
-        Assert.Null(LinkProof.Check(offered, atAnswerer, first, ours: default, offered.Attempt, Verifier, out _));
+        Assert.Null(LinkProof.Check(offered, atAnswerer, first, localFingerprint: default, offered.Attempt, Verifier, out _));
         LinkHandshake atOfferer = new(offerer, answerer, answer.Network!.Value, RequireProof: true);
         Assert.Null(LinkProof.Check(answered, atOfferer, second, first, offered.Attempt, Verifier, out _));
     }
@@ -80,7 +80,7 @@ public sealed class ProtocolPageTests
         Assert.True(Verifier.Verify(proof.Key, KeyProof.SignedBytes(challenge.Nonce, peer), Base64Url.DecodeFromChars(proof.Signature)));
     }
 
-    private static SealShare ShareOf(byte number) => new(PairOf(number));
+    private static LinkKeyShare ShareOf(byte number) => new(PairOf(number));
 
     private static ECDiffieHellman PairOf(byte number)
     {

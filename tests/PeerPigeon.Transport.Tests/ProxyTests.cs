@@ -29,7 +29,7 @@ public sealed class ProxyTests
 
         Assert.Equal(isDirect, proxy.GetProxy(new(url)) is null);
         Assert.Equal(
-            isDirect ? "" : $" through the proxy http://proxy.invalid:3128 (no_proxy={new Uri(url).Host} goes around it)", proxy.On(new(url)));
+            isDirect ? "" : $" through the proxy http://proxy.invalid:3128 (no_proxy={new Uri(url).Host} goes around it)", proxy.DescribeProxyFor(new(url)));
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace PeerPigeon.Transport.Tests;
 /// <summary>A direct link between two authenticated peers is encrypted and tamper-proof against on-path attackers.</summary>
 public sealed class SealedLinkTests
 {
-    private const string Nonce = DirectHello.SharingNonce + "0123456789", OpenNonce = "0123456789abcdef";
+    private const string Nonce = DirectHello.KeyShareNoncePrefix + "0123456789", OpenNonce = "0123456789abcdef";
 
     [Fact]
     public async Task A_link_between_two_keys_is_sealed_and_carries_text_and_bytes_of_every_size()
@@ -79,12 +79,12 @@ public sealed class SealedLinkTests
         await using var pair = new DirectPair();
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync();
         using ClientWebSocket caller = await DirectPair.CallAsync(offer.Urls[0]);
-        using var share = new SealShare();
-        DirectHello hello = DirectHello.Of(pair.OfA, DirectHello.Caller, offer.Token, Nonce).With(pair.KeyA, share.Public, callers: null);
+        using var share = new LinkKeyShare();
+        DirectHello hello = DirectHello.Of(pair.OfA, DirectHello.Caller, offer.Token, Nonce).WithKeyShare(pair.KeyA, share.Public, callerShare: null);
         await SayAsync(caller, hello);
         DirectHello answer = await HearAsync(caller);
-        byte[] transcript = [.. hello.SharedBytes(callers: null), .. answer.SharedBytes(hello.Share)];
-        Assert.True(share.TryAgree(answer.Share!, transcript, isCaller: true, out MessageSeal? seal));
+        byte[] transcript = [.. hello.KeyShareSignedBytes(callerShare: null), .. answer.KeyShareSignedBytes(hello.Share)];
+        Assert.True(share.TryAgree(answer.Share!, transcript, isCaller: true, out LinkCipher? seal));
         byte[] first = Sealed(seal, "one"), second = Sealed(seal, "two"), third = Sealed(seal, "three");
         ILink link = await side.Link;
         var inbox = new Inbox();
@@ -119,9 +119,9 @@ public sealed class SealedLinkTests
         // The listener takes peers without a key, too.
         (DirectOffer offer, DirectSide side, _) = await pair.WaitForCallerAsync(pair.OfB with { RequireProof = false });
         using ClientWebSocket caller = await DirectPair.CallAsync(offer.Urls[0]);
-        using SealShare ours = new(), stranger = new();
+        using LinkKeyShare ours = new(), stranger = new();
         JObject hello = JObject.Parse(Encoding.UTF8.GetString(
-            DirectHello.Of(pair.OfA, DirectHello.Caller, offer.Token, Nonce).With(pair.KeyA, ours.Public, callers: null).Encode()));
+            DirectHello.Of(pair.OfA, DirectHello.Caller, offer.Token, Nonce).WithKeyShare(pair.KeyA, ours.Public, callerShare: null).Encode()));
         hello.Remove("share");
         if (fault == "another share")
             hello["share"] = stranger.Public;
@@ -141,9 +141,9 @@ public sealed class SealedLinkTests
     public void Listener_hello_is_invalid_without_its_share_or_with_another_callers_share()
     {
         using EcdsaPeerKey a = EcdsaPeerKey.Create(), b = EcdsaPeerKey.Create();
-        using SealShare ours = new(), theirs = new(), stranger = new();
+        using LinkKeyShare ours = new(), theirs = new(), stranger = new();
         LinkHandshake ofA = new(a.Id, b.Id, DirectPair.Garden, a, RequireProof: true), ofB = new(b.Id, a.Id, DirectPair.Garden, b);
-        DirectHello hello = DirectHello.Of(ofB, DirectHello.Listener, "token", Nonce).With(b, theirs.Public, ours.Public);
+        DirectHello hello = DirectHello.Of(ofB, DirectHello.Listener, "token", Nonce).WithKeyShare(b, theirs.Public, ours.Public);
         JObject stripped = JObject.Parse(Encoding.UTF8.GetString(hello.Encode()));
         stripped.Remove("share");
         Assert.True(DirectHello.TryRead(Encoding.UTF8.GetBytes(stripped.ToString()), out DirectHello? bare));
@@ -152,7 +152,7 @@ public sealed class SealedLinkTests
         Assert.Equal(DirectRefusal.WrongProof, Check(hello, stranger));
         Assert.Equal(DirectRefusal.WrongProof, Check(bare, ours));
 
-        DirectRefusal? Check(DirectHello said, SealShare callers) =>
+        DirectRefusal? Check(DirectHello said, LinkKeyShare callers) =>
             said.Check(ofA, DirectHello.Listener, "token", Nonce, new EcdsaSignatureVerifier(), out _, callers.Public);
     }
 
@@ -162,7 +162,7 @@ public sealed class SealedLinkTests
     [InlineData("BAAA")]
     public void Key_agreement_fails_for_a_share_that_is_not_on_the_curve(string theirs)
     {
-        using var share = new SealShare();
+        using var share = new LinkKeyShare();
         string offCurve = System.Buffers.Text.Base64Url.EncodeToString([4, .. new byte[63], 1]);
 
         Assert.False(share.TryAgree(theirs, [], isCaller: true, out _));
@@ -172,15 +172,15 @@ public sealed class SealedLinkTests
     [Fact]
     public void Keys_change_together_after_a_bounded_number_of_messages()
     {
-        using SealShare caller = new(), listener = new();
-        Assert.True(caller.TryAgree(listener.Public, "words"u8, isCaller: true, out MessageSeal? one));
-        Assert.True(listener.TryAgree(caller.Public, "words"u8, isCaller: false, out MessageSeal? other));
-        Assert.True(listener.TryAgree(caller.Public, "other words"u8, isCaller: false, out MessageSeal? stranger));
+        using LinkKeyShare caller = new(), listener = new();
+        Assert.True(caller.TryAgree(listener.Public, "words"u8, isCaller: true, out LinkCipher? one));
+        Assert.True(listener.TryAgree(caller.Public, "words"u8, isCaller: false, out LinkCipher? other));
+        Assert.True(listener.TryAgree(caller.Public, "other words"u8, isCaller: false, out LinkCipher? stranger));
         byte[] first = Sealed(one, "message");
         Assert.False(stranger.TryOpen(first, out _, out _));
 
         byte[] message = first;
-        for (var i = 0; i <= MessageKey.MessagesPerKey; i++)
+        for (var i = 0; i <= TrafficKey.MessagesPerKey; i++)
         {
             if (!other.TryOpen(message, out byte[]? opened, out bool isBinary) || isBinary || opened.Length != 7)
                 Assert.Fail($"message {i} does not open");
@@ -190,9 +190,9 @@ public sealed class SealedLinkTests
         Assert.NotEqual(first, message);
     }
 
-    private static byte[] Sealed(MessageSeal seal, string text)
+    private static byte[] Sealed(LinkCipher seal, string text)
     {
-        byte[] into = new byte[text.Length + MessageSeal.Overhead];
+        byte[] into = new byte[text.Length + LinkCipher.Overhead];
         seal.Seal(new(Encoding.UTF8.GetBytes(text), IsBinary: false), into);
         return into;
     }

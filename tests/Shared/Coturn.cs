@@ -7,7 +7,7 @@ namespace PeerPigeon.Tests;
 /// <summary>Debian's coturn on loopback, at a free port, with user pigeon and password secret.</summary>
 internal sealed class Coturn : IDisposable
 {
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(20);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("coturn").FullName;
     private readonly Process _process;
@@ -81,8 +81,8 @@ internal sealed class Coturn : IDisposable
         var wait = Stopwatch.StartNew();
         do
         {
-            if (wait.Elapsed > StartPatience)
-                throw new TimeoutException($"coturn did not answer at UDP {Address} within {StartPatience.TotalSeconds} s");
+            if (wait.Elapsed > StartTimeout)
+                throw new TimeoutException($"coturn did not answer at UDP {Address} within {StartTimeout.TotalSeconds} s");
             probe.SendTo(bindingRequest, Address);
         }
         while (!probe.Poll(TimeSpan.FromMilliseconds(50), SelectMode.SelectRead));
@@ -99,7 +99,7 @@ internal sealed class Coturn : IDisposable
                 probe.Connect(Address);
                 return;
             }
-            catch (SocketException) when (wait.Elapsed < StartPatience)
+            catch (SocketException) when (wait.Elapsed < StartTimeout)
             {
                 _process.WaitForExit(50);
             }

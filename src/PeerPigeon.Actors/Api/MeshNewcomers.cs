@@ -17,11 +17,11 @@ public static class MeshNewcomers
     public static async Task MeetAsync(IPeerPigeonMesh mesh, ISignalingConnection hub, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(hub);
-        if (mesh is not PeerPigeonMesh ours)
+        if (mesh is not PeerPigeonMesh implementation)
             throw new ArgumentException($"{mesh?.GetType().Name ?? "null"} cannot take newcomers; give a mesh of WithPeerPigeon", nameof(mesh));
         try
         {
-            await ours.MeetNewcomersAsync(hub, cancellationToken);
+            await implementation.MeetNewcomersAsync(hub, cancellationToken);
         }
         catch
         {

@@ -116,7 +116,7 @@ public sealed class MeshOptions
     public void Validate()
     {
         Validator.ValidateObject(this, new(this), validateAllProperties: true);
-        MeshChoices.Of(this, PeerPreferences.Empty);
+        EffectiveMeshOptions.Of(this, PeerPreferences.Empty);
         if (MinPeers > MaxPeers)
             throw new ValidationException($"MinPeers ({MinPeers}) must be at most MaxPeers ({MaxPeers})");
         if (PeerId is not null && !Protocol.PeerId.TryParse(PeerId, out _))

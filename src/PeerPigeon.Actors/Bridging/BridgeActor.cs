@@ -35,11 +35,11 @@ public sealed class BridgeActor : UntypedActor
     private readonly BridgeSide _a, _b;
     private readonly BridgePolicy _policy;
     private readonly BridgeCounters _counters;
-    private readonly int _mostPending;
+    private readonly int _maxPending;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private Action<GossipFrame, RawJson, bool, BridgeTrail?>? _hear;
-    private int _unheard;
-    private int _unanswered;
+    private Action<GossipFrame, RawJson, bool, BridgeTrail?>? _onDelivered;
+    private int _queued;
+    private int _pendingPublishes;
     private bool _warned;
 
     /// <summary>Creates the actor. It subscribes to both meshes when it starts.</summary>
@@ -48,7 +48,7 @@ public sealed class BridgeActor : UntypedActor
         _a = a;
         _b = b;
         _counters = counters;
-        _mostPending = settings.Pending;
+        _maxPending = settings.Pending;
         (BridgeRules rules, BridgeGrants grants) = settings.For(a.End, b.End, Now);
         _policy = new(rules, grants, Now);
     }
@@ -58,8 +58,8 @@ public sealed class BridgeActor : UntypedActor
     {
         switch (message)
         {
-            case BridgeHeardFrame m: OnHeard(m); break;
-            case NetworkRouterProtocol.Published: _unanswered--; break;
+            case ReceivedFrame m: OnReceived(m); break;
+            case NetworkRouterProtocol.Published: _pendingPublishes--; break;
             case NetworkRouterProtocol.PublishFailed m: OnFailed(m.Code, m.Message); break;
             case MeshProtocol.Refused m: OnFailed(m.Code, m.Message); break;
             case Terminated: Context.Stop(Self); break;
@@ -79,34 +79,34 @@ public sealed class BridgeActor : UntypedActor
         Context.Watch(_a.Mesh);
         Context.Watch(_b.Mesh);
         IActorRef self = Self;
-        _hear = (frame, content, verified, trail) =>
+        _onDelivered = (frame, content, verified, trail) =>
         {
-            if (Interlocked.Increment(ref _unheard) <= _mostPending)
+            if (Interlocked.Increment(ref _queued) <= _maxPending)
             {
-                self.Tell(new BridgeHeardFrame(frame, content, verified, trail), ActorRefs.NoSender);
+                self.Tell(new ReceivedFrame(frame, content, verified, trail), ActorRefs.NoSender);
                 return;
             }
 
-            Interlocked.Decrement(ref _unheard);
+            Interlocked.Decrement(ref _queued);
             _counters.Count(BridgeVerdict.Busy);
         };
-        _a.View.Delivered += _hear;
-        _b.View.Delivered += _hear;
+        _a.View.Delivered += _onDelivered;
+        _b.View.Delivered += _onDelivered;
     }
 
     /// <inheritdoc />
     protected override void PostStop()
     {
-        _a.View.Delivered -= _hear;
-        _b.View.Delivered -= _hear;
+        _a.View.Delivered -= _onDelivered;
+        _b.View.Delivered -= _onDelivered;
     }
 
-    private void OnHeard(BridgeHeardFrame heard)
+    private void OnReceived(ReceivedFrame received)
     {
-        Interlocked.Decrement(ref _unheard);
-        GossipFrame frame = heard.Frame;
-        var message = new BridgeHeard(frame.Network, frame.Id, frame.Subtype, frame.From, frame.To is not null, heard.Verified, heard.Trail);
-        if (_unanswered >= _mostPending)
+        Interlocked.Decrement(ref _queued);
+        GossipFrame frame = received.Frame;
+        var message = new BridgeHeard(frame.Network, frame.Id, frame.Subtype, frame.From, frame.To is not null, received.Verified, received.Trail);
+        if (_pendingPublishes >= _maxPending)
         {
             Drop(frame.Network, BridgeVerdict.Busy);
             return;
@@ -120,8 +120,8 @@ public sealed class BridgeActor : UntypedActor
         }
 
         _counters.Count(verdict);
-        _unanswered++;
-        (relay.To == _a.End ? _a : _b).Mesh.Tell(new MeshProtocol.TellOn(relay.To.Network, frame.Subtype, heard.Content, relay.Trail));
+        _pendingPublishes++;
+        (relay.To == _a.End ? _a : _b).Mesh.Tell(new MeshProtocol.TellOn(relay.To.Network, frame.Subtype, received.Content, relay.Trail));
         Context.System.EventStream.Publish(new BridgeEvent.Relayed(frame.Network, relay.To.Network, relay.Trail));
     }
 
@@ -137,10 +137,10 @@ public sealed class BridgeActor : UntypedActor
 
     private void OnFailed(string code, string message)
     {
-        _unanswered--;
+        _pendingPublishes--;
         _counters.CountFailed();
         Context.System.EventStream.Publish(new BridgeEvent.Failed(code, message));
     }
 
-    private sealed record BridgeHeardFrame(GossipFrame Frame, RawJson Content, bool Verified, BridgeTrail? Trail);
+    private sealed record ReceivedFrame(GossipFrame Frame, RawJson Content, bool Verified, BridgeTrail? Trail);
 }

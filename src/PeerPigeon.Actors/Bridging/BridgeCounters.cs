@@ -6,18 +6,18 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeCounters
 {
-    private readonly long[] _judged = new long[Enum.GetValues<BridgeVerdict>().Length];
+    private readonly long[] _verdicts = new long[Enum.GetValues<BridgeVerdict>().Length];
     private long _failed;
 
     /// <summary>The number of messages with this verdict. <see cref="BridgeVerdict.Relay"/> counts forwarded messages.</summary>
-    public long Of(BridgeVerdict verdict) => Interlocked.Read(ref _judged[(int)verdict]);
+    public long Of(BridgeVerdict verdict) => Interlocked.Read(ref _verdicts[(int)verdict]);
 
     /// <summary>Forwarded messages that no link of the destination network accepted.</summary>
     public long Failed => Interlocked.Read(ref _failed);
 
     internal void Count(BridgeVerdict verdict)
     {
-        Interlocked.Increment(ref _judged[(int)verdict]);
+        Interlocked.Increment(ref _verdicts[(int)verdict]);
     }
 
     internal void CountFailed()

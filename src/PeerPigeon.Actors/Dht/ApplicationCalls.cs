@@ -16,7 +16,7 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
         MeshErrors.Busy, $"{_settings.Lookups} look-ups (dht.lookup.at-once) are under way in network '{network}'; await some of them first");
 
     /// <summary>The error for a read that timed out, so the record may exist although it was not found.</summary>
-    public Refused TooSlow => new(
+    public Refused TimedOut => new(
         MeshErrors.Busy,
         $"the members of network '{network}' that would have the record did not all answer within {_settings.LookupTimeout.TotalSeconds:0.###} s "
         + "(dht.lookup.timeout); read it again later");
@@ -41,7 +41,7 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     }
 
     /// <summary>Fails all pending calls, because the DHT is stopping.</summary>
-    public void End()
+    public void FailAll()
     {
         foreach ((_, IActorRef asker) in _askers.OrderBy(pair => pair.Key))
             asker.Tell(

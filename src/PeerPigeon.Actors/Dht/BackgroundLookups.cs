@@ -8,19 +8,19 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups)
 {
-    private const int LookupsPerBackgroundWalk = 16;
+    private const int LookupsPerBackgroundLookup = 16;
 
-    private readonly int _most = Math.Max(1, settings.Lookups / LookupsPerBackgroundWalk);
+    private readonly int _maxInFlight = Math.Max(1, settings.Lookups / LookupsPerBackgroundLookup);
 
     // At most one entry per watch, per own record and per record being adopted.
     private readonly Queue<(DhtKey Key, Func<bool> IsVain, Action<DhtSearch> Done)> _backlog = [];
-    private int _underWay;
+    private int _inFlight;
     private bool _isStarting;
 
     /// <summary>Queues a lookup. It is skipped if it is obsolete by the time it would start.</summary>
-    public void Start(DhtKey key, Func<bool> isVain, Action<DhtSearch> done)
+    public void Start(DhtKey key, Func<bool> isObsolete, Action<DhtSearch> done)
     {
-        _backlog.Enqueue((key, isVain, done));
+        _backlog.Enqueue((key, isObsolete, done));
         StartNext();
     }
 
@@ -30,15 +30,15 @@ internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups
         if (_isStarting)
             return;
         _isStarting = true;
-        while (_underWay < _most && _backlog.TryDequeue(out (DhtKey Key, Func<bool> IsVain, Action<DhtSearch> Done) walk))
+        while (_inFlight < _maxInFlight && _backlog.TryDequeue(out (DhtKey Key, Func<bool> IsVain, Action<DhtSearch> Done) lookup))
         {
-            if (walk.IsVain())
+            if (lookup.IsVain())
                 continue;
-            _underWay++;
-            lookups.StartInBackground(walk.Key, search =>
+            _inFlight++;
+            lookups.StartInBackground(lookup.Key, search =>
             {
-                _underWay--;
-                walk.Done(search);
+                _inFlight--;
+                lookup.Done(search);
                 StartNext();
             });
         }

@@ -34,7 +34,7 @@ public static class DhtProtocol
     public sealed record Unsubscribe(long Watch) : ICommand;
 
     /// <summary>Sends the current record of a key to all linked legacy peers. There is no reply.</summary>
-    internal sealed record TellTabs(DhtRecord Record) : ICommand;
+    internal sealed record SendToLegacyPeers(DhtRecord Record) : ICommand;
 
     /// <summary>Reply to a write or delete: the record has reached its holders.</summary>
     public sealed record PutDone(DhtKey Key, int Owners)

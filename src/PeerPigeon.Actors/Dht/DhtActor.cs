@@ -25,12 +25,12 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private readonly DhtShards _shards;
     private readonly DhtRequests _requests;
     private readonly DhtLookups _lookups;
-    private readonly HeardFrames _frames;
-    private readonly MemberRequests _served;
-    private readonly ReplicationRounds _rounds;
+    private readonly IncomingDhtFrames _frames;
+    private readonly MemberRequests _memberRequests;
+    private readonly ReplicationScheduler _replication;
     private readonly RecordTransfers _transfers;
     private readonly Renewals _renewals;
-    private readonly LegacyQuestions _legacyQuestions;
+    private readonly LegacyQueries _legacyQueries;
     private readonly LegacyRequests _legacyRequests;
     private readonly ApplicationCalls _calls;
     private readonly RecordReads _reads;
@@ -54,11 +54,11 @@ public sealed class DhtActor : GuardedActor, IWithTimers
 
         _members = new(mesh.Self, () => _links);
         _shards = new(settings.Shards, StartShard);
-        var mail = new DhtMail(_members, mesh.Counters.Dht, router, clock);
-        var requests = new DhtRequests(mesh, mail, members, random, clock, ticks);
+        var batcher = new DhtBatcher(_members, mesh.Counters.Dht, router, clock);
+        var requests = new DhtRequests(mesh, batcher, members, random, clock, ticks);
         _requests = requests;
-        var checks = new RecordChecks(mesh, network, clock, scoring: Context.Parent);
-        var shares = new RequestShares(settings, clock);
+        var checks = new RecordValidator(mesh, network, clock, scoring: Context.Parent);
+        var rateLimiter = new RequestRateLimiter(settings, clock);
         _lookups = new(mesh, _members, _shards, requests, checks, clock, ticks);
         var background = new BackgroundLookups(settings, _lookups);
 
@@ -66,23 +66,23 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         var spreading = new RecordSpreading(requests, _shards, checks, received);
         var own = new OwnRecords(mesh, _shards);
         _renewals = new(mesh, own, background, spreading, clock);
-        _rounds = new(mesh, _members, _shards, mail, random, clock);
+        _replication = new(mesh, _members, _shards, batcher, random, clock);
         _transfers = new(mesh, _shards, requests, received, _renewals, clock, ticks);
 
         var adopted = new AdoptedRecords(mesh.Counters.Dht, _shards, spreading);
-        _legacyQuestions = new(mesh, () => _links, checks, random, clock, ticks);
-        _legacyRequests = new(mesh, checks, shares, _lookups, background, adopted, clock, Self);
+        _legacyQueries = new(mesh, () => _links, checks, random, clock, ticks);
+        _legacyRequests = new(mesh, checks, rateLimiter, _lookups, background, adopted, clock, Self);
 
         var keys = new RecordKeys(mesh.Ports.Key, network);
         _calls = new(mesh, network);
-        _reads = new(settings, _calls, keys, _lookups, _legacyQuestions, adopted, clock, ticks);
+        _reads = new(settings, _calls, keys, _lookups, _legacyQueries, adopted, clock, ticks);
         _writes = new(mesh, _calls, keys, _lookups, own, spreading, clock);
         _watched = new(settings, keys, background, requests, checks, clock, _log);
 
-        _served = new(settings, _members, _shards, mail, requests, checks, received, _rounds, clock);
-        _frames = new(mesh, network, _members, mail, shares, checks, requests, _served, _watched, Context.Parent);
+        _memberRequests = new(settings, _members, _shards, batcher, requests, checks, received, _replication, clock);
+        _frames = new(mesh, network, _members, batcher, rateLimiter, checks, requests, _memberRequests, _watched, Context.Parent);
         _disk = new(network, clock, _log);
-        ticks.Serve(requests, _lookups, _legacyQuestions, _reads, _transfers);
+        ticks.Register(requests, _lookups, _legacyQueries, _reads, _transfers);
     }
 
     /// <inheritdoc />
@@ -98,19 +98,19 @@ public sealed class DhtActor : GuardedActor, IWithTimers
             case MembersProtocol.MembersChanged m: OnMembersChanged(m); break;
             case LinkTable m: OnLinks(m); break;
             case NeighbourLinked or TabLinked or NeighbourGone: OnLinks(_links.Apply(message)); break;
-            case TellTabs m: _legacyRequests.Tell(m.Record, _links.Legacy.Select(link => link.Actor)); break;
+            case SendToLegacyPeers m: _legacyRequests.SendRecord(m.Record, _links.Legacy.Select(link => link.Actor)); break;
             case NeighbourSaid { Message: DhtMessage.Store store } m: _legacyRequests.OnStore(store.Record, m.Peer); break;
             case NeighbourSaid { Message: DhtMessage.Query query } m: _legacyRequests.OnQuery(query, m.Peer, Sender); break;
-            case NeighbourSaid { Message: DhtMessage.Response answer } m: _legacyQuestions.OnAnswer(answer, m.Peer); break;
-            case NetworkRouterProtocol.Heard m: _frames.OnHeard(m); break;
-            case NetworkRouterProtocol.HeardOnLink m: OnHeardOnLink(m); break;
-            case StorageProtocol.FoundForTab m: _legacyRequests.OnDocumentFound(m); break;
+            case NeighbourSaid { Message: DhtMessage.Response answer } m: _legacyQueries.OnAnswer(answer, m.Peer); break;
+            case NetworkRouterProtocol.Heard m: _frames.OnReceived(m); break;
+            case NetworkRouterProtocol.LinkRecordsReceived m: OnReceivedOnLink(m); break;
+            case StorageProtocol.FoundForLegacyPeer m: _legacyRequests.OnDocumentFound(m); break;
             case DhtShardProtocol.Reply m: _shards.OnReply(m, Sender); break;
             case DhtShardProtocol.Changed m: OnChanged(m); break;
             case DhtShardProtocol.Lacking m: _transfers.OnLacking(m.ByMember); break;
             case DhtShardProtocol.IsDue m: _renewals.OnDue(m.Record); break;
             case DhtShardProtocol.NotDurable m: _disk.OnFailed(m.Error); break;
-            case DhtShardProtocol.Restarted m: _shards.Abandon(Sender, m.LastRequest); _rounds.TellOfLoss(); break;
+            case DhtShardProtocol.Restarted m: _shards.Abandon(Sender, m.LastRequest); _replication.AnnounceRecordLoss(); break;
             case Terminated m: OnShardLost(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -129,7 +129,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     {
         _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Dht, Self));
         _membership?.Tell(new MembersProtocol.Subscribe(Self));
-        _rounds.Begin();
+        _replication.Begin();
         if (_mesh.Ports.Records is not MemoryRecordStorage memory || memory.Knows(_network))
             _shards.StartAll();
     }
@@ -142,7 +142,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     protected override void PostStop()
     {
         _lookups.End();
-        _calls.End();
+        _calls.FailAll();
         // Keep in-memory records across a fault: they may be the only copies.
         if (_mesh.Ports.Records is MemoryRecordStorage memory && !HasFailed && !_mesh.Fault.IsSet)
             memory.Forget(_network);
@@ -152,21 +152,21 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        _rounds.OnFault();
+        _replication.OnFault();
     }
 
     private IActorRef StartShard(int slice) => Context.Watch(Context.ActorOf(DhtShardActor.Props(_mesh, _network, slice), $"shard-{slice}"));
 
     // Release only after handling, so that a neighbour that sends too fast gets backpressure.
-    private void OnHeardOnLink(NetworkRouterProtocol.HeardOnLink heard)
+    private void OnReceivedOnLink(NetworkRouterProtocol.LinkRecordsReceived received)
     {
         try
         {
-            _frames.OnHeard(heard);
+            _frames.OnReceived(received);
         }
         finally
         {
-            heard.Inbound.Release();
+            received.Inbound.Release();
         }
     }
 
@@ -177,11 +177,11 @@ public sealed class DhtActor : GuardedActor, IWithTimers
         foreach (LinkChange change in links.ChangesSince(before))
         {
             if (change is LinkChange.Opened { Entry.Capabilities: null })
-                _mesh.Storage?.Tell(new StorageProtocol.TabCame(_network), Self);
+                _mesh.Storage?.Tell(new StorageProtocol.LegacyLinked(_network), Self);
             if (change is LinkChange.Opened)
                 continue;
-            _legacyQuestions.OnGone(change.Entry.Peer);     // closed or identified: either way it is no longer a legacy neighbour
-            _members.Reckon();
+            _legacyQueries.OnGone(change.Entry.Peer);     // closed or identified: either way it is no longer a legacy neighbour
+            _members.RecomputeHolders();
             if (change is LinkChange.Closed)
                 _requests.OnLinkLost(change.Entry.Peer);
         }
@@ -190,7 +190,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private void OnMembersChanged(MembersProtocol.MembersChanged changed)
     {
         _members.OnMembers(changed.Members);
-        _rounds.OnMembers();
+        _replication.OnMembers();
     }
 
     private void OnShardLost(IActorRef shard)
@@ -203,7 +203,7 @@ public sealed class DhtActor : GuardedActor, IWithTimers
     private void OnChanged(DhtShardProtocol.Changed changed)
     {
         _watched.OnChanged(changed.Record);
-        _served.TellWatchers(changed.Watchers, changed.Record.Record);
-        _rounds.OnRecordChanged();
+        _memberRequests.NotifyWatchers(changed.Watchers, changed.Record.Record);
+        _replication.OnRecordChanged();
     }
 }

@@ -18,14 +18,14 @@ public sealed class DhtCounters
     private long _replicated;
     private long _handedOver;
     private long _adopted;
-    private long _askedTabs;
-    private long _putOff;
+    private long _legacyQueries;
+    private long _deferred;
     private long _bytes;
     private long _written;
     private long _read;
     private long _readNothing;
     private long _commandsRefused;
-    private readonly long[] _tabs = new long[3];
+    private readonly long[] _legacyOutcomes = new long[3];
     private long[]? _shards;
 
     /// <summary>Records held now.</summary>
@@ -59,10 +59,10 @@ public sealed class DhtCounters
     public long Adopted => Interlocked.Read(ref _adopted);
 
     /// <summary>Look-ups that found nothing with native members, so that legacy neighbours were asked.</summary>
-    public long NeighboursAsked => Interlocked.Read(ref _askedTabs);
+    public long NeighboursAsked => Interlocked.Read(ref _legacyQueries);
 
     /// <summary>Requests that were queued because the concurrency limit was reached.</summary>
-    public long PutOff => Interlocked.Read(ref _putOff);
+    public long PutOff => Interlocked.Read(ref _deferred);
 
     /// <summary>Bytes of requests and responses sent, excluding the enclosing frames.</summary>
     public long BytesSent => Interlocked.Read(ref _bytes);
@@ -78,7 +78,7 @@ public sealed class DhtCounters
     /// <summary>Records held now by each shard, in all networks; empty before the first shard has started.</summary>
     public ImmutableArray<long> HeldByShard => Volatile.Read(ref _shards) is { } shards ? [.. shards] : [];
 
-    internal void Holds(int more, int shard, int shards)
+    internal void AddHeld(int more, int shard, int shards)
     {
         Interlocked.Add(ref _held, more);
         long[] all = Volatile.Read(ref _shards) ?? Interlocked.CompareExchange(ref _shards, new long[shards], null) ?? _shards;
@@ -109,7 +109,7 @@ public sealed class DhtCounters
     public long CommandsRefused => Interlocked.Read(ref _commandsRefused);
 
     /// <summary>Queries to legacy neighbours by outcome: 0 found, 1 not found, 2 some neighbour timed out.</summary>
-    internal long NeighbourAnswers(int outcome) => Interlocked.Read(ref _tabs[outcome]);
+    internal long LegacyOutcomes(int outcome) => Interlocked.Read(ref _legacyOutcomes[outcome]);
 
     internal void CountAnswered(object answer)
     {
@@ -138,11 +138,11 @@ public sealed class DhtCounters
 
     internal void CountAskedLegacy(bool found, bool allAnswered)
     {
-        Interlocked.Increment(ref _askedTabs);
-        Interlocked.Increment(ref _tabs[found ? 0 : allAnswered ? 1 : 2]);
+        Interlocked.Increment(ref _legacyQueries);
+        Interlocked.Increment(ref _legacyOutcomes[found ? 0 : allAnswered ? 1 : 2]);
     }
 
-    internal void CountPutOff() => Interlocked.Increment(ref _putOff);
+    internal void CountDeferred() => Interlocked.Increment(ref _deferred);
 
     internal void CountAdopted() => Interlocked.Increment(ref _adopted);
 

@@ -8,10 +8,10 @@ namespace PeerPigeon.Actors;
 /// Runs iterative lookups: queries the members nearest to a key for the record and for nearer members, until no nearer member is found.
 /// </summary>
 internal sealed class DhtLookups(
-    MeshContext mesh, DhtMembers members, DhtShards shards, DhtRequests requests, RecordChecks checks, IActorClock clock, DhtTicks ticks) : IDhtWork
+    MeshContext mesh, DhtMembers members, DhtShards shards, DhtRequests requests, RecordValidator checks, IActorClock clock, DhtTicks ticks) : IDhtWork
 {
     /// <summary>The maximum number of nearer members that we send in a response or accept from one.</summary>
-    public const int MostNamed = RecordMessage.MaxNearer / 2;
+    public const int MaxNearerPeers = RecordMessage.MaxNearer / 2;
 
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly List<DhtSearch> _searches = [];
@@ -23,8 +23,8 @@ internal sealed class DhtLookups(
     /// <param name="key">The key.</param>
     /// <param name="within">The timeout.</param>
     /// <param name="done">Receives the result.</param>
-    /// <param name="asksEverybody">Whether to also query members that recently failed to respond.</param>
-    public bool TryStart(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool asksEverybody = false)
+    /// <param name="includeUnreachable">Whether to also query members that recently failed to respond.</param>
+    public bool TryStart(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool includeUnreachable = false)
     {
         if (_searches.Count - _inBackground >= _settings.Lookups)
         {
@@ -32,20 +32,20 @@ internal sealed class DhtLookups(
             return false;
         }
 
-        Start(key, within, done, asksEverybody, isInBackground: false);
+        Start(key, within, done, includeUnreachable, isInBackground: false);
         return true;
     }
 
     /// <summary>Starts a lookup that no caller is waiting for.</summary>
     public void StartInBackground(DhtKey key, Action<DhtSearch> done) =>
-        Start(key, _settings.LookupTimeout, done, asksEverybody: false, isInBackground: true);
+        Start(key, _settings.LookupTimeout, done, includeUnreachable: false, isInBackground: true);
 
     public void Check(DateTimeOffset now)
     {
         foreach (DhtSearch search in _searches.Where(search => search.Until <= now).ToArray())
         {
             search.Lookup.End();
-            search.IsCut = true;
+            search.IsTimedOut = true;
             Finish(search);
         }
     }
@@ -57,25 +57,25 @@ internal sealed class DhtLookups(
             mesh.Counters.Dht.CountLookup(found: false, search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);
     }
 
-    private void Start(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool asksEverybody, bool isInBackground)
+    private void Start(DhtKey key, TimeSpan within, Action<DhtSearch> done, bool includeUnreachable, bool isInBackground)
     {
         DateTimeOffset now = clock.Now;
         var lookup = new Lookup(
-            key.Position, mesh.Self, members.Holders.Others, _settings.Lookup, isLeftOut: peer => !asksEverybody && !requests.IsReachable(peer));
+            key.Position, mesh.Self, members.Holders.Others, _settings.Lookup, isLeftOut: peer => !includeUnreachable && !requests.IsReachable(peer));
         var search = new DhtSearch(key, lookup, now, now + within, isInBackground, done);
         _searches.Add(search);
         _inBackground += isInBackground ? 1 : 0;
         ticks.Start();
         shards.Read(key, held =>
         {
-            search.SeeOwn(held);
+            search.ObserveLocal(held);
             Advance(search);
         });
     }
 
     private void Advance(DhtSearch search)
     {
-        if (search.IsOver)
+        if (search.IsCompleted)
             return;
         foreach (PeerId peer in search.Lookup.Next())
         {
@@ -93,34 +93,34 @@ internal sealed class DhtLookups(
                     search.Lookup.Slowed(peer);
                     Advance(search);
                 },
-                isVain: () => search.IsOver);
+                isObsolete: () => search.IsCompleted);
         }
 
         if (search.Lookup.IsDone)
             Finish(search);
     }
 
-    private void OnFound(DhtSearch search, PeerId peer, DhtAnswer answer)
+    private void OnFound(DhtSearch search, PeerId peer, DhtResponse answer)
     {
         var found = answer.Message as RecordMessage.Found;
         if (found is { Record.IsAbsent: false })
-            search.See(peer, found.Record, json => Judge(search.Key, json, answer.Maker));
+            search.Observe(peer, found.Record, json => Validate(search.Key, json, answer.Originator));
         ImmutableArray<PeerId> named = found?.Nearer ?? [];
-        search.Lookup.Answered(peer, named.Length > MostNamed ? named[..MostNamed] : named);
+        search.Lookup.Answered(peer, named.Length > MaxNearerPeers ? named[..MaxNearerPeers] : named);
         Advance(search);
     }
 
-    private ProvenRecord? Judge(DhtKey key, RawJson json, PeerId? maker)
+    private ProvenRecord? Validate(DhtKey key, RawJson json, PeerId? originator)
     {
         if (DhtRecord.TryRead(json, out DhtRecord? record, out _) && record.Key.Equals(key))
-            return checks.Accept(record, held: null, maker);
-        checks.OnMalformed(maker);
+            return checks.Accept(record, held: null, originator);
+        checks.OnMalformed(originator);
         return null;
     }
 
     private void Finish(DhtSearch search)
     {
-        search.IsOver = true;
+        search.IsCompleted = true;
         _searches.Remove(search);
         _inBackground -= search.IsInBackground ? 1 : 0;
         mesh.Counters.Dht.CountLookup(search.Best is not null, search.Lookup.Hops, search.Lookup.Asked, clock.Now - search.Started);

@@ -15,7 +15,7 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     private Holders? _holders;
 
     /// <summary>Raised when a member joins or restarts, so it may have lost its records.</summary>
-    public event Action<PeerId>? Begun;
+    public event Action<PeerId>? MemberStarted;
 
     /// <summary>Raised when the set of record holders changes.</summary>
     public event Action? HoldersChanged;
@@ -32,10 +32,10 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
         {
             _known[member.Id] = member;
             if (!(_former.TryGetValue(member.Id, out MemberFact? former) && former.Incarnation == member.Incarnation))
-                Begun?.Invoke(member.Id);
+                MemberStarted?.Invoke(member.Id);
         }
 
-        Reckon();
+        RecomputeHolders();
     }
 
     /// <summary>Gets the capabilities that a peer advertises; false if the peer is unknown or suspected.</summary>
@@ -48,11 +48,11 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
     }
 
     /// <summary>Whether a peer is known to support a capability.</summary>
-    public bool Takes(PeerId peer, string capability) =>
+    public bool Supports(PeerId peer, string capability) =>
         TryCapabilities(peer, out ImmutableArray<string> capabilities) && capabilities.Contains(capability);
 
     /// <summary>Recomputes the holders, after members or links have changed.</summary>
-    public void Reckon()
+    public void RecomputeHolders()
     {
         var others = new List<PeerId>(_known.Count + links().Count);
         foreach (MemberFact member in _known.Values)
@@ -63,7 +63,7 @@ internal sealed class DhtMembers(PeerId self, Func<LinkTable> links)
 
         foreach ((PeerId peer, LinkEntry link) in links().Entries)
         {
-            if (HoldsRecords(peer, link.Capabilities ?? []) && !(_known.TryGetValue(peer, out MemberFact? told) && HoldsRecords(told)))
+            if (HoldsRecords(peer, link.Capabilities ?? []) && !(_known.TryGetValue(peer, out MemberFact? reported) && HoldsRecords(reported)))
                 others.Add(peer);
         }
 

@@ -13,7 +13,7 @@ internal sealed class DhtRequests : IDhtWork
 {
     private readonly DhtSettings _settings;
     private readonly DhtCounters _counters;
-    private readonly DhtMail _mail;
+    private readonly DhtBatcher _batcher;
     private readonly IActorRef? _membership;
     private readonly Random _random;
     private readonly IActorClock _clock;
@@ -21,25 +21,25 @@ internal sealed class DhtRequests : IDhtWork
     private readonly RequestWindow _window;
     private readonly Dictionary<long, Request> _sent = [];
     private readonly List<Request> _waiting = [];
-    private readonly List<(DateTimeOffset Due, Request Request)> _putOff = [];      // requests that a member answered with Busy
+    private readonly List<(DateTimeOffset Due, Request Request)> _deferred = [];      // requests that a member answered with Busy
     private readonly Dictionary<PeerIdentity, DateTimeOffset> _unreachable = [];
     private int _inTime;        // sent requests that have not timed out yet
 
     /// <summary>Creates an empty request table.</summary>
     /// <param name="mesh">The context of the local mesh.</param>
-    /// <param name="mail">Sends the requests.</param>
+    /// <param name="batcher">Sends the requests.</param>
     /// <param name="membership">Is notified of unresponsive members; may be null.</param>
     /// <param name="random">Generates request numbers.</param>
     /// <param name="clock">The clock.</param>
     /// <param name="ticks">Triggers timeout checks.</param>
-    public DhtRequests(MeshContext mesh, DhtMail mail, IActorRef? membership, Random random, IActorClock clock, DhtTicks ticks)
+    public DhtRequests(MeshContext mesh, DhtBatcher batcher, IActorRef? membership, Random random, IActorClock clock, DhtTicks ticks)
     {
         (_settings, _counters) = (mesh.Settings.Dht, mesh.Counters.Dht);
-        (_mail, _membership, _random, _clock, _ticks) = (mail, membership, random, clock, ticks);
+        (_batcher, _membership, _random, _clock, _ticks) = (batcher, membership, random, clock, ticks);
         _window = new(_settings.Requests, _settings.RequestTimeout);
     }
 
-    public bool IsWaiting => _sent.Count > 0 || _putOff.Count > 0;
+    public bool IsWaiting => _sent.Count > 0 || _deferred.Count > 0;
 
     /// <summary>Sends a request to a member, or queues it until the window has room.</summary>
     /// <param name="to">The member.</param>
@@ -47,13 +47,13 @@ internal sealed class DhtRequests : IDhtWork
     /// <param name="answered">Receives the response.</param>
     /// <param name="failed">Called when no response will arrive.</param>
     /// <param name="slowed">Called when the first attempt times out.</param>
-    /// <param name="isVain">Whether the request is no longer needed; checked just before sending.</param>
+    /// <param name="isObsolete">Whether the request is no longer needed; checked just before sending.</param>
     public void Ask(
-        PeerId to, Func<long, RecordMessage> request, Action<DhtAnswer> answered, Action failed, Action? slowed = null, Func<bool>? isVain = null)
+        PeerId to, Func<long, RecordMessage> request, Action<DhtResponse> answered, Action failed, Action? slowed = null, Func<bool>? isObsolete = null)
     {
-        _waiting.Add(new(to, request, answered, failed, slowed, isVain) { Until = _clock.Now + _settings.LookupTimeout });
+        _waiting.Add(new(to, request, answered, failed, slowed, isObsolete) { Until = _clock.Now + _settings.LookupTimeout });
         if (_inTime >= _window.Size)
-            _counters.CountPutOff();
+            _counters.CountDeferred();
         SendWaiting();
         _ticks.Start();
     }
@@ -62,7 +62,7 @@ internal sealed class DhtRequests : IDhtWork
     public bool Awaits(RecordMessage answer, PeerId from) => _sent.TryGetValue(answer.Request, out Request? request) && request.To.SameBytes(from);
 
     /// <summary>Handles the response to a pending request.</summary>
-    public void OnAnswer(DhtAnswer answer)
+    public void OnAnswer(DhtResponse answer)
     {
         if (!_sent.Remove(answer.Message.Request, out Request? request))
             return;
@@ -70,7 +70,7 @@ internal sealed class DhtRequests : IDhtWork
         bool isInTime = request.Tries == 1;
         _inTime -= isInTime ? 1 : 0;
         if (answer.Message is RecordMessage.Busy busy)
-            PutOff(request, busy);
+            Defer(request, busy);
         else
         {
             if (isInTime)
@@ -88,7 +88,7 @@ internal sealed class DhtRequests : IDhtWork
     public void OnLinkLost(PeerId peer)
     {
         foreach ((_, Request request) in Sent(request => request.Tries == 1 && request.To.SameBytes(peer)))
-            _mail.SendAlone(peer, request.Content);
+            _batcher.SendUnbatched(peer, request.Content);
     }
 
     public void Check(DateTimeOffset now)
@@ -107,27 +107,27 @@ internal sealed class DhtRequests : IDhtWork
                 GiveUp(number, request, now);
         }
 
-        ResumePutOff(now);
+        ResumeDeferred(now);
         SendWaiting();
         foreach (PeerIdentity peer in _unreachable.Where(pair => pair.Value <= now).Select(pair => pair.Key).ToArray())
             _unreachable.Remove(peer);
     }
 
     // Ordered by request number, to keep seeded runs deterministic.
-    private KeyValuePair<long, Request>[] Sent(Predicate<Request> isMeant) => [.. _sent.Where(pair => isMeant(pair.Value)).OrderBy(pair => pair.Key)];
+    private KeyValuePair<long, Request>[] Sent(Predicate<Request> predicate) => [.. _sent.Where(pair => predicate(pair.Value)).OrderBy(pair => pair.Key)];
 
     // The member is busy but alive, so it is not suspected; the window shrinks instead.
-    private void PutOff(Request request, RecordMessage.Busy busy)
+    private void Defer(Request request, RecordMessage.Busy busy)
     {
         DateTimeOffset now = _clock.Now;
         _window.Late(now);
-        _putOff.Add((now + TimeSpan.FromMilliseconds(Math.Min(busy.After, _settings.LookupTimeout.TotalMilliseconds)), request));
+        _deferred.Add((now + TimeSpan.FromMilliseconds(Math.Min(busy.After, _settings.LookupTimeout.TotalMilliseconds)), request));
     }
 
-    private void ResumePutOff(DateTimeOffset now)
+    private void ResumeDeferred(DateTimeOffset now)
     {
-        Request[] due = [.. _putOff.Where(put => put.Due <= now).Select(put => put.Request)];
-        _putOff.RemoveAll(put => put.Due <= now);
+        Request[] due = [.. _deferred.Where(put => put.Due <= now).Select(put => put.Request)];
+        _deferred.RemoveAll(put => put.Due <= now);
         _waiting.AddRange(due.Where(request => now < request.Until));
         foreach (Request late in due.Where(request => now >= request.Until))
             late.Failed();
@@ -139,7 +139,7 @@ internal sealed class DhtRequests : IDhtWork
         while (_inTime < _window.Size && taken < _waiting.Count)
         {
             Request request = _waiting[taken++];
-            if (request.IsVain?.Invoke() != true)
+            if (request.IsObsolete?.Invoke() != true)
                 Begin(request);
         }
 
@@ -156,12 +156,12 @@ internal sealed class DhtRequests : IDhtWork
         (request.Content, request.Tries, request.Due) = (request.Make(number).Encode(), 1, _clock.Now + _settings.RequestTimeout);
         _sent.Add(number, request);
         _inTime++;
-        _mail.Ask(request.To, request.Content);
+        _batcher.Ask(request.To, request.Content);
     }
 
     private void Repeat(Request request, DateTimeOffset now)
     {
-        _mail.SendAlone(request.To, request.Content, attempt: request.Tries);
+        _batcher.SendUnbatched(request.To, request.Content, attempt: request.Tries);
         request.Due = now + _settings.RequestTimeout;
         if (request.Tries++ == 1)
             request.Slowed?.Invoke();
@@ -169,34 +169,34 @@ internal sealed class DhtRequests : IDhtWork
 
     private void GiveUp(long number, Request request, DateTimeOffset now)
     {
-        PeerId silent = request.To;
+        PeerId unresponsive = request.To;
         _sent.Remove(number);
-        if (IsReachable(silent))
-            _membership?.Tell(new MembersProtocol.Doubt(silent));     // once for all of its unanswered requests
-        _unreachable[silent] = now + _settings.Unreachable;
+        if (IsReachable(unresponsive))
+            _membership?.Tell(new MembersProtocol.Doubt(unresponsive));     // once for all of its unanswered requests
+        _unreachable[unresponsive] = now + _settings.Unreachable;
         request.Failed();
 
         // Fail the requests still queued for this member, which would delay the others.
-        Request[] vain = [.. _waiting.Where(waiting => waiting.To == silent)];
-        _waiting.RemoveAll(waiting => waiting.To == silent);
-        foreach (Request waiting in vain)
+        Request[] obsolete = [.. _waiting.Where(waiting => waiting.To == unresponsive)];
+        _waiting.RemoveAll(waiting => waiting.To == unresponsive);
+        foreach (Request waiting in obsolete)
             waiting.Failed();
     }
 
     private sealed class Request(
-        PeerId to, Func<long, RecordMessage> make, Action<DhtAnswer> answered, Action failed, Action? slowed, Func<bool>? isVain)
+        PeerId to, Func<long, RecordMessage> make, Action<DhtResponse> answered, Action failed, Action? slowed, Func<bool>? isObsolete)
     {
         public PeerId To => to;
 
         public Func<long, RecordMessage> Make => make;
 
-        public Action<DhtAnswer> Answered => answered;
+        public Action<DhtResponse> Answered => answered;
 
         public Action Failed => failed;
 
         public Action? Slowed => slowed;
 
-        public Func<bool>? IsVain => isVain;
+        public Func<bool>? IsObsolete => isObsolete;
 
         public RawJson Content { get; set; }
 

@@ -27,13 +27,13 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
 
     public Action<DhtSearch> Done => done;
 
-    public bool IsOver { get; set; }
+    public bool IsCompleted { get; set; }
 
     /// <summary>Whether the deadline passed before all relevant members had responded.</summary>
-    public bool IsCut { get; set; }
+    public bool IsTimedOut { get; set; }
 
     /// <summary>Whether at least one member and all possible holders responded, so no nearby member has a later record.</summary>
-    public bool HasHeardEverybody => !IsCut && !lookup.MissedSomebody && lookup.LeftOut.IsEmpty && !lookup.Nearest(1).IsEmpty;
+    public bool AllHoldersResponded => !IsTimedOut && !lookup.MissedSomebody && lookup.LeftOut.IsEmpty && !lookup.Nearest(1).IsEmpty;
 
     /// <summary>The locally stored record.</summary>
     public ProvenRecord? Own { get; private set; }
@@ -45,28 +45,28 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
     public Dictionary<PeerIdentity, UInt128> Seen { get; } = [];
 
     /// <summary>Adds the locally stored record to the result.</summary>
-    public void SeeOwn(ProvenRecord? held)
+    public void ObserveLocal(ProvenRecord? held)
     {
         Own = held;
         if (held is not null)
             (_lastRead, _last) = (held.Record.Encode(), held);      // most often others hold the same
-        See(held);
+        Observe(held);
     }
 
     /// <summary>Keeps a record if it is the best so far.</summary>
-    public void See(ProvenRecord? record) => Best = RecordChecks.Better(Best, record);
+    public void Observe(ProvenRecord? record) => Best = RecordValidator.Better(Best, record);
 
     /// <summary>Adds a member's record to the result.</summary>
     /// <param name="peer">The member.</param>
     /// <param name="json">Its record.</param>
-    /// <param name="judge">Validates the record. Skipped if the previous record had the same bytes, to avoid verifying the signature again.</param>
-    public void See(PeerId peer, RawJson json, Func<RawJson, ProvenRecord?> judge)
+    /// <param name="validate">Validates the record. Skipped if the previous record had the same bytes, to avoid verifying the signature again.</param>
+    public void Observe(PeerId peer, RawJson json, Func<RawJson, ProvenRecord?> validate)
     {
         if (_lastRead != json)
-            (_lastRead, _last) = (json, judge(json));
+            (_lastRead, _last) = (json, validate(json));
         if (_last is not { } record)
             return;
         Seen[peer] = record.Mark;
-        See(record);
+        Observe(record);
     }
 }

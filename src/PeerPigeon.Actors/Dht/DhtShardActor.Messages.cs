@@ -34,13 +34,13 @@ internal static class DhtShardProtocol
     /// <summary>
     /// Scans the records for missing replicas and for records that now belong elsewhere. A full scan also expires and renews records.
     /// </summary>
-    public sealed record LookThrough(Holders Holders, bool ChangedOnly);
+    public sealed record Scan(Holders Holders, bool ChangedOnly);
 
     /// <summary>A member holds these versions, or newer ones.</summary>
     public sealed record HeldBy(PeerId Peer, ImmutableArray<RecordVersion> Versions);
 
     /// <summary>A member has restarted and may have lost its records.</summary>
-    public sealed record BeginsAnew(PeerId Peer);
+    public sealed record PeerRestarted(PeerId Peer);
 
     /// <summary>Notifies a member of a key's changes until the given time.</summary>
     public sealed record Watch(PeerId Peer, DhtKey Key, DateTimeOffset Until);

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
 {
     // The maximum number of changed records that are replicated early; the rest wait for the next full scan.
-    private const int MostFresh = 4096;
+    private const int MaxRecentlyChanged = 4096;
 
     private readonly MeshContext _mesh;
     private readonly DhtSettings _settings;
@@ -19,7 +19,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
     private readonly int _slice;
     private readonly Replication _replication;
     private readonly KeyWatchers _watchers;
-    private readonly List<DhtKey> _fresh = [];
+    private readonly List<DhtKey> _recentlyChanged = [];
     private IRecordStore? _store;
     private ShardCommits? _commits;
     private int _held;
@@ -62,7 +62,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         Context.Parent.Tell(new Restarted(_lastRequest));
     }
 
-    protected override void PostStop() => _mesh.Counters.Dht.Holds(-_held, _slice, _settings.Shards);
+    protected override void PostStop() => _mesh.Counters.Dht.AddHeld(-_held, _slice, _settings.Shards);
 
     protected override void OnReceive(object message)
     {
@@ -83,9 +83,9 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             case Read m: Sender.Tell(new ReadDone(m.Number, Store.Get(m.Key, Now))); break;
             case Write m: OnWrite(m); break;
             case Compare m: OnCompare(m); break;
-            case LookThrough m: OnLookThrough(m); break;
+            case Scan m: OnScan(m); break;
             case HeldBy m: OnHeldBy(m); break;
-            case BeginsAnew m: _replication.Forget(m.Peer); break;
+            case PeerRestarted m: _replication.Forget(m.Peer); break;
             case Watch m: _watchers.Watch(m.Key.Stored, m.Peer, m.Until, Now); break;
             case ShardCommits.Committed m: Commits.OnCommitted(m); break;
             default: Unhandled(message); break;
@@ -114,8 +114,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         if (verdict == RecordVerdict.Accept)
         {
             CountHeld();
-            if (_fresh.Count < MostFresh)
-                _fresh.Add(write.Record.Key);
+            if (_recentlyChanged.Count < MaxRecentlyChanged)
+                _recentlyChanged.Add(write.Record.Key);
             Context.Parent.Tell(new Changed(incoming, _watchers.Of(write.Record.StoredKey, now)));
         }
 
@@ -158,14 +158,14 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             _replication.Held(held.Peer, version, Now);
     }
 
-    private void OnLookThrough(LookThrough look)
+    private void OnScan(Scan scan)
     {
         DateTimeOffset now = Now;
-        ProvenRecord[] fresh = [.. _fresh.Select(key => Store.Get(key, now)).OfType<ProvenRecord>()];
-        _fresh.Clear();
-        if (look.ChangedOnly)
+        ProvenRecord[] fresh = [.. _recentlyChanged.Select(key => Store.Get(key, now)).OfType<ProvenRecord>()];
+        _recentlyChanged.Clear();
+        if (scan.ChangedOnly)
         {
-            Replicate(fresh, look.Holders, now);
+            Replicate(fresh, scan.Holders, now);
             return;
         }
 
@@ -174,8 +174,8 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             _replication.Remove(expired.Record.StoredKey);
         if (Store.Sweep(now) > 0)
             records = Store.Records();
-        Replicate(records, look.Holders, now);
-        foreach (ProvenRecord due in records.Where(record => IsDueAgain(record, now)))
+        Replicate(records, scan.Holders, now);
+        foreach (ProvenRecord due in records.Where(record => IsDueForRenewal(record, now)))
             Context.Parent.Tell(new IsDue(due));
         _watchers.Sweep(now);
         Commits.Flush();
@@ -199,13 +199,13 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
             Context.Parent.Tell(new Lacking(plan.Tell));
     }
 
-    private bool IsDueAgain(ProvenRecord held, DateTimeOffset now) =>
+    private bool IsDueForRenewal(ProvenRecord held, DateTimeOffset now) =>
         !held.Record.IsTombstone && OwnRecords.IsKeptAlive(_mesh, held)
         && now.ToUnixTimeMilliseconds() - held.Record.Timestamp >= _settings.Republish.TotalMilliseconds;
 
     private void CountHeld()
     {
-        _mesh.Counters.Dht.Holds(Store.Count - _held, _slice, _settings.Shards);
+        _mesh.Counters.Dht.AddHeld(Store.Count - _held, _slice, _settings.Shards);
         _held = Store.Count;
     }
 

@@ -113,17 +113,17 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
     public void Watch(PeerId peer, DhtKey key, DateTimeOffset until) => Of(SliceOf(key.Position)).Tell(new Watch(peer, key, until));
 
     /// <summary>Has each shard scan its records for missing replicas, records to hand over and expired records.</summary>
-    public void LookThrough(Holders holders, bool changedOnly)
+    public void Scan(Holders holders, bool changedOnly)
     {
         foreach (IActorRef? shard in _started)
-            shard?.Tell(new LookThrough(holders, changedOnly));
+            shard?.Tell(new Scan(holders, changedOnly));
     }
 
     /// <summary>Forgets which records a member holds, because it may have lost them.</summary>
-    public void OnBegunAnew(PeerId peer)
+    public void OnPeerRestarted(PeerId peer)
     {
         foreach (IActorRef? shard in _started)
-            shard?.Tell(new BeginsAnew(peer));
+            shard?.Tell(new PeerRestarted(peer));
     }
 
     /// <summary>Notes that a member accepted one of our records.</summary>

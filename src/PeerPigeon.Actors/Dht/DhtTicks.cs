@@ -17,7 +17,7 @@ internal sealed class DhtTicks(IActorClock clock)
     private IDhtWork[] _parts = [];
 
     /// <summary>Registers the components; call it once. Components whose timeouts may unblock others come first.</summary>
-    public void Serve(params IDhtWork[] parts) => _parts = parts;
+    public void Register(params IDhtWork[] parts) => _parts = parts;
 
     /// <summary>Starts the timer unless it is running.</summary>
     public void Start()

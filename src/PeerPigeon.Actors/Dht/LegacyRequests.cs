@@ -7,8 +7,8 @@ namespace PeerPigeon.Actors;
 /// <remarks>docs/records.md, "Requests of legacy peers".</remarks>
 internal sealed class LegacyRequests(
     MeshContext mesh,
-    RecordChecks checks,
-    RequestShares shares,
+    RecordValidator checks,
+    RequestRateLimiter rateLimiter,
     DhtLookups lookups,
     BackgroundLookups background,
     AdoptedRecords adopted,
@@ -25,20 +25,20 @@ internal sealed class LegacyRequests(
     {
         if (!checks.IsOfThisNetwork(record.Network))
             return;
-        if (!shares.TryTake(from, cost: 2, out _) || _adopting >= _settings.Lookups)
+        if (!rateLimiter.TryTake(from, cost: 2, out _) || _adopting >= _settings.Lookups)
         {
             mesh.Counters.Drop(DropReason.DhtBusy);
             return;
         }
 
-        mesh.Storage?.Tell(new StorageProtocol.StoredByTab(record), ActorRefs.NoSender);
+        mesh.Storage?.Tell(new StorageProtocol.LegacyStored(record), ActorRefs.NoSender);
         // Look up first, so that a legacy peer's stale copy does not overwrite a newer record or a tombstone.
         _adopting++;
         background.Start(record.Key, static () => false, search =>
         {
             _adopting--;
             // This message is never used to store another peer's record, so the sender is responsible for it.
-            if (checks.Accept(record, search.Best, maker: from) is not null)
+            if (checks.Accept(record, search.Best, originator: from) is not null)
                 adopted.Adopt(record, search.Lookup);
         });
     }
@@ -51,7 +51,7 @@ internal sealed class LegacyRequests(
     }
 
     /// <summary>Sends the current record of a key to legacy neighbours. They keep whichever record is later.</summary>
-    public void Tell(DhtRecord record, IEnumerable<IActorRef> links)
+    public void SendRecord(DhtRecord record, IEnumerable<IActorRef> links)
     {
         byte[] frame = new DhtMessage.Store(record).Encode(mesh.Self, mesh.Stamp(clock.Now));
         foreach (IActorRef link in links)
@@ -59,7 +59,7 @@ internal sealed class LegacyRequests(
     }
 
     /// <summary>Continues a query with the storage actor's reply. A reply to a request from before a restart is ignored.</summary>
-    public void OnDocumentFound(StorageProtocol.FoundForTab reply)
+    public void OnDocumentFound(StorageProtocol.FoundForLegacyPeer reply)
     {
         if (_awaitingStorage.Remove(reply.Request))
             LookUp(reply.Request.Query, reply.Request.From, reply.Request.Link, reply.Document);
@@ -67,15 +67,15 @@ internal sealed class LegacyRequests(
 
     private bool TryLookUp(DhtMessage.Query query, PeerId from, IActorRef link)
     {
-        int underWay = _queries.GetValueOrDefault(from);
-        if (underWay >= _settings.NeighbourQueries)
+        int inFlight = _queries.GetValueOrDefault(from);
+        if (inFlight >= _settings.NeighbourQueries)
         {
             mesh.Counters.Drop(DropReason.DhtBusy);
             return false;
         }
 
-        _queries[from] = underWay + 1;
-        StorageProtocol.FindForTab request = new(query, from, link);
+        _queries[from] = inFlight + 1;
+        StorageProtocol.FindForLegacyPeer request = new(query, from, link);
         _awaitingStorage.Add(request);
         if (mesh.Storage is { } storage)
             storage.Tell(request, self);

@@ -9,18 +9,18 @@ internal sealed class MemberRequests(
     DhtSettings settings,
     DhtMembers members,
     DhtShards shards,
-    DhtMail mail,
+    DhtBatcher batcher,
     DhtRequests requests,
-    RecordChecks checks,
+    RecordValidator checks,
     ReceivedRecords received,
-    ReplicationRounds rounds,
+    ReplicationScheduler rounds,
     IActorClock clock)
 {
     /// <summary>Answers a request.</summary>
     /// <param name="request">The request.</param>
     /// <param name="from">The requester.</param>
-    /// <param name="maker">The peer to penalize if the request is invalid.</param>
-    public void Serve(RecordMessage request, PeerId from, PeerId? maker)
+    /// <param name="originator">The peer to penalize if the request is invalid.</param>
+    public void Serve(RecordMessage request, PeerId from, PeerId? originator)
     {
         switch (request)
         {
@@ -32,10 +32,10 @@ internal sealed class MemberRequests(
                 Find(key, watch.Request, from);
                 break;
             case RecordMessage.Store store:
-                Store(store, from, maker);
+                Store(store, from, originator);
                 break;
             case RecordMessage.Digest { Entries.IsEmpty: true }:
-                rounds.OnBegunAnew(from);
+                rounds.OnPeerRestarted(from);
                 break;
             case RecordMessage.Digest digest:
                 Compare(digest, from);
@@ -44,27 +44,27 @@ internal sealed class MemberRequests(
     }
 
     /// <summary>Notifies the watchers of a key of its new record.</summary>
-    public void TellWatchers(ImmutableArray<PeerId> watchers, DhtRecord record)
+    public void NotifyWatchers(ImmutableArray<PeerId> watchers, DhtRecord record)
     {
         if (watchers.IsEmpty)
             return;
-        var told = new RecordMessage.Changed([record.Encode()]);
+        var notification = new RecordMessage.Changed([record.Encode()]);
         foreach (PeerId watcher in watchers)
-            mail.Tell(watcher, told);
+            batcher.Tell(watcher, notification);
     }
 
     // Clamp before converting: the number of milliseconds in a frame may overflow a TimeSpan.
     private TimeSpan LeaseOf(RecordMessage.Watch watch) =>
         TimeSpan.FromMilliseconds(Math.Min(watch.Lease, 2 * settings.WatchLease.TotalMilliseconds));
 
-    private void Find(DhtKey key, long request, PeerId asker) => shards.Read(key, held => mail.Tell(
+    private void Find(DhtKey key, long request, PeerId asker) => shards.Read(key, held => batcher.Tell(
         asker,
         new RecordMessage.Found(
             request,
             held?.Record.Encode() ?? default,
-            members.Holders.NearestOthers(key.Position, DhtLookups.MostNamed, asker).RemoveAll(peer => !requests.IsReachable(peer)))));
+            members.Holders.NearestOthers(key.Position, DhtLookups.MaxNearerPeers, asker).RemoveAll(peer => !requests.IsReachable(peer)))));
 
-    private void Store(RecordMessage.Store store, PeerId from, PeerId? maker)
+    private void Store(RecordMessage.Store store, PeerId from, PeerId? originator)
     {
         int left = store.Records.Length;
         List<int> kept = [], refused = [];
@@ -73,7 +73,7 @@ internal sealed class MemberRequests(
         for (var i = 0; i < store.Records.Length; i++)
         {
             int index = i;
-            if (!received.TryTake(store.Records[i], from, maker, (_, written) => Done(index, written.Verdict, written.Held)))
+            if (!received.TryTake(store.Records[i], from, originator, (_, written) => Done(index, written.Verdict, written.Held)))
                 Done(index, RecordVerdict.ForeignNetwork, held: null);
         }
 
@@ -85,7 +85,7 @@ internal sealed class MemberRequests(
             if (verdict.IsBeaten() && held is not null)
                 better.Add(held.Record.Encode());
             if (--left == 0)
-                mail.Tell(from, new RecordMessage.Stored(store.Request, [.. kept], [.. refused], [.. better]) { Causes = [.. causes] });
+                batcher.Tell(from, new RecordMessage.Stored(store.Request, [.. kept], [.. refused], [.. better]) { Causes = [.. causes] });
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class MemberRequests(
             if (instead?.Record.Encode() is { } encoded && (bytes += encoded.Utf8.Length + DhtRecord.EnvelopeBytes) < 3 * settings.BatchBytes)
                 better.Add(encoded);
             if (--left == 0)
-                mail.Tell(from, new RecordMessage.Lacking(digest.Request, kept.ToImmutable(), wanted.ToImmutable(), better.ToImmutable()));
+                batcher.Tell(from, new RecordMessage.Lacking(digest.Request, kept.ToImmutable(), wanted.ToImmutable(), better.ToImmutable()));
         }
     }
 

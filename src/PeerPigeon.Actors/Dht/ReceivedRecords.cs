@@ -5,21 +5,21 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Validates and stores the records that members send in requests and responses.</summary>
-internal sealed class ReceivedRecords(RecordChecks checks, DhtShards shards)
+internal sealed class ReceivedRecords(RecordValidator checks, DhtShards shards)
 {
     /// <summary>Validates a record and writes it to its shard.</summary>
     /// <param name="json">The encoded record.</param>
     /// <param name="from">The sender, which therefore holds the record.</param>
-    /// <param name="maker">The peer to penalize if it is forged.</param>
+    /// <param name="originator">The peer to penalize if it is forged.</param>
     /// <param name="then">Receives the result of the write.</param>
     /// <returns>False if the record is malformed or of another network; the callback is then not called.</returns>
-    public bool TryTake(RawJson json, PeerId from, PeerId? maker, Action<DhtRecord, DhtShardProtocol.Written> then)
+    public bool TryTake(RawJson json, PeerId from, PeerId? originator, Action<DhtRecord, DhtShardProtocol.Written> then)
     {
-        if (!checks.TryRecord(json, maker, out DhtRecord? record))
+        if (!checks.TryRecord(json, originator, out DhtRecord? record))
             return false;
         shards.Write(record, from, written =>
         {
-            checks.OnVerdict(written.Verdict, maker);
+            checks.OnVerdict(written.Verdict, originator);
             then(record, written);
         });
         return true;
@@ -28,13 +28,13 @@ internal sealed class ReceivedRecords(RecordChecks checks, DhtShards shards)
     /// <summary>Stores the records that a member returned as newer than the ones we sent or offered.</summary>
     /// <param name="records">The member's records.</param>
     /// <param name="from">The member.</param>
-    /// <param name="maker">The peer to penalize if one is forged.</param>
+    /// <param name="originator">The peer to penalize if one is forged.</param>
     /// <param name="beaten">Called for each record that turns out to lose, together with our record.</param>
-    public void TakeBetter(ImmutableArray<RawJson> records, PeerId from, PeerId? maker, Action<DhtRecord, ProvenRecord?>? beaten = null)
+    public void TakeBetter(ImmutableArray<RawJson> records, PeerId from, PeerId? originator, Action<DhtRecord, ProvenRecord?>? beaten = null)
     {
         foreach (RawJson json in records)
         {
-            TryTake(json, from, maker, (record, written) =>
+            TryTake(json, from, originator, (record, written) =>
             {
                 if (written.Verdict.IsBeaten())
                     beaten?.Invoke(record, written.Held);

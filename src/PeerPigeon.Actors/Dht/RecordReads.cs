@@ -11,16 +11,16 @@ internal sealed class RecordReads(
     ApplicationCalls calls,
     RecordKeys keys,
     DhtLookups lookups,
-    LegacyQuestions legacy,
+    LegacyQueries legacy,
     AdoptedRecords adopted,
     IActorClock clock,
     DhtTicks ticks) : IDhtWork
 {
-    private static readonly TimeSpan RepeatPause = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1.5);
 
-    private readonly List<(DateTimeOffset Due, Reading Reading)> _repeats = [];
+    private readonly List<(DateTimeOffset Due, PendingRead Reading)> _retries = [];
 
-    public bool IsWaiting => _repeats.Count > 0;
+    public bool IsWaiting => _retries.Count > 0;
 
     /// <summary>Reads a key; the asker gets <see cref="Got"/>.</summary>
     public void Get(Get get, IActorRef asker)
@@ -33,48 +33,48 @@ internal sealed class RecordReads(
 
     public void Check(DateTimeOffset now)
     {
-        foreach ((DateTimeOffset Due, Reading Reading) repeat in _repeats.Where(repeat => repeat.Due <= now).ToArray())
+        foreach ((DateTimeOffset Due, PendingRead Reading) repeat in _retries.Where(repeat => repeat.Due <= now).ToArray())
         {
-            _repeats.Remove(repeat);
+            _retries.Remove(repeat);
             if (!TryLookUp(repeat.Reading, End))
                 calls.Answer(repeat.Reading.Call, calls.TooBusy);
         }
     }
 
-    private bool TryLookUp(Reading reading, Action<Reading, DhtSearch, ProvenRecord?> then, bool asksEverybody = false) =>
-        lookups.TryStart(reading.Key, reading.Until - clock.Now, search => then(reading, search, search.Best), asksEverybody);
+    private bool TryLookUp(PendingRead read, Action<PendingRead, DhtSearch, ProvenRecord?> then, bool includeUnreachable = false) =>
+        lookups.TryStart(read.Key, read.Until - clock.Now, search => then(read, search, search.Best), includeUnreachable);
 
-    private void AskLegacy(Reading reading, DhtSearch search, ProvenRecord? best)
+    private void AskLegacy(PendingRead read, DhtSearch search, ProvenRecord? best)
     {
-        bool isAsked = best is null && legacy.TryAsk(reading.Key, reading.Until, found =>
+        bool isAsked = best is null && legacy.TryAsk(read.Key, read.Until, found =>
         {
             if (found is not null)
                 adopted.Adopt(found.Record, search.Lookup);
-            End(reading, search, found);
+            End(read, search, found);
         });
         if (!isAsked)
-            End(reading, search, best);
+            End(read, search, best);
     }
 
     // If nothing was found and a member did not respond, retry after a pause, during which members detect failed peers. If members were
     // skipped for being recently unresponsive, retry once and include them.
-    private void End(Reading reading, DhtSearch search, ProvenRecord? best)
+    private void End(PendingRead read, DhtSearch search, ProvenRecord? best)
     {
-        if (best is null && search.Lookup.MissedSomebody && clock.Now + RepeatPause < reading.Until)
+        if (best is null && search.Lookup.MissedSomebody && clock.Now + RetryDelay < read.Until)
         {
-            _repeats.Add((clock.Now + RepeatPause, reading));
+            _retries.Add((clock.Now + RetryDelay, read));
             ticks.Start();
             return;
         }
 
-        if (best is null && !search.Lookup.LeftOut.IsEmpty && clock.Now < reading.Until && TryLookUp(reading, Answer, asksEverybody: true))
+        if (best is null && !search.Lookup.LeftOut.IsEmpty && clock.Now < read.Until && TryLookUp(read, Answer, includeUnreachable: true))
             return;
-        Answer(reading, search, best);
+        Answer(read, search, best);
     }
 
     // A lookup that timed out before the holders responded must not report "not found".
-    private void Answer(Reading reading, DhtSearch search, ProvenRecord? best) => calls.Answer(
-        reading.Call, best is null && search.IsCut ? calls.TooSlow : new Got(reading.Key, best is { Record.IsTombstone: false } ? best : null));
+    private void Answer(PendingRead read, DhtSearch search, ProvenRecord? best) => calls.Answer(
+        read.Call, best is null && search.IsTimedOut ? calls.TimedOut : new Got(read.Key, best is { Record.IsTombstone: false } ? best : null));
 
-    private sealed record Reading(DhtKey Key, long Call, DateTimeOffset Until);
+    private sealed record PendingRead(DhtKey Key, long Call, DateTimeOffset Until);
 }

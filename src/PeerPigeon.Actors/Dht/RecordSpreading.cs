@@ -7,16 +7,16 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Sends a newly written record to its holders, and detects holders with a later record that the lookup and our clock did not reveal.
 /// </summary>
-internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, RecordChecks checks, ReceivedRecords received)
+internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, RecordValidator checks, ReceivedRecords received)
 {
     /// <summary>Sends the record to the nearest members that answered a lookup, moving on to the next ones if they reject it.</summary>
     public void Spread(DhtRecord record, Lookup lookup, Action<SpreadResult> done) => Spread(record, lookup.Nearest(2 * DhtSettings.Replicas), done);
 
     /// <summary>Sends the record to these members until enough hold it, none are left, or another publisher's later record is found.</summary>
     public void Spread(DhtRecord record, ImmutableArray<PeerId> nearest, Action<SpreadResult> done) =>
-        Go(new(record, record.Encode(), nearest, done));
+        Advance(new(record, record.Encode(), nearest, done));
 
-    private void Go(Round round)
+    private void Advance(Round round)
     {
         while (round.Later is null && round.Held + round.Asked < DhtSettings.Replicas && round.Next < round.Nearest.Length)
         {
@@ -31,13 +31,13 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
                 {
                     round.Asked--;
                     OnAnswer(round, peer, answer);
-                    Go(round);
+                    Advance(round);
                 },
                 failed: () =>
                 {
                     round.Asked--;
                     round.Shortfall.Unanswered();
-                    Go(round);
+                    Advance(round);
                 });
         }
 
@@ -45,7 +45,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
             round.Done(new(round.Held, round.Ahead, round.Later, round.Shortfall));
     }
 
-    private void OnAnswer(Round round, PeerId peer, DhtAnswer answer)
+    private void OnAnswer(Round round, PeerId peer, DhtResponse answer)
     {
         if (answer.Message is not RecordMessage.Stored stored)
         {
@@ -61,7 +61,7 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
                 break;
             case { Records: [var instead] }:
                 round.Shortfall.Refused("");
-                OnInstead(round, instead);
+                OnCompetingRecord(round, instead);
                 break;
             default:
                 round.Shortfall.Refused(stored.Causes is [var cause] ? cause : "");
@@ -69,11 +69,11 @@ internal sealed class RecordSpreading(DhtRequests requests, DhtShards shards, Re
         }
 
         if (!stored.Records.IsEmpty)
-            received.TakeBetter(stored.Records, peer, answer.Maker);
+            received.TakeBetter(stored.Records, peer, answer.Originator);
     }
 
     // A member's competing record is judged by the same rules as ours. Our own later write is no conflict: the application knows of it.
-    private void OnInstead(Round round, RawJson instead)
+    private void OnCompetingRecord(Round round, RawJson instead)
     {
         DhtRecord record = round.Record;
         if (!DhtRecord.TryRead(instead, out DhtRecord? other, out _) || !other.Key.Equals(record.Key) || other.Publisher.SameBytes(record.Publisher))

@@ -20,7 +20,7 @@ internal sealed class RecordTransfers(
 
     private readonly DhtSettings _settings = mesh.Settings.Dht;
     private readonly TransferQueue _queue = new();
-    private int _underWay;
+    private int _inFlight;
     private DateTimeOffset _nextAt;
 
     public bool IsWaiting => !_queue.IsEmpty;
@@ -36,10 +36,10 @@ internal sealed class RecordTransfers(
 
     public void Check(DateTimeOffset now)
     {
-        while (_underWay < _settings.Transfers && now >= _nextAt && !_queue.IsEmpty)
+        while (_inFlight < _settings.Transfers && now >= _nextAt && !_queue.IsEmpty)
         {
             (PeerId peer, ImmutableArray<RecordVersion> batch) = _queue.Take(DigestEntries);
-            _underWay++;
+            _inFlight++;
             Pace(batch.Length * EntryBytes);
             Offer(peer, batch);
         }
@@ -58,7 +58,7 @@ internal sealed class RecordTransfers(
             }
 
             shards.OnHeldBy(peer, [.. At(batch, lacking.Kept)]);
-            received.TakeBetter(lacking.Records, peer, answer.Maker, renewals.StandAgainst);
+            received.TakeBetter(lacking.Records, peer, answer.Originator, renewals.RenewToSupersede);
             shards.ReadAll([.. At(batch, lacking.Wanted)], records => Send(peer, records));
         },
         failed: End);
@@ -83,7 +83,7 @@ internal sealed class RecordTransfers(
                     mesh.Counters.Dht.CountReplicated(stored.Kept.Length);
                     foreach (ProvenRecord kept in At(batch, stored.Kept))
                         shards.OnHeldBy(peer, kept);
-                    received.TakeBetter(stored.Records, peer, answer.Maker);
+                    received.TakeBetter(stored.Records, peer, answer.Originator);
                 }
 
                 Send(peer, records);
@@ -112,7 +112,7 @@ internal sealed class RecordTransfers(
 
     private void End()
     {
-        _underWay--;
+        _inFlight--;
         ticks.Start();
     }
 

@@ -80,29 +80,29 @@ internal sealed class RecordWrites(
     }
 
     // The timestamp is later than any the lookup found, so a write that follows a read wins despite clock skew.
-    private void Publish(Writing writing, DhtRecord? best)
+    private void Publish(PendingWrite write, DhtRecord? best)
     {
         long now = mesh.Stamp(clock.Now);
         (long timestamp, long version) = best?.Next(now) ?? (now, 1);
-        own.Write(writing.Make(timestamp, version), (record, written) =>
+        own.Write(write.Make(timestamp, version), (record, written) =>
         {
             // The application wrote twice within a millisecond. This is the later write, so retry with a later timestamp.
             if (!record.Key.IsFrozen && written.Verdict.IsBeaten() && written.Held is { Record: var held } && held.Publisher.SameBytes(mesh.Self))
-                Publish(writing, held);
+                Publish(write, held);
             else if (written.Verdict.IsHeld())
-                spreading.Spread(record, writing.Lookup, first => OnSpread(writing, record, first));
+                spreading.Spread(record, write.Lookup, first => OnSpread(write, record, first));
             else
-                calls.Answer(writing.Call, RefusedAs(written.Verdict, record.Key));
+                calls.Answer(write.Call, RefusedAs(written.Verdict, record.Key));
         });
     }
 
     // With too few replicas, also try the members that were skipped for being recently unresponsive.
-    private void OnSpread(Writing writing, DhtRecord record, SpreadResult first)
+    private void OnSpread(PendingWrite write, DhtRecord record, SpreadResult first)
     {
-        if (first.Later is null && first.Held < DhtSettings.Replicas && !writing.Lookup.LeftOut.IsEmpty)
-            spreading.Spread(record, writing.Lookup.LeftOut, more => calls.Answer(writing.Call, Outcome(record.Key, first.Plus(more))));
+        if (first.Later is null && first.Held < DhtSettings.Replicas && !write.Lookup.LeftOut.IsEmpty)
+            spreading.Spread(record, write.Lookup.LeftOut, more => calls.Answer(write.Call, Outcome(record.Key, first.Plus(more))));
         else
-            calls.Answer(writing.Call, Outcome(record.Key, first));
+            calls.Answer(write.Call, Outcome(record.Key, first));
     }
 
     private static object Outcome(DhtKey key, SpreadResult spread) =>
@@ -124,5 +124,5 @@ internal sealed class RecordWrites(
         _ => new(MeshErrors.Conflict, $"key '{key.Name}' was written by somebody else at the same time ({verdict}); read it and write again"),
     };
 
-    private sealed record Writing(long Call, Lookup Lookup, Func<long, long, DhtRecord> Make);
+    private sealed record PendingWrite(long Call, Lookup Lookup, Func<long, long, DhtRecord> Make);
 }

@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLookups lookups, RecordSpreading spreading, IActorClock clock)
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
-    private readonly HashSet<string> _underWay = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _inFlight = new(StringComparer.Ordinal);
 
     /// <summary>Renews one of this peer's records that is due.</summary>
     /// <remarks>
@@ -18,32 +18,32 @@ internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLooku
     public void OnDue(ProvenRecord due)
     {
         DhtRecord old = due.Record;
-        if (!_underWay.Add(old.StoredKey))
+        if (!_inFlight.Add(old.StoredKey))
             return;
         lookups.Start(old.Key, static () => false, search =>
         {
-            _underWay.Remove(old.StoredKey);
-            if (search.Best is { } best && best.Mark == due.Mark && (search.HasHeardEverybody || IsEnding(old)))
-                Renew(old, old.Timestamp, anew => spreading.Spread(anew, search.Lookup, static _ => { }));
+            _inFlight.Remove(old.StoredKey);
+            if (search.Best is { } best && best.Mark == due.Mark && (search.AllHoldersResponded || IsAboutToExpire(old)))
+                Renew(old, old.Timestamp, renewal => spreading.Spread(renewal, search.Lookup, static _ => { }));
         });
     }
 
     /// <summary>Handles a member that prefers an older write to ours: renews our record so that it wins there too.</summary>
     /// <remarks>Members of version 0.1.0 compare only timestamps, so they mistake the renewal of an older write for a later write.</remarks>
-    public void StandAgainst(DhtRecord older, ProvenRecord? held)
+    public void RenewToSupersede(DhtRecord older, ProvenRecord? held)
     {
         if (held is { Record: { Key.IsFrozen: false } ours } && older.Timestamp > ours.Timestamp && OwnRecords.IsKeptAlive(mesh, held))
             Renew(ours, older.Timestamp, static _ => { });      // the next scan replicates it to its holders
     }
 
     // The margin covers two scans and one lookup.
-    private bool IsEnding(DhtRecord record) =>
+    private bool IsAboutToExpire(DhtRecord record) =>
         record.Expires - clock.Now.ToUnixTimeMilliseconds() <= ((2 * _settings.CheckInterval) + _settings.LookupTimeout).TotalMilliseconds;
 
     private void Renew(DhtRecord old, long after, Action<DhtRecord> renewed) =>
-        own.Write(old.Renew(Math.Max(mesh.Stamp(clock.Now), after + 1)), (anew, written) =>
+        own.Write(old.Renew(Math.Max(mesh.Stamp(clock.Now), after + 1)), (renewal, written) =>
         {
             if (written.Verdict.IsHeld())
-                renewed(anew);
+                renewed(renewal);
         });
 }

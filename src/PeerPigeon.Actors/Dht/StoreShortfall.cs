@@ -44,9 +44,9 @@ internal sealed class StoreShortfall
     /// <summary>Describes the causes and their remedies in a sentence.</summary>
     public string Describe() => _members.Count == 0
         ? "no other member is known that could hold it"
-        : string.Join("; ", _members.Select(counted => $"{counted.Value} {(counted.Value == 1 ? "member" : "members")} {Say(counted.Key)}"));
+        : string.Join("; ", _members.Select(counted => $"{counted.Value} {(counted.Value == 1 ? "member" : "members")} {DescribeCause(counted.Key)}"));
 
-    private static string Say(string cause) => cause switch
+    private static string DescribeCause(string cause) => cause switch
     {
         Ahead => "refused it because it was written at a time that is still to come by their clocks; set this machine's clock right",
         Expired => "refused it because its time was over by their clocks; set this machine's clock right",

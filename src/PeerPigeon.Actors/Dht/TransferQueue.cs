@@ -26,12 +26,12 @@ internal sealed class TransferQueue
     }
 
     /// <summary>Dequeues a batch for the next member.</summary>
-    /// <param name="most">The maximum number of records.</param>
-    public (PeerId Peer, ImmutableArray<RecordVersion> Versions) Take(int most)
+    /// <param name="maxCount">The maximum number of records.</param>
+    public (PeerId Peer, ImmutableArray<RecordVersion> Versions) Take(int maxCount)
     {
         (PeerId peer, List<RecordVersion> waiting) = Next();
         _last = peer;
-        ImmutableArray<RecordVersion> taken = [.. waiting.Take(most)];
+        ImmutableArray<RecordVersion> taken = [.. waiting.Take(maxCount)];
         waiting.RemoveRange(0, taken.Length);
         if (waiting.Count == 0)
             _waiting.Remove(peer);

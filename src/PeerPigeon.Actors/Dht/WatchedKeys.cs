@@ -13,7 +13,7 @@ internal sealed class WatchedKeys(
     RecordKeys keys,
     BackgroundLookups lookups,
     DhtRequests requests,
-    RecordChecks checks,
+    RecordValidator checks,
     IActorClock clock,
     ILoggingAdapter log)
 {
@@ -54,18 +54,18 @@ internal sealed class WatchedKeys(
     public void Unsubscribe(long watch)
     {
         if (_watched.Remove(watch, out Watched? watched))
-            watched.IsOver = true;
+            watched.IsCancelled = true;
         if (_watched.Count == 0)
             clock.Cancel("watches");
     }
 
     /// <summary>Handles a change notification from a member.</summary>
     /// <param name="json">The new record.</param>
-    /// <param name="maker">The peer to penalize if the record is invalid.</param>
-    public void OnTold(RawJson json, PeerId? maker)
+    /// <param name="originator">The peer to penalize if the record is invalid.</param>
+    public void OnNotification(RawJson json, PeerId? originator)
     {
-        if (checks.TryRecord(json, maker, out DhtRecord? record) && _watched.Values.Any(watched => watched.Key.Equals(record.Key))
-            && checks.Accept(record, held: null, maker) is { } proven)
+        if (checks.TryRecord(json, originator, out DhtRecord? record) && _watched.Values.Any(watched => watched.Key.Equals(record.Key))
+            && checks.Accept(record, held: null, originator) is { } proven)
         {
             OnChanged(proven);
         }
@@ -79,7 +79,7 @@ internal sealed class WatchedKeys(
         foreach (Watched watched in _watched.Values)
         {
             if (watched.Key.Equals(record.Record.Key))
-                Notice(watched, record, quietly: false);
+                Observe(watched, record, quietly: false);
         }
     }
 
@@ -94,13 +94,13 @@ internal sealed class WatchedKeys(
         if (watched.IsRenewing)
             return;
         watched.IsRenewing = true;
-        lookups.Start(watched.Key, () => watched.IsOver, search =>
+        lookups.Start(watched.Key, () => watched.IsCancelled, search =>
         {
             watched.IsRenewing = false;
-            if (watched.IsOver)
+            if (watched.IsCancelled)
                 return;
             if (search.Best is { } best)
-                Notice(watched, best, quietly: isFirst);
+                Observe(watched, best, quietly: isFirst);
             foreach (PeerId holder in search.Lookup.Nearest(DhtSettings.Replicas + 1))
                 Lease(watched.Key, holder);
         });
@@ -112,11 +112,11 @@ internal sealed class WatchedKeys(
         answer =>
         {
             if (answer.Message is RecordMessage.Found { Record.IsAbsent: false } found)
-                OnTold(found.Record, answer.Maker);
+                OnNotification(found.Record, answer.Originator);
         },
         static () => { });
 
-    private void Notice(Watched watched, ProvenRecord record, bool quietly)
+    private void Observe(Watched watched, ProvenRecord record, bool quietly)
     {
         if (watched.Last is { } last && RecordOrder.Compare(record, last) <= 0)
             return;
@@ -144,6 +144,6 @@ internal sealed class WatchedKeys(
 
         public bool IsRenewing { get; set; }
 
-        public bool IsOver { get; set; }
+        public bool IsCancelled { get; set; }
     }
 }

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ArrivingDocuments
 {
     // If versions are written faster than they transfer, keep the latest ones and the first, which some member may have complete.
-    private const int MostVersions = 64;
+    private const int MaxVersions = 64;
 
     // The longest expected wait for the next comparison with another member.
     private static readonly TimeSpan StalledAfter = TimeSpan.FromMinutes(2);
@@ -24,8 +24,8 @@ internal sealed class ArrivingDocuments
     public IReadOnlyList<ulong> Places => [.. _documents.Keys];
 
     /// <summary>Whether a document has an incomplete version that recently made progress.</summary>
-    public bool IsComing(ulong place, DateTimeOffset now) =>
-        _documents.GetValueOrDefault(place) is { } versions && now - versions.LastCame < StalledAfter;
+    public bool IsProgressing(ulong place, DateTimeOffset now) =>
+        _documents.GetValueOrDefault(place) is { } versions && now - versions.LastProgressAt < StalledAfter;
 
     /// <summary>Starts tracking an incomplete version.</summary>
     /// <returns>False if the limit is reached and the other versions are more likely to complete.</returns>
@@ -36,7 +36,7 @@ internal sealed class ArrivingDocuments
         versions.Heads.Add(head);
         versions.Heads.Sort(static (left, right) => VersionRules.CompareConcurrent(right, left));
         Bytes += head.Size;
-        if (versions.Heads.Count > MostVersions)
+        if (versions.Heads.Count > MaxVersions)
         {
             EntryHead dropped = versions.Heads[^2];
             Remove(head.Place, version => version == dropped);
@@ -44,7 +44,7 @@ internal sealed class ArrivingDocuments
                 return false;
         }
 
-        versions.LastCame = now;
+        versions.LastProgressAt = now;
         return true;
     }
 
@@ -52,7 +52,7 @@ internal sealed class ArrivingDocuments
     public void OnPart(ulong place, DateTimeOffset now)
     {
         if (_documents.TryGetValue(place, out Versions? versions))
-            versions.LastCame = now;
+            versions.LastProgressAt = now;
     }
 
     /// <summary>Stops waiting for some versions.</summary>
@@ -74,6 +74,6 @@ internal sealed class ArrivingDocuments
     {
         public List<EntryHead> Heads { get; } = [];
 
-        public DateTimeOffset LastCame { get; set; }
+        public DateTimeOffset LastProgressAt { get; set; }
     }
 }

@@ -3,71 +3,71 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Reads single documents and pages of the document list for the application.</summary>
-internal sealed class DocumentCatalogue(DocumentBook book)
+internal sealed class DocumentCatalogue(DocumentTable table)
 {
     /// <summary>Reads a document; null if it does not exist.</summary>
     /// <exception cref="MeshException">This peer cannot decrypt it, or it is still arriving.</exception>
     public Document? Read(DhtKey key)
     {
-        if (book.Shown(EntryHead.PlaceOf(key)) is not { } head)
+        if (table.Shown(EntryHead.PlaceOf(key)) is not { } head)
             return null;
-        OpenedEntry? opened = book.Open(head);
-        if (opened is not null && BrowserDocument.TryRead(opened.Value, out BrowserDocument? browsers) && browsers.IsEncrypted)
+        OpenedEntry? opened = table.Open(head);
+        if (opened is not null && LegacyDocument.TryRead(opened.Value, out LegacyDocument? legacy) && legacy.IsEncrypted)
             throw new MeshException(
                 MeshErrors.NotReadable, $"document '{opened.Label}' was encrypted by a tab, {head.Writer}, which alone can read it");
         if (opened is { IsArriving: true })
             throw new MeshException(
                 MeshErrors.Busy,
-                $"document '{opened.Label}' is still arriving: {book.PartsOf(head).Count()} of {head.Parts} parts are here; read it again soon");
+                $"document '{opened.Label}' is still arriving: {table.PartsOf(head).Count()} of {head.Parts} parts are here; read it again soon");
         return opened is { Value.IsAbsent: false }
-            ? WithConflicts(DocumentFacts.Of(book.Network, book.Cache.Load(head), opened), head)
+            ? WithConflicts(DocumentMapper.Of(table.Network, table.Cache.Load(head), opened), head)
             : throw new MeshException(
                 MeshErrors.NotReadable,
                 opened is null
                     ? "the document was encrypted with a network key that this peer does not have; start it with the key file of the others"
-                    : $"document '{DocumentSecrecy.Show(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant it to this peer");
+                    : $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant it to this peer");
     }
 
     /// <summary>The document whose visible version this is; null if it is not readable here.</summary>
     public Document? Find(EntryHead head) => VersionOf(head) is { } document ? WithConflicts(document, head) : null;
 
     /// <summary>The documents with a label, of any owner, as far as they can be read here.</summary>
-    public IEnumerable<Document> Readable(string label) => book.Index.From(label, after: null).TakeWhile(name => name.Label == label)
-        .Select(name => VersionOf(book.Shown(name.Place)!)).OfType<Document>();
+    public IEnumerable<Document> Readable(string label) => table.Index.From(label, after: null).TakeWhile(name => name.Label == label)
+        .Select(name => VersionOf(table.Shown(name.Place)!)).OfType<Document>();
 
     /// <summary>A page of the documents. No value is read for it.</summary>
     public DocumentPage List(DocumentQuery query, DhtKey? after)
     {
-        DocumentInfo[] found = [.. book.Index.From(query.Prefix, after is null ? null : new(after.Label, after.Name, Place: 0))
-            .Select(name => book.Shown(name.Place)!)
-            .Where(head => query.Space is not { } space || DocumentFacts.SpaceOf(head) == space)
+        DocumentInfo[] found = [.. table.Index.From(query.Prefix, after is null ? null : new(after.Label, after.Name, Place: 0))
+            .Select(name => table.Shown(name.Place)!)
+            .Where(head => query.Space is not { } space || DocumentMapper.SpaceOf(head) == space)
             .Where(head => query.Owner is not { } owner || head.Owner?.SameBytes(owner) == true)
             .Take(query.Limit + 1).Select(InfoOf)];
         string? next = found.Length > query.Limit ? found[query.Limit - 1].Name : null;
-        return new([.. found.Take(query.Limit)], next) { Unreadable = book.Index.Unreadable };
+        return new([.. found.Take(query.Limit)], next) { Unreadable = table.Index.Unreadable };
     }
 
-    private Document? VersionOf(EntryHead head) => book.Cache.Find(head) is { } entry && book.Open(head) is { Value.IsAbsent: false } opened
-        ? DocumentFacts.Of(book.Network, entry, opened)
+    private Document? VersionOf(EntryHead head) => table.Cache.Find(head) is { } entry && table.Open(head) is { Value.IsAbsent: false } opened
+        ? DocumentMapper.Of(table.Network, entry, opened)
         : null;
 
     private Document WithConflicts(Document document, EntryHead head)
     {
         Document[] conflicts =
-            [.. book.Replica.Visible(head.Place).Skip(1).Where(other => !HaveSameValue(other, head)).Select(VersionOf).OfType<Document>()];
+            [.. table.Replica.Visible(head.Place).Skip(1).Where(other => !HaveSameValue(other, head)).Select(VersionOf).OfType<Document>()];
         return conflicts.Length == 0 ? document : document with { Conflicts = [.. conflicts] };
     }
 
     // True, for example, when two members have re-encrypted the same document.
-    private bool HaveSameValue(EntryHead one, EntryHead other) => book.Cache.Find(one) is not null && book.Cache.Find(other) is not null
-        && (book.Open(one), book.Open(other)) is ({ Value.IsAbsent: false } left, { Value.IsAbsent: false } right)
+    private bool HaveSameValue(EntryHead one, EntryHead other) => table.Cache.Find(one) is not null && table.Cache.Find(other) is not null
+        && (table.Open(one), table.Open(other)) is ({ Value.IsAbsent: false } left, { Value.IsAbsent: false } right)
         && CanonicalJson.AreEqual(left.Value, right.Value);
 
     private DocumentInfo InfoOf(EntryHead head)
     {
-        (long bytes, int parts) = (head.Description.Number, book.PartsOf(head).Count());
+        (long bytes, int parts) = (head.Description.Number, table.PartsOf(head).Count());
         bool isReadable = head.Description.IsReadable && parts == head.Parts;
-        return new(head.ShownName!, DocumentFacts.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, isReadable)
+        return new(head.DisplayName!, DocumentMapper.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, isReadable)
         {
             // Its parts are equally long, but for the last one.
             Arrived = parts < head.Parts ? bytes * parts / head.Parts : bytes,

@@ -11,29 +11,29 @@ namespace PeerPigeon.Actors;
 /// because other entries do not fit.
 /// </remarks>
 /// <param name="storage">The persistent storage.</param>
-/// <param name="book">Provides the entries.</param>
+/// <param name="table">Provides the entries.</param>
 /// <param name="index">Encodes the index that is read at startup.</param>
 /// <param name="isPending">Whether no other member is known to have an entry.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="self">Gets <see cref="Committed"/>.</param>
 internal sealed class DocumentCommits(
-    IDocumentStorage storage, DocumentBook book, EntryIndex index, Func<EntryHead, bool> isPending, IActorClock clock, IActorRef self)
+    IDocumentStorage storage, DocumentTable table, EntryIndex index, Func<EntryHead, bool> isPending, IActorClock clock, IActorRef self)
 {
     // The maximum size of the entries that one commit loads: those of the backlog, and those that a write replaces.
     private const long BytesPerCommit = 4 << 20;
 
     // After a failure the backlog is written in batches of this many places. The size doubles with each success, until commits are back to normal.
-    private const int FirstPiece = 16, LastPiece = 4096;
+    private const int MinRecoveryBatch = 16, MaxRecoveryBatch = 4096;
 
-    private static readonly TimeSpan TryAgainAfter = TimeSpan.FromSeconds(10), ReportEvery = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10), ReportEvery = TimeSpan.FromMinutes(1);
 
-    private readonly CommitBacklog _backlog = new(book.Network);
-    private readonly LinkedList<OwnWrite> _writes = [];
-    private Committed? _underWay;
-    private Committed? _ended;     // the commit whose callbacks are running; their changes share the next commit
+    private readonly CommitBacklog _backlog = new(table.Network);
+    private readonly LinkedList<LocalWrite> _writes = [];
+    private Committed? _inFlight;
+    private Committed? _completing;     // the commit whose callbacks are running; their changes share the next commit
     private DateTimeOffset _reportedAt = DateTimeOffset.MinValue;
-    private int _piece = FirstPiece;
-    private bool _isFailing, _isPaused, _isOver, _isBacklogsTurn;
+    private int _recoveryBatch = MinRecoveryBatch;
+    private bool _isFailing, _isPaused, _isStopped, _isBacklogNext;
 
     /// <summary>Raised with the error when a commit fails, at most once a minute.</summary>
     public event Action<string>? Failed;
@@ -53,7 +53,7 @@ internal sealed class DocumentCommits(
     /// <summary>Handles a version that was removed from the table.</summary>
     public void OnDropped(EntryHead head)
     {
-        if (_ended?.Erased.Remove(head) == true && _ended.Error is null)
+        if (_completing?.Erased.Remove(head) == true && _completing.Error is null)
             _backlog.Remove(head);
         else
             Change(head, isKept: false);
@@ -68,24 +68,24 @@ internal sealed class DocumentCommits(
     /// <param name="then">Called with null on success, or with the error.</param>
     public void Write(IReadOnlyList<EntryHead> entries, IReadOnlyList<EntryHead> replaced, Action<MeshProtocol.Refused?> then)
     {
-        _writes.AddLast(new OwnWrite(entries, replaced, then));
+        _writes.AddLast(new LocalWrite(entries, replaced, then));
         Begin();
     }
 
     /// <summary>Stops committing and fails all pending writes.</summary>
     public void End(string reason)
     {
-        OwnWrite[] waiting = [.. _ended?.Writes ?? [], .. _underWay?.Writes ?? [], .. _writes];
-        (_ended, _underWay, _isOver) = (null, null, true);
+        LocalWrite[] waiting = [.. _completing?.Writes ?? [], .. _inFlight?.Writes ?? [], .. _writes];
+        (_completing, _inFlight, _isStopped) = (null, null, true);
         _writes.Clear();
-        foreach (OwnWrite write in waiting)
+        foreach (LocalWrite write in waiting)
             write.Then(new(MeshErrors.Internal, reason));
     }
 
     /// <summary>A commit has ended.</summary>
     public void OnCommitted(Committed commit)
     {
-        if (commit != _underWay)
+        if (commit != _inFlight)
             return;      // a stale result from before a restart, or from another home network
         Finish(commit);
         Begin();
@@ -93,29 +93,29 @@ internal sealed class DocumentCommits(
 
     private void Finish(Committed commit)
     {
-        (_underWay, _ended) = (null, commit);
+        (_inFlight, _completing) = (null, commit);
         if (commit.Error is null)
             OnWritten(commit);
         else
             OnFailed(commit, commit.Error);
-        _ended = null;
+        _completing = null;
     }
 
     // The commit starts after the current message, so that all of its changes share one commit.
     private void Change(EntryHead head, bool isKept)
     {
         _backlog.Set(head, isKept);
-        if (_underWay is null && _ended is null && _backlog.Count == 1)
+        if (_inFlight is null && _completing is null && _backlog.Count == 1)
             clock.Next(Begin);
     }
 
     private void OnWritten(Committed commit)
     {
-        _piece = commit.Backlog.Count > 0 ? Math.Min(2 * _piece, LastPiece) : _piece;
-        _isFailing &= _backlog.Count > 0 && _piece < LastPiece;
+        _recoveryBatch = commit.Backlog.Count > 0 ? Math.Min(2 * _recoveryBatch, MaxRecoveryBatch) : _recoveryBatch;
+        _isFailing &= _backlog.Count > 0 && _recoveryBatch < MaxRecoveryBatch;
         foreach ((EntryHead head, _) in commit.Backlog.Where(change => change.IsKept && change.Head.IsHeld))
-            book.Cache.OnDisk(head);
-        while (commit.Writes.TryDequeue(out OwnWrite? write))
+            table.Cache.OnDisk(head);
+        while (commit.Writes.TryDequeue(out LocalWrite? write))
         {
             foreach (EntryHead head in write.Entries)
                 head.IsOnDisk = true;
@@ -124,7 +124,7 @@ internal sealed class DocumentCommits(
             {
                 // Another member's version may have come meanwhile, and have replaced it.
                 if (head.IsHeld)
-                    book.Cache.OnDisk(head);
+                    table.Cache.OnDisk(head);
                 else
                     _backlog.Set(OccupantOf(head) ?? head, isKept: OccupantOf(head) is not null);
             }
@@ -136,7 +136,7 @@ internal sealed class DocumentCommits(
 
     private void OnFailed(Committed commit, string error)
     {
-        (_isFailing, _piece) = (true, FirstPiece);
+        (_isFailing, _recoveryBatch) = (true, MinRecoveryBatch);
         if (clock.Now - _reportedAt >= ReportEvery)
         {
             _reportedAt = clock.Now;
@@ -144,13 +144,13 @@ internal sealed class DocumentCommits(
         }
 
         foreach (EntryHead head in commit.WereOnDisk)
-            book.Cache.OnDisk(head);
+            table.Cache.OnDisk(head);
         _backlog.Return(commit.Backlog);
         if (commit.Writes.Count == 1 && commit.Backlog.Count == 0)
             commit.Writes.Dequeue().Then(new(MeshErrors.StoreFull, error));
         else if (commit.Writes.Count == 0)
             Pause();
-        foreach (OwnWrite write in commit.Writes.Reverse())
+        foreach (LocalWrite write in commit.Writes.Reverse())
             _writes.AddFirst(write);
         commit.Writes.Clear();
     }
@@ -158,7 +158,7 @@ internal sealed class DocumentCommits(
     private void Pause()
     {
         _isPaused = true;
-        clock.Once(this, TryAgainAfter, () =>
+        clock.Once(this, RetryDelay, () =>
         {
             _isPaused = false;
             Begin();
@@ -168,10 +168,10 @@ internal sealed class DocumentCommits(
     private void Begin()
     {
         // Synchronous completions are handled in this loop rather than by recursion.
-        while (_underWay is null && _ended is null && !_isOver && (_writes.Count > 0 || (_backlog.Count > 0 && !_isPaused)))
+        while (_inFlight is null && _completing is null && !_isStopped && (_writes.Count > 0 || (_backlog.Count > 0 && !_isPaused)))
         {
-            Committed commit = _underWay = new(this);
-            ValueTask<string?> write = storage.WriteAsync(book.Network, Collect(commit));
+            Committed commit = _inFlight = new(this);
+            ValueTask<string?> write = storage.WriteAsync(table.Network, Collect(commit));
             if (!write.IsCompletedSuccessfully)
             {
                 write.AsTask().PipeTo(self, useConfigureAwait: true, success: commit.With, failure: error => commit.With(error.Message));
@@ -188,8 +188,8 @@ internal sealed class DocumentCommits(
         HashSet<ulong> places = [];
         long loaded = 0;
         // While recovering from a failure, commits alternate between the backlog and local writes.
-        _isBacklogsTurn = _isFailing && !_isBacklogsTurn && !_isPaused && _backlog.Count > 0;
-        while (_writes.First?.Value is { } write && !_isBacklogsTurn && !(_isFailing && commit.Writes.Count > 0))
+        _isBacklogNext = _isFailing && !_isBacklogNext && !_isPaused && _backlog.Count > 0;
+        while (_writes.First?.Value is { } write && !_isBacklogNext && !(_isFailing && commit.Writes.Count > 0))
         {
             _writes.RemoveFirst();
             commit.Writes.Enqueue(write);
@@ -197,31 +197,31 @@ internal sealed class DocumentCommits(
             foreach (EntryHead head in write.Entries.Select(OccupantOf).OfType<EntryHead>()
                 .Concat(write.Replaced.Where(head => head.IsHeld && (loaded += head.Size) <= BytesPerCommit)))
             {
-                if (book.Cache.Find(head) is null || !commit.Erased.Add(head))
+                if (table.Cache.Find(head) is null || !commit.Erased.Add(head))
                     continue;
                 if (head.IsOnDisk)
                     commit.WereOnDisk.Add(head);
                 head.IsOnDisk = false;
-                places.Add(head.DocumentPlaceIn(book.Network));
-                rows.TryAdd(head.SlotIn(book.Network), new(head.SlotIn(book.Network), Entry: null, IsPending: false));
+                places.Add(head.DocumentPlaceIn(table.Network));
+                rows.TryAdd(head.SlotIn(table.Network), new(head.SlotIn(table.Network), Entry: null, IsPending: false));
             }
 
             foreach (EntryHead head in write.Entries)
             {
-                places.Add(head.DocumentPlaceIn(book.Network));
-                rows[head.SlotIn(book.Network)] = RowOf(head, head.Entry!, isPending: head.Kind != DocumentKind.Note);
+                places.Add(head.DocumentPlaceIn(table.Network));
+                rows[head.SlotIn(table.Network)] = RowOf(head, head.Entry!, isPending: head.Kind != DocumentKind.Note);
             }
         }
 
         if (!_isFailing || commit.Writes.Count == 0)
             commit.Backlog.AddRange(
-                _backlog.Take(_isFailing ? _piece : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
+                _backlog.Take(_isFailing ? _recoveryBatch : int.MaxValue, BytesPerCommit, places, deletionsFirst: _isFailing));
         foreach ((EntryHead head, bool isKept) in commit.Backlog)
         {
-            DocumentSlot slot = head.SlotIn(book.Network);
+            DocumentSlot slot = head.SlotIn(table.Network);
             if (!isKept)
                 rows[slot] = new(slot, Entry: null, IsPending: false);
-            else if (book.Cache.Find(head) is { } entry)
+            else if (table.Cache.Find(head) is { } entry)
                 rows[slot] = RowOf(head, entry, isPending(head));
         }
 
@@ -229,18 +229,18 @@ internal sealed class DocumentCommits(
     }
 
     private StoredEntry RowOf(EntryHead head, ProvenEntry entry, bool isPending) =>
-        new(head.SlotIn(book.Network), entry, isPending) { Index = storage is IIndexedDocumentStorage ? index.Encode(head) : [] };
+        new(head.SlotIn(table.Network), entry, isPending) { Index = storage is IIndexedDocumentStorage ? index.Encode(head) : [] };
 
     // The version in the table that uses the same row. Only versions without causality share a row.
     private EntryHead? OccupantOf(EntryHead head) =>
-        head.Causality is null ? book.Table.At(head.Place).FirstOrDefault(held => held.Causality is null) : null;
+        head.Causality is null ? table.Entries.At(head.Place).FirstOrDefault(held => held.Causality is null) : null;
 
     /// <summary>A commit and its result.</summary>
     internal sealed class Committed(DocumentCommits owner)
     {
         public DocumentCommits Owner => owner;
 
-        public Queue<OwnWrite> Writes { get; } = new();
+        public Queue<LocalWrite> Writes { get; } = new();
 
         public List<(EntryHead Head, bool IsKept)> Backlog { get; } = [];
 
@@ -258,5 +258,5 @@ internal sealed class DocumentCommits(
         }
     }
 
-    internal sealed record OwnWrite(IReadOnlyList<EntryHead> Entries, IReadOnlyList<EntryHead> Replaced, Action<MeshProtocol.Refused?> Then);
+    internal sealed record LocalWrite(IReadOnlyList<EntryHead> Entries, IReadOnlyList<EntryHead> Replaced, Action<MeshProtocol.Refused?> Then);
 }

@@ -23,7 +23,7 @@ public sealed class DocumentCounters
     /// <summary>Entries from other members that were rejected for this reason.</summary>
     public long Refused(RecordVerdict verdict) => Interlocked.Read(ref _refused[(int)verdict]);
 
-    internal void Note(int held, int pending, long bytes)
+    internal void Update(int held, int pending, long bytes)
     {
         Interlocked.Exchange(ref _bytes, bytes);
         Interlocked.Exchange(ref _held, held);

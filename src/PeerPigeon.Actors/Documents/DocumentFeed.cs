@@ -14,7 +14,7 @@ internal sealed class DocumentFeed(string prefix) : IDocumentFeed
     private readonly Channel<string> _order = Channel.CreateUnbounded<string>();      // each name once
 
     /// <inheritdoc />
-    public void Tell(string label, Lazy<DocumentChange> change)
+    public void Notify(string label, Lazy<DocumentChange> change)
     {
         if (label.StartsWith(prefix, StringComparison.Ordinal))
             Add(change.Value);

@@ -15,11 +15,11 @@ internal sealed class DocumentIndex
     public void Replace(EntryHead? before, EntryHead? after)
     {
         if (before?.Description.Label is { } former)
-            _names.Remove(new(former, before.ShownName!, before.Place));
+            _names.Remove(new(former, before.DisplayName!, before.Place));
         else if (before is not null)
             _unreadable.Remove(before.Place);
         if (after?.Description.Label is { } label)
-            _names.Add(new(label, after.ShownName!, after.Place));
+            _names.Add(new(label, after.DisplayName!, after.Place));
         else if (after is not null)
             _unreadable.Add(after.Place);
     }

@@ -17,12 +17,12 @@ internal static class DocumentParts
 
     /// <summary>The parts of a value, as base64url.</summary>
     /// <param name="value">The value.</param>
-    /// <param name="most">The maximum size of a part in bytes.</param>
-    public static IReadOnlyList<RawJson> Cut(RawJson value, int most)
+    /// <param name="maxBytes">The maximum size of a part in bytes.</param>
+    public static IReadOnlyList<RawJson> Split(RawJson value, int maxBytes)
     {
         List<RawJson> parts = [];
-        for (ReadOnlyMemory<byte> rest = value.Utf8; !rest.IsEmpty; rest = rest[Math.Min(most, rest.Length)..])
-            parts.Add(RawJson.FromString(Base64Url.EncodeToString(rest.Span[..Math.Min(most, rest.Length)])));
+        for (ReadOnlyMemory<byte> rest = value.Utf8; !rest.IsEmpty; rest = rest[Math.Min(maxBytes, rest.Length)..])
+            parts.Add(RawJson.FromString(Base64Url.EncodeToString(rest.Span[..Math.Min(maxBytes, rest.Length)])));
         return parts;
     }
 

@@ -12,54 +12,54 @@ internal sealed class HomeDocuments
     private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromSeconds(3);
 
     private readonly StorageContext _context;
-    private readonly DocumentBook _book;
+    private readonly DocumentTable _table;
     private readonly DocumentNames _names;
     private readonly DocumentCatalogue _catalogue;
     private readonly DocumentCommits _commits;
     private readonly DocumentLoader _loader;
     private readonly PendingEntries _pending = new();
-    private readonly WriteTurns _turns;
+    private readonly WriteQueue _writeQueue;
     private readonly RunClock _run;
     private readonly DocumentWrites _writes;
     private readonly SharedWrites _shared;
     private readonly CounterWrites _counters;
     private readonly BlockedOwners _blocked;
     private readonly DocumentExpiry _expiry;
-    private readonly TabFeed _tabFeed;
-    private bool _isQuiet = true;      // suppresses change events for entries that are loaded, or lost from the disk
-    private bool _isOver;
+    private readonly LegacyDocumentFeed _legacyFeed;
+    private bool _suppressEvents = true;      // suppresses change events for entries that are loaded, or lost from the disk
+    private bool _isStopped;
 
     public HomeDocuments(StorageContext context, NetworkName network)
     {
         (_context, Network) = (context, network);
         (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
-        _book = new(mesh, network, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, mesh.Settings.Documents.CacheBytes, OnLost));
-        (_names, _catalogue, _turns) = (new(mesh, _book, clock), new(_book), new(Run));
-        EntryIndex index = new(_book.Secrecy);
-        (_commits, _loader) = (new(mesh.Ports.Documents, _book, index, _pending.Contains, clock, context.Self), new(mesh, _book, index));
+        _table = new(mesh, network, new(mesh.Ports.Documents as IIndexedDocumentStorage, network, mesh.Settings.Documents.CacheBytes, OnLost));
+        (_names, _catalogue, _writeQueue) = (new(mesh, _table, clock), new(_table), new(Run));
+        EntryIndex index = new(_table.Encryption);
+        (_commits, _loader) = (new(mesh.Ports.Documents, _table, index, _pending.Contains, clock, context.Self), new(mesh, _table, index));
 
         RunClock run = _run = new(mesh, clock, context.Random);
-        OwnEntries entries = new(mesh, _book, _commits, Publish, () => _expiry!.ForgetTombstones(_pending));
-        OwnRemovals removals = new(mesh, _book, entries, run, HasLegacyMembers);
-        Writers writers = new(run, entries, removals, new(_book, entries, removals, run));
+        OwnEntries entries = new(mesh, _table, _commits, Publish, () => _expiry!.PurgeTombstones(_pending));
+        OwnRemovals removals = new(mesh, _table, entries, run, HasLegacyMembers);
+        Writers writers = new(run, entries, removals, new(_table, entries, removals, run));
         CatchUp catchUp = new(context.Memory, context.View, mesh.Settings.Documents.CatchUpTimeout, clock);
-        _writes = new(mesh, _book, _names, _catalogue, writers, catchUp, context.Log);
-        (_shared, _counters) = (new(mesh, _book, _names, writers), new(mesh, _book, _names, writers, HasLegacyMembers));
-        (_blocked, _expiry) = (new(mesh, _book, writers), new(mesh, _book, writers, clock));
-        Sync = new(context, _book, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
+        _writes = new(mesh, _table, _names, _catalogue, writers, catchUp, context.Log);
+        (_shared, _counters) = (new(mesh, _table, _names, writers), new(mesh, _table, _names, writers, HasLegacyMembers));
+        (_blocked, _expiry) = (new(mesh, _table, writers), new(mesh, _table, writers, clock));
+        Sync = new(context, _table, _pending, writers, _writes, catchUp, _blocked, IsUnwanted, () => _commits.IsBehind, Write);
 
-        _tabFeed = new(
-            label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Tabs!.Find(key) : null,
-            record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.TellTabs(record)), ActorRefs.NoSender), () => run.Now);
-        Tabs = new(_book, _catalogue, Sync.Rules, mesh.Self, Publish, _tabFeed, clock);
-        context.View.DocumentFeeds.Add(_tabFeed);
+        _legacyFeed = new(
+            label => DhtKey.TryName(network, label, out DhtKey? key, out _) && !key.IsOwned ? Legacy!.Find(key) : null,
+            record => context.Networks.Tell(new NetworkProtocol.ToDht(network, new DhtProtocol.SendToLegacyPeers(record)), ActorRefs.NoSender), () => run.Now);
+        Legacy = new(_table, _catalogue, Sync.Rules, mesh.Self, Publish, _legacyFeed, clock);
+        context.View.DocumentFeeds.Add(_legacyFeed);
 
-        _book.Replica.Added += run.Observe;
-        _book.Replica.Added += _commits.OnAdded;
-        _book.Replica.Dropped += _commits.OnDropped;
-        _book.Replica.Changed += _pending.OnChanged;
-        _book.Replica.Changed += TellOfItem;
-        _book.DocumentChanged += TellOfDocument;
+        _table.Replica.Added += run.Observe;
+        _table.Replica.Added += _commits.OnAdded;
+        _table.Replica.Dropped += _commits.OnDropped;
+        _table.Replica.Changed += _pending.OnChanged;
+        _table.Replica.Changed += NotifyItemChanged;
+        _table.DocumentChanged += NotifyDocumentChanged;
         _commits.Failed += error => MeshLog.DocumentsUnusable.To(context.Log, error);
         _pending.Shared += _commits.Rewrite;
 
@@ -70,7 +70,7 @@ internal sealed class HomeDocuments
 
     public DocumentSync Sync { get; }
 
-    public BrowserRequests Tabs { get; }
+    public LegacyDocumentRequests Legacy { get; }
 
     /// <summary>Restores the rows stored by an earlier run.</summary>
     /// <exception cref="IOException">The storage cannot be read.</exception>
@@ -79,8 +79,8 @@ internal sealed class HomeDocuments
         if (_loader.Restore(rows, Sync.OnPending, _commits) is > 0 and var forged)
             MeshLog.DocumentsDamaged.To(_context.Log, forged);
         _blocked.Sweep();
-        _expiry.ForgetTombstones(_pending);
-        _isQuiet = false;
+        _expiry.PurgeTombstones(_pending);
+        _suppressEvents = false;
         if (rows.Count > 0)
             _context.Clock.Once(this, FirstCheckAfter, CheckRows);
         Sync.OnMembers(isAnyNew: true);
@@ -95,42 +95,42 @@ internal sealed class HomeDocuments
         GetConflicts m => _shared.Get(m),
         GetTotal m => _counters.Get(m.Name),
         List m => _catalogue.List(m.Query, m.Query.After is { } after ? _names.Parse(after) : null),
-        GetUsage => DocumentUsage.Of(_book.Replica, _blocked.Owners),
-        FindStale m => new Reencryption(_context.Mesh, _book, _names).Find(m.Branch),
+        GetUsage => DocumentUsage.Of(_table.Replica, _blocked.Owners),
+        FindStale m => new Reencryption(_context.Mesh, _table, _names).Find(m.Branch),
         _ => throw new InvalidOperationException($"{command.GetType().Name} is no call about documents"),
     };
 
     /// <summary>Queues a write behind earlier writes to the same name, with or without an owner prefix.</summary>
-    public void Write(IWrite write, Action<object> reply) => _turns.Add(
+    public void Write(IWrite write, Action<object> reply) => _writeQueue.Add(
         DhtKey.TryName(Network, write.Name, out DhtKey? key, out _) ? key.Label : write.Name,
         write is SetItem set ? set with { After = _run.Writes } : write, reply);
 
     /// <summary>Handles a new link to a legacy peer.</summary>
-    public void OnTabCame() => _tabFeed.TellAll();
+    public void OnLegacyLinked() => _legacyFeed.NotifyAll();
 
     /// <summary>Runs periodic maintenance: removes obsolete entries and checks for damaged rows.</summary>
-    public void LookThrough()
+    public void RunMaintenance()
     {
-        _expiry.ForgetTombstones(_pending);
+        _expiry.PurgeTombstones(_pending);
         Sync.OnMembers(isAnyNew: false);
         CheckRows();
     }
 
     /// <summary>Publishes the current counts to the mesh view and the counters.</summary>
-    public void Count()
+    public void PublishCounts()
     {
         _context.View.PendingDocuments = _pending.Count;
-        _context.View.DocumentShortage = DocumentUsage.Shortage(_book.Replica);
-        _context.Mesh.Counters.Documents.Note(_book.Table.Count, _pending.Count, _book.Table.Bytes);
+        _context.View.DocumentShortage = DocumentUsage.Shortage(_table.Replica);
+        _context.Mesh.Counters.Documents.Update(_table.Entries.Count, _pending.Count, _table.Entries.Bytes);
     }
 
     /// <summary>Fails all pending calls, because the home network changed or the actor is stopping.</summary>
     public void End(string reason)
     {
-        (_isOver, _isQuiet) = (true, true);
+        (_isStopped, _suppressEvents) = (true, true);
         MeshProtocol.Refused refused = new(MeshErrors.Internal, $"{reason}; try again");
-        _context.View.DocumentFeeds.Remove(_tabFeed);
-        _turns.Refuse(refused);
+        _context.View.DocumentFeeds.Remove(_legacyFeed);
+        _writeQueue.Refuse(refused);
         _expiry.End();
         Sync.End(refused);
         _commits.End($"{reason}, and it may be there all the same; read it again");
@@ -150,7 +150,7 @@ internal sealed class HomeDocuments
                 case Clear { Kind: DocumentKind.Counter } m: _counters.Clear(m.Name, End); break;
                 case Clear m: _shared.Clear(m, End); break;
                 case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
-                case Rewrite m: Rewrite(_book.Table.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
+                case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
                 default: throw new InvalidOperationException($"{call.GetType().Name} writes no document");
             }
         }
@@ -161,7 +161,7 @@ internal sealed class HomeDocuments
 
         void End(object answer)
         {
-            Count();
+            PublishCounts();
             end(answer);
         }
     }
@@ -185,18 +185,18 @@ internal sealed class HomeDocuments
     // Deferred, because the table may be in the middle of a change.
     private void OnLost(EntryHead head) => _context.Clock.Next(() =>
     {
-        if (_isOver || !head.IsHeld)
+        if (_isStopped || !head.IsHeld)
             return;
-        _isQuiet = true;
-        _book.Replica.Drop(head);
-        _isQuiet = false;
+        _suppressEvents = true;
+        _table.Replica.Drop(head);
+        _suppressEvents = false;
         Sync.OnLost();
     });
 
     // A damaged row that is never read would otherwise count as a copy. It is rewritten if it is still cached, and reported as lost otherwise.
     private void CheckRows()
     {
-        if (_isOver || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
+        if (_isStopped || _context.Mesh.Ports.Documents is not IIndexedDocumentStorage storage)
             return;
         storage.FindDamagedAsync(Network).AsTask().PipeTo(
             _context.Self, useConfigureAwait: true, success: damaged => new ActorClock.Due(() => Repair([.. damaged])),
@@ -204,30 +204,30 @@ internal sealed class HomeDocuments
 
         void Repair(HashSet<ulong> damaged)
         {
-            foreach (EntryHead head in _book.Table.All.Where(
+            foreach (EntryHead head in _table.Entries.All.Where(
                 head => damaged.Count > 0 && damaged.Contains(DocumentStore.NumberOf(head.SlotIn(Network)))))
                 _commits.Rewrite(head);
         }
     }
 
-    private void TellOfDocument(EntryHead? before, EntryHead? after)
+    private void NotifyDocumentChanged(EntryHead? before, EntryHead? after)
     {
-        if (_isQuiet || (after?.Description.Label is null ? before : after) is not { Description.Label: { } label } named)
+        if (_suppressEvents || (after?.Description.Label is null ? before : after) is not { Description.Label: { } label } named)
             return;
-        Lazy<DocumentChange> change = new(() => new(named.ShownName!, after is null ? null : _catalogue.Find(after), IsDeleted: after is null));
+        Lazy<DocumentChange> change = new(() => new(named.DisplayName!, after is null ? null : _catalogue.Find(after), IsDeleted: after is null));
         foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
-            feed.Tell(label, change);
+            feed.Notify(label, change);
     }
 
-    private void TellOfItem(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
+    private void NotifyItemChanged(IReadOnlyList<EntryHead> before, IReadOnlyList<EntryHead> after)
     {
         EntryHead head = after.Count > 0 ? after[0] : before[0];
-        if (_isQuiet || head.Kind is not (DocumentKind.Map or DocumentKind.Set or DocumentKind.Counter or DocumentKind.Cleared)
+        if (_suppressEvents || head.Kind is not (DocumentKind.Map or DocumentKind.Set or DocumentKind.Counter or DocumentKind.Cleared)
             || (head.Kind == DocumentKind.Set && VersionRules.Visible(before).Count > 0 && VersionRules.Visible(after).Count > 0))
             return;
         foreach (IDocumentFeed feed in _context.View.DocumentFeeds)
-            feed.Tell(
-                head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _book.Secrecy.Hide(name) == head.Name, head.Place);
+            feed.Notify(
+                head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, name => _table.Encryption.Hide(name) == head.Name, head.Place);
     }
 }
 

@@ -8,7 +8,7 @@ internal interface IDocumentFeed
     /// <summary>A document has changed.</summary>
     /// <param name="label">Its name without owner.</param>
     /// <param name="change">The new state, loaded only on demand.</param>
-    void Tell(string label, Lazy<DocumentChange> change)
+    void Notify(string label, Lazy<DocumentChange> change)
     {
     }
 
@@ -16,7 +16,7 @@ internal interface IDocumentFeed
     /// <param name="kind">The kind of collection.</param>
     /// <param name="isNamed">Tests whether the collection has a given name.</param>
     /// <param name="place">The place of the entry.</param>
-    void Tell(DocumentKind kind, Func<string, bool> isNamed, ulong place)
+    void Notify(DocumentKind kind, Func<string, bool> isNamed, ulong place)
     {
     }
 }

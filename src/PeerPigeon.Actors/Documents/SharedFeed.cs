@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
 {
     // A subscriber that is further behind reads all items again.
-    private const int MostPlaces = 16_384;
+    private const int MaxPlaces = 16_384;
 
     private readonly Lock _gate = new();
     private readonly Channel<bool> _changed =
@@ -18,14 +18,14 @@ internal sealed class SharedFeed(DocumentKind kind, string name) : IDocumentFeed
     private HashSet<ulong>? _places = [];
 
     /// <inheritdoc />
-    public void Tell(DocumentKind changed, Func<string, bool> isNamed, ulong place)
+    public void Notify(DocumentKind changed, Func<string, bool> isNamed, ulong place)
     {
         if (changed != kind || !isNamed(name))
             return;
         lock (_gate)
         {
             _places?.Add(place);
-            _places = _places?.Count > MostPlaces ? null : _places;
+            _places = _places?.Count > MaxPlaces ? null : _places;
             _changed.Writer.TryWrite(true);
         }
     }

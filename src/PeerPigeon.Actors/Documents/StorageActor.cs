@@ -13,10 +13,10 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedStash
 {
-    private static readonly TimeSpan LookThroughEvery = TimeSpan.FromHours(6);
+    private static readonly TimeSpan MaintenanceInterval = TimeSpan.FromHours(6);
 
     private readonly StorageContext _context;
-    private readonly RequestShares _shares;
+    private readonly RequestRateLimiter _rateLimiter;
     private bool _isLoaded;
     private string? _fault;
     private HomeDocuments _home;
@@ -25,7 +25,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         _context = new(
             mesh, view, Context.Parent, memory, new ActorClock(this, Context.System.Scheduler), mesh.Ports.NewRandom(), Self, Context.GetLogger());
-        _shares = new(mesh.Settings.Dht, _context.Clock);
+        _rateLimiter = new(mesh.Settings.Dht, _context.Clock);
         _home = new(_context, view.Status.OriginalNetworkName);
     }
 
@@ -46,9 +46,9 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     protected override void PreStart()
     {
         Load();
-        OnServe();
-        _context.Clock.Every("look-through", LookThroughEvery, () => IfLoaded(_home.LookThrough));
-        _context.Clock.Every("compare", _context.Mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Sync.Turns.Begin));
+        RegisterWithRouter();
+        _context.Clock.Every("look-through", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
+        _context.Clock.Every("compare", _context.Mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Sync.Scheduler.Begin));
     }
 
     /// <inheritdoc />
@@ -70,26 +70,26 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case AwaitCatchUp m: _home.Sync.CatchUp.Wait(Sender, m.Within); break;
             case ICommand when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case ICommand when !_isLoaded: Stash.Stash(); break;
-            case AwaitCopies m: _home.Sync.Copies.Begin(Sender, m.Members, m.Within); break;
+            case AwaitCopies m: _home.Sync.Confirmations.Begin(Sender, m.Members, m.Within); break;
             case IWrite m: OnWrite(m, Sender); break;
             case ICommand m: OnRead(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
-            case Serve: OnServe(); break;
+            case RouterStarted: RegisterWithRouter(); break;
             case HomeCounted m: OnHomeCounted(m.IsAlone); break;
             case LinkTable m: OnMembers(_context.Memory.Set(m)); break;
             case MembersProtocol.MembersChanged m: OnMembers(_context.Memory.Set(m)); break;
-            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Sync.OnHeard(m, _shares)); break;
-            case Said m when m.Network == _home.Network: IfLoaded(() => _home.Sync.OnSaid(m)); break;
-            case StoredByTab m when m.Record.Network == _home.Network: IfLoaded(() => _home.Tabs.OnStore(m.Record)); break;
-            case TabCame m when m.Network == _home.Network: IfLoaded(_home.OnTabCame); break;
-            case Said or StoredByTab or TabCame: break;      // from a former home network
-            case FindForTab m: OnFindForTab(m); break;
+            case NetworkRouterProtocol.Heard m: IfLoaded(() => _home.Sync.OnReceived(m, _rateLimiter)); break;
+            case DocumentMessageReceived m when m.Network == _home.Network: IfLoaded(() => _home.Sync.OnMessage(m)); break;
+            case LegacyStored m when m.Record.Network == _home.Network: IfLoaded(() => _home.Legacy.OnStore(m.Record)); break;
+            case LegacyLinked m when m.Network == _home.Network: IfLoaded(_home.OnLegacyLinked); break;
+            case DocumentMessageReceived or LegacyStored or LegacyLinked: break;      // from a former home network
+            case FindForLegacyPeer m: OnFindForLegacyPeer(m); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
 
-        _home.Count();
+        _home.PublishCounts();
     }
 
     // Messages that arrive before loading completes are ignored; a later comparison recovers their entries.
@@ -166,7 +166,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     // The registration is lost if the network's actors have not started; they request it again when they start.
-    private void OnServe()
+    private void RegisterWithRouter()
     {
         _context.Networks.Tell(
             new NetworkProtocol.ToRouter(_home.Network, new NetworkRouterProtocol.Serve(Subtypes.Document, Self)), ActorRefs.NoSender);
@@ -202,10 +202,10 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             call.Sender.Tell(refused);
     }
 
-    private void OnFindForTab(FindForTab find)
+    private void OnFindForLegacyPeer(FindForLegacyPeer find)
     {
-        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? _home.Tabs.OnLookUp(find.Query.Key) : null;
-        Sender.Tell(new FoundForTab(find, found));
+        DhtRecord? found = _isLoaded && find.Query.Key.Network == _home.Network ? _home.Legacy.OnLookUp(find.Query.Key) : null;
+        Sender.Tell(new FoundForLegacyPeer(find, found));
     }
 
     private sealed record Loaded(HomeDocuments Home, IReadOnlyList<object>? Found, Exception? Error);

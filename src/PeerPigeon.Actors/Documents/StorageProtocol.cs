@@ -102,7 +102,7 @@ internal static class StorageProtocol
     }
 
     /// <summary>Reply to a write: whether the entry existed before.</summary>
-    public sealed record Changed(bool WasThere);
+    public sealed record Changed(bool Existed);
 
     /// <summary>The document; null: there is none.</summary>
     public sealed record Found(Document? Document);
@@ -111,20 +111,20 @@ internal static class StorageProtocol
     public sealed record MoveHome(NetworkName Network);
 
     /// <summary>The home network's actors started or restarted, so the storage actor must register with the router.</summary>
-    public sealed record Serve;
+    public sealed record RouterStarted;
 
     /// <summary>A legacy peer stored a record, which may be a document.</summary>
-    public sealed record StoredByTab(DhtRecord Record);
+    public sealed record LegacyStored(DhtRecord Record);
 
     /// <summary>A link to a legacy peer opened.</summary>
-    public sealed record TabCame(NetworkName Network);
+    public sealed record LegacyLinked(NetworkName Network);
 
-    /// <summary>Looks up the document that a legacy neighbour's query may refer to; answered with <see cref="FoundForTab"/>.</summary>
-    public sealed record FindForTab(DhtMessage.Query Query, PeerId From, IActorRef Link);
+    /// <summary>Looks up the document that a legacy neighbour's query may refer to; answered with <see cref="FoundForLegacyPeer"/>.</summary>
+    public sealed record FindForLegacyPeer(DhtMessage.Query Query, PeerId From, IActorRef Link);
 
     /// <summary>The document in the form of a record; null if there is none.</summary>
-    public sealed record FoundForTab(FindForTab Request, DhtRecord? Document);
+    public sealed record FoundForLegacyPeer(FindForLegacyPeer Request, DhtRecord? Document);
 
     /// <summary>A document message received from another member.</summary>
-    public sealed record Said(NetworkName Network, PeerId From, RawJson Content);
+    public sealed record DocumentMessageReceived(NetworkName Network, PeerId From, RawJson Content);
 }

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 internal sealed class UnwantedParts
 {
     // More than the parts of two versions of the largest document.
-    private const int Most = 8192;
+    private const int Capacity = 8192;
 
     private readonly HashSet<ulong> _numbers = [];
     private readonly Queue<ulong> _order = new();
@@ -18,7 +18,7 @@ internal sealed class UnwantedParts
         if (!_numbers.Add(number))
             return;
         _order.Enqueue(number);
-        if (_order.Count > Most)
+        if (_order.Count > Capacity)
             _numbers.Remove(_order.Dequeue());
     }
 

@@ -18,7 +18,7 @@ internal sealed class HandlerQueue : IHandlers, IThreadPoolWorkItem
     private bool _isLocal;
 
     /// <summary>The queue length at which further events are dropped (<c>peerpigeon.events.waiting</c>).</summary>
-    public int Most { get; set; } = int.MaxValue;
+    public int Capacity { get; set; } = int.MaxValue;
 
     /// <summary>
     /// Whether handlers currently return immediately, so that they can run without waking another thread. Null if the host makes no such promise.
@@ -36,13 +36,13 @@ internal sealed class HandlerQueue : IHandlers, IThreadPoolWorkItem
 
     public bool TryRun(Action handler)
     {
-        if (Volatile.Read(ref _count) >= Most)
+        if (Volatile.Read(ref _count) >= Capacity)
             return false;
         Run(handler);
         return true;
     }
 
-    public async Task<bool> SettleAsync(TimeSpan bound)
+    public async Task<bool> FlushAsync(TimeSpan bound)
     {
         var settled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (!TryRun(settled.SetResult))

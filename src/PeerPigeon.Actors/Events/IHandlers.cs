@@ -17,15 +17,15 @@ internal interface IHandlers
     /// <summary>Waits until all currently queued handlers have run. Do not await it in a handler.</summary>
     /// <param name="bound">The timeout, since a handler may never return.</param>
     /// <returns>Whether they ran within the timeout.</returns>
-    Task<bool> SettleAsync(TimeSpan bound);
+    Task<bool> FlushAsync(TimeSpan bound);
 }
 
 /// <summary>Runs each handler inline on the calling actor. Used in virtual time, which has a single thread.</summary>
-internal sealed class HandlersAtOnce : IHandlers
+internal sealed class InlineHandlers : IHandlers
 {
-    public static readonly HandlersAtOnce Instance = new();
+    public static readonly InlineHandlers Instance = new();
 
-    private HandlersAtOnce()
+    private InlineHandlers()
     {
     }
 
@@ -39,5 +39,5 @@ internal sealed class HandlersAtOnce : IHandlers
         return true;
     }
 
-    public Task<bool> SettleAsync(TimeSpan bound) => Task.FromResult(true);
+    public Task<bool> FlushAsync(TimeSpan bound) => Task.FromResult(true);
 }

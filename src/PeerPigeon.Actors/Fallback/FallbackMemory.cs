@@ -18,10 +18,10 @@ internal sealed class FallbackMemory
     public bool IsInGlobal { get; set; }
 
     /// <summary>The number of the last command to allow or forbid fallback. Its sender waits for the confirmation.</summary>
-    public long LastOrder { get; set; }
+    public long LastAllowNumber { get; set; }
 
     /// <summary>Clears the state when monitoring starts, for a new home network or after a disconnect.</summary>
-    public void Begin()
+    public void Reset()
     {
         HomeLinks = GlobalLinks = LinkTable.Empty;
         IsInGlobal = false;

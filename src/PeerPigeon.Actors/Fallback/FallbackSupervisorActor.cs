@@ -15,7 +15,7 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 {
-    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly MeshContext _mesh;
     private readonly IActorRef _signaling;
@@ -26,7 +26,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private HomeFacts _facts;
     private FallbackState? _state;      // null while no network is monitored
-    private Assessed? _told;
+    private Assessed? _reported;
     private DateTimeOffset? _due;
 
     /// <summary>Creates the actor, which monitors no network yet.</summary>
@@ -54,10 +54,10 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             case Watch m: OnWatch(m); break;
             case Unwatch: OnUnwatch(); break;
             case Allow m: OnAllow(m); break;
-            case SignalingProtocol.HubJoined m: _facts.On(m, Now); Judge(); break;
-            case SignalingProtocol.HubMoved m: _facts.On(m, Now); Judge(); break;
-            case SignalingProtocol.HubLost: _facts.OnHubLost(Now); Judge(); break;
-            case SignalingProtocol.SignalHeard m when _facts.On(m.Message, Now): Judge(); break;
+            case SignalingProtocol.HubJoined m: _facts.On(m, Now); Evaluate(); break;
+            case SignalingProtocol.HubMoved m: _facts.On(m, Now); Evaluate(); break;
+            case SignalingProtocol.HubLost: _facts.OnHubLost(Now); Evaluate(); break;
+            case SignalingProtocol.SignalHeard m when _facts.On(m.Message, Now): Evaluate(); break;
             case SignalingProtocol.SignalHeard: break;
             case LinkTable m: OnLinks(m); break;
             case NetworkProtocol.NetworkReset m: OnLinks(LinkTable.Empty with { Network = m.Network }); break;
@@ -99,10 +99,10 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
             else if (!Home.IsGlobal)
                 LeaveGlobal(atOnce: false);     // it may have been joined already
             Connect(watched);
-            Judge();
+            Evaluate();
         }
 
-        Context.Parent.Tell(new Allowed { Number = _memory.LastOrder });     // the Allow command may have caused the failure
+        Context.Parent.Tell(new Allowed { Number = _memory.LastAllowNumber });     // the Allow command may have caused the failure
     }
 
     private void OnWatch(Watch watch)
@@ -110,17 +110,17 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         bool isSameHome = _state is not null && Home == watch.Home;
         _memory.Watched = watch;
         if (!isSameHome)
-            Begin();
+            Reset();
         Connect(watch);
-        Judge();
+        Evaluate();
     }
 
-    private void Begin()
+    private void Reset()
     {
-        _memory.Begin();
+        _memory.Reset();
         _facts = new(_mesh, Home, _memory, Now);
         _state = FallbackState.Start(Now);
-        _told = null;
+        _reported = null;
     }
 
     private void Connect(Watch watch) => _signaling.Tell(new SignalingProtocol.Connect(
@@ -136,26 +136,26 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private void OnAllow(Allow allow)
     {
-        _memory.LastOrder = allow.Number;
+        _memory.LastAllowNumber = allow.Number;
         if (_memory.Watched is { } watched)
             _memory.Watched = watched with { Allowed = allow.IsAllowed };
-        Judge();
+        Evaluate();
         Sender.Tell(new Allowed { Number = allow.Number });
     }
 
     private void OnLinks(LinkTable links)
     {
         _facts.On(links, isAway: _state is not { IsSessionInGlobal: false }, Now);
-        Judge();
+        Evaluate();
     }
 
     private void OnCheck()
     {
         _due = null;
-        Judge();
+        Evaluate();
     }
 
-    private void Judge()
+    private void Evaluate()
     {
         if (_state is null || _memory.Watched is not { } watched)
             return;
@@ -171,7 +171,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         foreach (FallbackEffect effect in effects)
             Perform(effect, wasInGlobal, numbers, assessed);
         Report(assessed);
-        Arm(Earlier(deadline, nextChange), now);
+        ScheduleCheck(Earlier(deadline, nextChange), now);
     }
 
     private Assessed Assess(HomeCensus.Numbers numbers, DateTimeOffset? check) => new(
@@ -228,7 +228,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
     // The mesh actor changes the active network and forwards the commands in one step, so no message falls between the two.
     private void Switch(NetworkName network, string reason, Assessed assessed, ImmutableArray<NetworkProtocol.ICommand> commands)
     {
-        _told = assessed;
+        _reported = assessed;
         _memory.IsInGlobal = network != Home;
         Context.Parent.Tell(new Switched(network, reason, assessed, commands));
     }
@@ -241,13 +241,13 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
 
     private void Report(Assessed assessed)
     {
-        if (assessed == _told)
+        if (assessed == _reported)
             return;
-        _told = assessed;
+        _reported = assessed;
         Context.Parent.Tell(assessed);
     }
 
-    private void Arm(DateTimeOffset? due, DateTimeOffset now)
+    private void ScheduleCheck(DateTimeOffset? due, DateTimeOffset now)
     {
         if (due == _due)
             return;
@@ -255,7 +255,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         if (due is not { } at)
             Timers.Cancel("check");
         else
-            Timers.StartSingleTimer("check", Check.Instance, at - now > Soon ? at - now : Soon);
+            Timers.StartSingleTimer("check", Check.Instance, at - now > MinDelay ? at - now : MinDelay);
     }
 
     private static DateTimeOffset? Earlier(DateTimeOffset? left, DateTimeOffset? right) =>

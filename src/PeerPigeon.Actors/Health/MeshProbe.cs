@@ -24,28 +24,28 @@ public static class MeshProbe
     public static async Task<MeshVitality> AskAsync(IPeerPigeonMesh mesh, TimeSpan bound, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        if (mesh is not PeerPigeonMesh ours)
+        if (mesh is not PeerPigeonMesh concrete)
             return new(IsAlive: true, "live");
-        if (!ours.Actor.IsCompleted)
+        if (!concrete.Actor.IsCompleted)
             return new(IsAlive: true, "starting");
-        if (!ours.Actor.IsCompletedSuccessfully)
-            return new(IsAlive: false, $"did not start: {ours.Actor.Exception?.GetBaseException().Message}");
+        if (!concrete.Actor.IsCompletedSuccessfully)
+            return new(IsAlive: false, $"did not start: {concrete.Actor.Exception?.GetBaseException().Message}");
 
-        IActorRef actor = await ours.Actor;
+        IActorRef actor = await concrete.Actor;
         string network = $"networks/{Uri.EscapeDataString(mesh.NetworkName.Value)}";
         bool isInNetwork = mesh.GetStatus().IsActive;
         string[] paths = isInNetwork ? ["", .. Parts, network, $"{network}/router", $"{network}/members", $"{network}/dht"] : ["", .. Parts];
-        Task<bool> handling = ours.View.Handlers.SettleAsync(bound);
+        Task<bool> handling = concrete.View.Handlers.FlushAsync(bound);
         bool[] answers = await Task.WhenAll(paths.Select(path => AnswersAsync(actor, path, bound, cancellationToken)));
-        List<string> silent = [
+        List<string> unresponsive = [
             .. paths.Where((_, i) => !answers[i])
             .Select(path => path.Length == 0 ? "mesh" : path.Replace(network, "network", StringComparison.Ordinal))];
         // A handler that never returns blocks all further events, and eventually stops the links from being read.
         if (!await handling)
-            silent.Add("an event handler of the application");
-        return silent.Count == 0
+            unresponsive.Add("an event handler of the application");
+        return unresponsive.Count == 0
             ? new(IsAlive: true, "live")
-            : new(IsAlive: false, $"no answer within {bound.TotalSeconds:0.###} s from {string.Join(", ", silent)}");
+            : new(IsAlive: false, $"no answer within {bound.TotalSeconds:0.###} s from {string.Join(", ", unresponsive)}");
     }
 
     /// <summary>Why records could not be written to disk the last time; null: they could, or are kept in memory alone.</summary>

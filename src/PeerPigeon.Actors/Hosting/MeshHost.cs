@@ -13,7 +13,7 @@ internal sealed class MeshHost
 {
     private readonly MeshOptions _options;
     private readonly PeerState? _state;
-    private readonly PreferenceKeeper? _keeper;
+    private readonly PreferenceWriter? _keeper;
     private readonly EcdsaPeerKey? _key;
     private readonly MeshView _view;
     private readonly HandlerQueue _handlers = new();
@@ -25,7 +25,7 @@ internal sealed class MeshHost
     private readonly IDisposable _traced;
     private IDisposable? _metered;
 
-    private MeshHost(MeshOptions options, PeerId self, PeerState? state, EcdsaPeerKey? key, MeshChoices choices)
+    private MeshHost(MeshOptions options, PeerId self, PeerState? state, EcdsaPeerKey? key, EffectiveMeshOptions choices)
     {
         _options = options;
         _state = state;
@@ -48,7 +48,7 @@ internal sealed class MeshHost
         {
             Handlers = _handlers,
             HubTokens = tokens,
-            Networks = options.NetworkKey is null ? null : new(MeshChoices.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),
+            Networks = options.NetworkKey is null ? null : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),
         };
         _traced = MeshTracer.Watch(_view);
         if (state is not null)
@@ -70,12 +70,12 @@ internal sealed class MeshHost
         options.Validate();
         PeerId given = options.PeerId is null ? default : PeerId.Parse(options.PeerId);
 
-        PeerState? state = options.StatePath is null ? null : UnstartedStates.Open(options.StatePath);
+        PeerState? state = options.StatePath is null ? null : UnstartedStateDirectories.Open(options.StatePath);
         try
         {
             EcdsaPeerKey? key = options.PeerId is null ? state?.Key ?? EcdsaPeerKey.Create() : null;
             PeerId self = key?.Id ?? given;
-            MeshChoices choices = MeshChoices.Of(options, state?.Preferences ?? PeerPreferences.Empty);
+            EffectiveMeshOptions choices = EffectiveMeshOptions.Of(options, state?.Preferences ?? PeerPreferences.Empty);
             // Save the id before any other peer learns it.
             if (state is not null && !(state.Preferences.Ids is [var last, ..] && last == self))
                 state.Save(state.Preferences.WithId(self));
@@ -122,7 +122,7 @@ internal sealed class MeshHost
         try
         {
             if (_state is not null)
-                UnstartedStates.Start(_options.StatePath!, _state);
+                UnstartedStateDirectories.Start(_options.StatePath!, _state);
             UndeliveredMessages.Watch(system);
             ILoggingAdapter log = Logging.GetLogger(system, typeof(MeshHost));
             if (_state?.Warning is { } warning)
@@ -130,12 +130,12 @@ internal sealed class MeshHost
             if (_keeper is not null)
                 _keeper.WriteFailed += error => MeshLog.PreferencesNotWritten.To(log, _options.StatePath, error.Message);
             MeshSettings settings = MeshSettings.Parse(system.Settings.Config, _options);
-            _view.Show(settings.Describe(_view.Status));
-            _handlers.Most = settings.EventsWaiting;
+            _view.Publish(settings.Describe(_view.Status));
+            _handlers.Capacity = settings.EventsWaiting;
             WarnOfFallback(log);
             SharedSockets sockets = SharedSockets.Of(system);
             ImmutableArray<ILinkTransport> links = await sockets.LinksAsync();
-            _view.ShowDtls(links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.Dtls);
+            _view.PublishDtls(links.OfType<WebRtcLinkTransport>().FirstOrDefault()?.Dtls);
             if (_options.StatePath is { } directory)
             {
                 _records = await SqliteRecordStorage.OpenAsync(

@@ -11,8 +11,8 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly List<IActorRef> _listeners = [];
     private readonly SortedSet<PeerId> _gone = [];
-    private long _toldVersion;
-    private MembersChanged? _told;
+    private long _publishedVersion;
+    private MembersChanged? _published;
 
     public MemberView View { get; private set; } = new(mesh.Self, mesh.Settings.Members.Rules, random);
 
@@ -23,7 +23,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     public void Clear()
     {
         View = new(mesh.Self, _settings.Rules, random);
-        _toldVersion = -1;
+        _publishedVersion = -1;
     }
 
     /// <summary>Adds a listener for future changes.</summary>
@@ -36,7 +36,7 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
         bool isNew = !_listeners.Contains(listener);
         if (isNew)
             Add(listener);
-        listener.Tell(_told ?? Describe());
+        listener.Tell(_published ?? Describe());
         return isNew;
     }
 
@@ -47,19 +47,19 @@ internal sealed class MemberList(MeshContext mesh, NetworkName network, Random r
     public void RemoveGone(PeerId peer) => _gone.Remove(peer);
 
     /// <summary>Schedules a notification if the view has changed. The delay coalesces a burst of changes.</summary>
-    public void TellSoon()
+    public void SchedulePublish()
     {
-        if (View.Version != _toldVersion && !clock.IsRunning("tell"))
-            clock.Once("tell", _settings.TellAfter, Tell);
+        if (View.Version != _publishedVersion && !clock.IsRunning("tell"))
+            clock.Once("tell", _settings.TellAfter, Publish);
     }
 
-    private void Tell()
+    private void Publish()
     {
-        _told = Describe();
+        _published = Describe();
         _gone.Clear();
-        _toldVersion = View.Version;
+        _publishedVersion = View.Version;
         foreach (IActorRef listener in _listeners)
-            listener.Tell(_told);
+            listener.Tell(_published);
     }
 
     private MembersChanged Describe() => new(View.Members(), Estimate) { Network = network, Gone = [.. _gone] };

@@ -11,8 +11,8 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class MemberNeighbours
 {
-    private const int HandedBytes = 48 * 1024;
-    private static readonly TimeSpan AnswerPause = TimeSpan.FromSeconds(5);
+    private const int MaxBatchBytes = 48 * 1024;
+    private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
 
     private readonly MeshContext _mesh;
     private readonly MembersSettings _settings;
@@ -39,17 +39,17 @@ internal sealed class MemberNeighbours
     public RateLimit? BudgetOf(PeerId peer) => _links.GetValueOrDefault(peer)?.Budget;
 
     /// <summary>Starts sending a digest to a random neighbour periodically.</summary>
-    public void Begin() => _clock.Once("sync", _settings.SyncInterval * (0.5 + _random.NextDouble()), () =>
+    public void Start() => _clock.Once("sync", _settings.SyncInterval * (0.5 + _random.NextDouble()), () =>
     {
-        TellSomebody();
-        _clock.Every("sync", _settings.SyncInterval, TellSomebody);
+        SendDigestToRandom();
+        _clock.Every("sync", _settings.SyncInterval, SendDigestToRandom);
     });
 
     public void Add(PeerId peer, IActorRef link)
     {
         _links[peer] = new(link, new(_settings.VerificationsPerSecond, _settings.VerificationBurst));
         _new.Add(peer);
-        _clock.Once("gathered", _settings.Gather, TellNew);
+        _clock.Once("gathered", _settings.Gather, SendDigestToNew);
     }
 
     /// <returns>False if the peer was not a neighbour.</returns>
@@ -60,38 +60,38 @@ internal sealed class MemberNeighbours
     }
 
     /// <summary>Answers a neighbour's digest with the announcements that it lacks.</summary>
-    public void HandOn(PeerId peer, LinkControl.KnownMembers told)
+    public void SendMissing(PeerId peer, LinkControl.KnownMembers digest)
     {
         DateTimeOffset now = _clock.Now;
         Neighbour neighbour = _links[peer];
-        if (now - neighbour.AnsweredAt < AnswerPause)
+        if (now - neighbour.AnsweredAt < MinAnswerInterval)
         {
             _mesh.Counters.Drop(DropReason.MemberOverBudget);
             return;
         }
 
         neighbour.AnsweredAt = now;
-        foreach (MemberNotice.Suspect suspicion in _members.View.Contradict(told.Known, now))
+        foreach (MemberNotice.Suspect suspicion in _members.View.Contradict(digest.Known, now))
             _router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
-        ImmutableArray<HandedAnnouncement> lacked = _members.View.LackedBy(peer, [.. told.Known, .. told.Gone], now);
-        foreach (ImmutableArray<HandedAnnouncement> part in InParts(_own.LackedBy(told) is { } own ? lacked.Insert(0, own) : lacked))
-            neighbour.Say(new LinkControl.Announcements(part));
+        ImmutableArray<HandedAnnouncement> missing = _members.View.LackedBy(peer, [.. digest.Known, .. digest.Gone], now);
+        foreach (ImmutableArray<HandedAnnouncement> part in InBatches(_own.LackedBy(digest) is { } own ? missing.Insert(0, own) : missing))
+            neighbour.Send(new LinkControl.Announcements(part));
     }
 
     /// <summary>Returns to a neighbour what it announced with a greater incarnation than it has now, so that it can exceed that.</summary>
     public void SendSuperseding(PeerId peer, RawJson announcement)
     {
         if (_links.GetValueOrDefault(peer) is { } neighbour && neighbour.Budget.TryTake(_clock.Now))
-            neighbour.Say(new LinkControl.Announcements([new(announcement, 1)]));
+            neighbour.Send(new LinkControl.Announcements([new(announcement, 1)]));
     }
 
-    private static IEnumerable<ImmutableArray<HandedAnnouncement>> InParts(ImmutableArray<HandedAnnouncement> all)
+    private static IEnumerable<ImmutableArray<HandedAnnouncement>> InBatches(ImmutableArray<HandedAnnouncement> all)
     {
         ImmutableArray<HandedAnnouncement>.Builder part = ImmutableArray.CreateBuilder<HandedAnnouncement>();
         var bytes = 0;
         foreach (HandedAnnouncement handed in all)
         {
-            if (part.Count > 0 && (part.Count >= HandedAnnouncement.MaxCount || bytes + handed.Frame.Utf8.Length > HandedBytes))
+            if (part.Count > 0 && (part.Count >= HandedAnnouncement.MaxCount || bytes + handed.Frame.Utf8.Length > MaxBatchBytes))
             {
                 yield return part.DrainToImmutable();
                 bytes = 0;
@@ -105,23 +105,23 @@ internal sealed class MemberNeighbours
             yield return part.DrainToImmutable();
     }
 
-    private void TellNew()
+    private void SendDigestToNew()
     {
         foreach (PeerId peer in _new)
-            TellKnown(_links[peer]);
+            SendDigest(_links[peer]);
         _new.Clear();
     }
 
-    private void TellSomebody()
+    private void SendDigestToRandom()
     {
         if (_links.Count > 0 && !_own.IsAway)
-            TellKnown(_links.ElementAt(_random.Next(_links.Count)).Value);
+            SendDigest(_links.ElementAt(_random.Next(_links.Count)).Value);
     }
 
-    private void TellKnown(Neighbour neighbour)
+    private void SendDigest(Neighbour neighbour)
     {
         ImmutableArray<KnownMember> known = _members.View.Known();
-        neighbour.Say(new LinkControl.KnownMembers(_own.Known is { } own ? known.Add(own) : known, _members.View.LastGone()));
+        neighbour.Send(new LinkControl.KnownMembers(_own.Known is { } own ? known.Add(own) : known, _members.View.LastGone()));
     }
 
     private sealed class Neighbour(IActorRef link, RateLimit budget)
@@ -130,6 +130,6 @@ internal sealed class MemberNeighbours
 
         public DateTimeOffset AnsweredAt { get; set; } = DateTimeOffset.MinValue;
 
-        public void Say(LinkControl control) => link.Tell(new RemotePeerProtocol.Say(control));
+        public void Send(LinkControl control) => link.Tell(new RemotePeerProtocol.Say(control));
     }
 }

@@ -10,143 +10,143 @@ namespace PeerPigeon.Actors;
 /// trusted, and only if the notice has new information.
 /// </summary>
 internal sealed class MemberNotices(
-    MeshContext mesh, MemberList members, OwnPresence own, MemberNeighbours neighbours, MembersAlarm alarm,
+    MeshContext mesh, MemberList members, OwnPresence own, MemberNeighbours neighbours, MembersTimer timer,
     IActorRef router, IActorRef network, IActorClock clock)
 {
     private readonly MembersSettings _settings = mesh.Settings.Members;
-    private readonly HeardMembers _heard = new(mesh.Settings.Members.Rules.Heard, clock.Now);
+    private readonly HeardMembers _seen = new(mesh.Settings.Members.Rules.Heard, clock.Now);
     private readonly SuspicionLimits _suspicions = new(mesh.Settings.Members.SuspicionsPerMinute);
     // The verification budget shared by all senders that are not membership neighbours.
     private readonly RateLimit _others = new(mesh.Settings.Members.VerificationsPerSecond, mesh.Settings.Members.VerificationBurst);
 
     /// <summary>Handles a flooded notice.</summary>
-    public void Hear(NetworkRouterProtocol.Heard heard)
+    public void Receive(NetworkRouterProtocol.Heard received)
     {
         // The forwarding peer is not penalized for invalid content: it only had to check the signature.
-        if (!TryHear(new(heard.Frame, heard.Via, heard.Standing == FrameStanding.Verified, Left: null)))
+        if (!TryHandle(new(received.Frame, received.Via, received.Standing == FrameStanding.Verified, Left: null)))
             mesh.Counters.Drop(DropReason.InvalidContent);
     }
 
     /// <summary>Handles an announcement that a neighbour passed on, with its origin's signature.</summary>
-    public void Hear(HandedAnnouncement handed, PeerId via, NetworkName here)
+    public void Receive(HandedAnnouncement handed, PeerId via, NetworkName here)
     {
         if (!(DataFrameCodec.TryDecode(handed.Frame.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
             && frame.Gossip is { To: null, Subtype: Subtypes.Member } gossip && gossip.Network == here
-            && TryHear(new(gossip, via, IsVerified: false, TimeSpan.FromMilliseconds(handed.Left)))))
+            && TryHandle(new(gossip, via, IsVerified: false, TimeSpan.FromMilliseconds(handed.Left)))))
         {
-            Blame(via, DropReason.InvalidContent, Misbehaviour.Malformed);
+            Penalize(via, DropReason.InvalidContent, Misbehaviour.Malformed);
         }
     }
 
     /// <returns>False if the frame is not a valid notice.</returns>
-    private bool TryHear(Notice heard)
+    private bool TryHandle(Notice received)
     {
-        if (heard.Frame.Utf8.Length > _settings.MaxBytes || !MemberNotice.TryRead(heard.Frame.Content, out MemberNotice? notice, out _))
+        if (received.Frame.Utf8.Length > _settings.MaxBytes || !MemberNotice.TryRead(received.Frame.Content, out MemberNotice? notice, out _))
             return false;
 
         switch (notice)
         {
             case MemberNotice.Alive alive:
-                HearAlive(heard, alive);
+                OnAlive(received, alive);
                 break;
             case MemberNotice.Suspect suspect:
-                HearSuspicion(heard, suspect);
+                OnSuspicion(received, suspect);
                 break;
             case MemberNotice.Gone gone:
-                HearGone(heard, gone);
+                OnGone(received, gone);
                 break;
         }
 
         return true;
     }
 
-    private void HearAlive(Notice heard, MemberNotice.Alive alive)
+    private void OnAlive(Notice received, MemberNotice.Alive alive)
     {
-        GossipFrame frame = heard.Frame;
+        GossipFrame frame = received.Frame;
         if (frame.From.SameBytes(mesh.Self))
         {
-            if (!own.IsFormerRun(alive) && Check(heard) == true && own.Outbid(alive))
-                alarm.Arm();
+            if (!own.IsEarlierIncarnation(alive) && Verify(received) == true && own.Supersede(alive))
+                timer.Arm();
             return;
         }
 
         RingPosition position = RingPosition.OfPeer(frame.From);
         if (!members.View.IsNews(position, alive))
         {
-            if (frame.From.SameBytes(heard.Via) && members.View.LastAnnouncementOf(position) is { } last
+            if (frame.From.SameBytes(received.Via) && members.View.LastAnnouncementOf(position) is { } last
                 && last.Notice.Incarnation > alive.Incarnation)
-                neighbours.SendSuperseding(heard.Via, last.Frame);
+                neighbours.SendSuperseding(received.Via, last.Frame);
             return;
         }
 
         TimeSpan lease = TimeSpan.FromMilliseconds(alive.Lease);
         if (mesh.Stamp(clock.Now) - frame.Timestamp > (lease + _settings.ClockTolerance).TotalMilliseconds)
-            HearStale(heard, alive);
-        else if (Check(heard) is { } isProven && (isProven || heard.Left is null))
-            Believe(new(frame.From, alive, frame.ToJson(), isProven), heard, heard.Left is { } shorter && shorter < lease ? shorter : lease);
+            OnStale(received, alive);
+        else if (Verify(received) is { } isProven && (isProven || received.Left is null))
+            Accept(new(frame.From, alive, frame.ToJson(), isProven), received, received.Left is { } shorter && shorter < lease ? shorter : lease);
     }
 
     // A replay and a slow clock look the same, so the origin does not become a member. Its key still counts: messages to it must be encrypted.
-    private void HearStale(Notice heard, MemberNotice.Alive alive)
+    private void OnStale(Notice received, MemberNotice.Alive alive)
     {
         mesh.Counters.Drop(DropReason.MemberStale);
-        GossipFrame frame = heard.Frame;
-        if (alive.EncryptionKey is { } key && mesh.Ports.PeerKeys.Encryption.IsNewer(frame.From, key, frame.Timestamp) && Check(heard) == true)
+        GossipFrame frame = received.Frame;
+        if (alive.EncryptionKey is { } key && mesh.Ports.PeerKeys.Encryption.IsNewer(frame.From, key, frame.Timestamp) && Verify(received) == true)
             mesh.Ports.PeerKeys.Encryption.Learn(frame.From, key, frame.Timestamp);
     }
 
-    private void Believe(MemberAnnouncement told, Notice heard, TimeSpan left)
+    private void Accept(MemberAnnouncement announcement, Notice received, TimeSpan left)
     {
         DateTimeOffset now = clock.Now;
         int estimate = members.Estimate;
-        bool isNew = told.IsProven && _heard.Note(RingPosition.OfPeer(told.Id), _settings.Rules.LeaseFor(estimate), now);
-        MemberVerdict verdict = members.View.Alive(told, left, now);
+        bool isNew = announcement.IsProven && _seen.Note(RingPosition.OfPeer(announcement.Id), _settings.Rules.LeaseFor(estimate), now);
+        MemberVerdict verdict = members.View.Alive(announcement, left, now);
         if (verdict is MemberVerdict.Joined or MemberVerdict.Returned)
-            members.RemoveGone(told.Id);
-        if (told.IsProven && told.Notice.EncryptionKey is { } key)
-            mesh.Ports.PeerKeys.Encryption.Learn(told.Id, key, heard.Frame.Timestamp);
-        if (told.IsProven && heard.Frame.Signature is { } signature)
-            mesh.Ports.PeerKeys.Identity.Learn(told.Id, signature.Key);
-        if (told.IsProven)
-            router.Tell(new NetworkRouterProtocol.LearnRoute(told.Id, heard.Via, told.Notice.Incarnation, told.Notice.Sequence, heard.Frame.Id));
-        if (!told.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
-            router.Tell(new NetworkRouterProtocol.SignAlone(now + left));
+            members.RemoveGone(announcement.Id);
+        if (announcement.IsProven && announcement.Notice.EncryptionKey is { } key)
+            mesh.Ports.PeerKeys.Encryption.Learn(announcement.Id, key, received.Frame.Timestamp);
+        if (announcement.IsProven && received.Frame.Signature is { } signature)
+            mesh.Ports.PeerKeys.Identity.Learn(announcement.Id, signature.Key);
+        if (announcement.IsProven)
+            router.Tell(new NetworkRouterProtocol.LearnRoute(announcement.Id, received.Via, announcement.Notice.Incarnation, announcement.Notice.Sequence, received.Frame.Id));
+        if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
+            router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
         if (verdict == MemberVerdict.Unproven)
             mesh.Counters.Drop(DropReason.MemberUnproven);
         if (isNew || verdict == MemberVerdict.Returned)
-            own.OnNewMember(told.Notice.Sequence, estimate);
-        alarm.Arm();
-        members.TellSoon();
+            own.OnNewMember(announcement.Notice.Sequence, estimate);
+        timer.Arm();
+        members.SchedulePublish();
     }
 
-    private void HearGone(Notice heard, MemberNotice.Gone gone)
+    private void OnGone(Notice received, MemberNotice.Gone gone)
     {
-        PeerId peer = heard.Frame.From;
-        if (!members.View.IsNews(RingPosition.OfPeer(peer), gone) || Check(heard) is not { } isProven)
+        PeerId peer = received.Frame.From;
+        if (!members.View.IsNews(RingPosition.OfPeer(peer), gone) || Verify(received) is not { } isProven)
             return;
         if (members.View.Gone(peer, gone, isProven))
             members.AddGone([peer]);
-        members.TellSoon();
+        members.SchedulePublish();
     }
 
-    private void HearSuspicion(Notice heard, MemberNotice.Suspect suspect)
+    private void OnSuspicion(Notice received, MemberNotice.Suspect suspect)
     {
         DateTimeOffset now = clock.Now;
         bool isOwn = suspect.Peer.SameBytes(mesh.Self);
         if (!isOwn && !members.View.Knows(suspect.Peer))
             return;
-        if (Check(heard) is not { } isProven)
+        if (Verify(received) is not { } isProven)
             return;
         if (!isProven)
             mesh.Counters.Drop(DropReason.MemberUnproven);
         else if (isOwn)
             Refute(suspect);
-        else if (!_suspicions.TryTake(heard.Frame.From, now))
+        else if (!_suspicions.TryTake(received.Frame.From, now))
             mesh.Counters.Drop(DropReason.SuspicionOverBudget);
-        else if (members.View.Suspect(suspect, heard.Frame.From, now) == SuspicionVerdict.Linked)
+        else if (members.View.Suspect(suspect, received.Frame.From, now) == SuspicionVerdict.Linked)
             network.Tell(new ProbeWanted(suspect.Peer));
-        alarm.Arm();
-        members.TellSoon();
+        timer.Arm();
+        members.SchedulePublish();
     }
 
     // Only a notice with our own signature raises our incarnation. Otherwise a suspecter could raise it until it cannot be exceeded.
@@ -157,34 +157,34 @@ internal sealed class MemberNotices(
             && DataFrameCodec.TryDecode(suspect.Superseding.Utf8, ProtocolLimits.Default, out DataFrame? frame, out _)
             && frame.Gossip is { Subtype: Subtypes.Member, Signature: not null } gossip && gossip.From.SameBytes(mesh.Self)
             && MemberNotice.TryRead(gossip.Content, out MemberNotice? notice, out _) && notice is MemberNotice.Alive alive
-            && !own.IsFormerRun(alive) && mesh.Ports.Verifier.IsVerified(gossip))
+            && !own.IsEarlierIncarnation(alive) && mesh.Ports.Verifier.IsVerified(gossip))
         {
-            own.Outbid(alive);
+            own.Supersede(alive);
         }
     }
 
     /// <summary>
     /// Verifies the origin's signature. Returns false if the frame is unsigned, and null if it is forged or the budget is exhausted.
     /// </summary>
-    private bool? Check(Notice heard)
+    private bool? Verify(Notice received)
     {
-        if (heard.IsVerified)
+        if (received.IsVerified)
             return true;
-        if (heard.Frame.Signature is null)
+        if (received.Frame.Signature is null)
             return false;
-        if (!(neighbours.BudgetOf(heard.Via) ?? _others).TryTake(clock.Now))
+        if (!(neighbours.BudgetOf(received.Via) ?? _others).TryTake(clock.Now))
         {
             mesh.Counters.Drop(DropReason.MemberOverBudget);
             return null;
         }
 
-        if (mesh.Ports.Verifier.IsVerified(heard.Frame))
+        if (mesh.Ports.Verifier.IsVerified(received.Frame))
             return true;
-        Blame(heard.Via, DropReason.MemberForged, Misbehaviour.ForgedSignature);
+        Penalize(received.Via, DropReason.MemberForged, Misbehaviour.ForgedSignature);
         return null;
     }
 
-    private void Blame(PeerId via, DropReason reason, Misbehaviour kind)
+    private void Penalize(PeerId via, DropReason reason, Misbehaviour kind)
     {
         mesh.Counters.Drop(reason);
         network.Tell(new ScoringProtocol.Misbehaved(via, kind));

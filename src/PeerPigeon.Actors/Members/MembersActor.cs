@@ -24,7 +24,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     private readonly OwnPresence _own;
     private readonly LostMembers _lost;
     private readonly MemberNeighbours _neighbours;
-    private readonly MembersAlarm _alarm;
+    private readonly MembersTimer _timer;
     private readonly MemberNotices _notices;
     private LinkTable _links = LinkTable.Empty;
 
@@ -44,8 +44,8 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _own = new(mesh, new(mesh.Settings.Members.Rules, random), _members, _health, router, _clock);
         _lost = new(mesh, _members, random, router, _clock);
         _neighbours = new(mesh, _members, _own, random, router, _clock);
-        _alarm = new(_members, _own, _lost, () => PatienceFactor, OnDue, _clock);
-        _notices = new(mesh, _members, _own, _neighbours, _alarm, router, Context.Parent, _clock);
+        _timer = new(_members, _own, _lost, () => TimeoutFactor, OnDue, _clock);
+        _notices = new(mesh, _members, _own, _neighbours, _timer, router, Context.Parent, _clock);
     }
 
     /// <inheritdoc />
@@ -53,12 +53,12 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case NetworkRouterProtocol.Heard m: _notices.Hear(m); break;
-            case Told m: OnTold(m); break;
+            case NetworkRouterProtocol.Heard m: _notices.Receive(m); break;
+            case Told m: OnControl(m); break;
             case LinkTable m: OnLinks(m, _links); break;
             case LinkUp or LinkDown: OnLinks(_links.Apply(message), _links); break;
             case Resume: OnLinks(_links, LinkTable.Empty); break;
-            case Doubt m: OnSilent(m.Peer); break;
+            case Doubt m: OnUnresponsive(m.Peer); break;
             case MayHaveMerged: OnMayHaveMerged(); break;
             case Depart: OnDepart(); break;
             case NetworkRouterProtocol.Flooded m: _own.Announced(m.Frame); break;
@@ -72,7 +72,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private int PatienceFactor => _health.Factor(_neighbours.Count, _clock.Now);
+    private int TimeoutFactor => _health.Factor(_neighbours.Count, _clock.Now);
 
     /// <summary>Creates the <c>Props</c> for this actor.</summary>
     public static Props Props(MeshContext mesh, NetworkName network, IActorRef router, IActorRef application) =>
@@ -82,19 +82,19 @@ public sealed class MembersActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _router.Tell(new NetworkRouterProtocol.Serve(Subtypes.Member, Self));
-        _neighbours.Begin();
+        _neighbours.Start();
     }
 
-    private void OnTold(Told told)
+    private void OnControl(Told received)
     {
-        if (!_neighbours.Contains(told.Peer))
+        if (!_neighbours.Contains(received.Peer))
             return;
-        if (told.Control is LinkControl.KnownMembers known)
-            _neighbours.HandOn(told.Peer, known);
-        else if (told.Control is LinkControl.Announcements announcements)
+        if (received.Control is LinkControl.KnownMembers known)
+            _neighbours.SendMissing(received.Peer, known);
+        else if (received.Control is LinkControl.Announcements announcements)
         {
             foreach (HandedAnnouncement handed in announcements.Handed)
-                _notices.Hear(handed, told.Peer, _network);
+                _notices.Receive(handed, received.Peer, _network);
         }
     }
 
@@ -116,7 +116,7 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _neighbours.Add(up.Peer, up.Actor);
         _members.View.Linked(up.Peer);
         _own.Arrive();
-        _alarm.Arm();
+        _timer.Arm();
     }
 
     private void OnLinkDown(LinkClosure down)
@@ -129,13 +129,13 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         if (down.MayBeGone && !_own.IsAway)
             _lost.AddLost(down.Peer);
         if (_neighbours.Count == 0)
-            BeAlone();
-        _alarm.Arm();
-        _members.TellSoon();
+            OnLastLinkClosed();
+        _timer.Arm();
+        _members.SchedulePublish();
     }
 
     // A peer that left forgets all members. A peer that only lost its links keeps them until their leases expire.
-    private void BeAlone()
+    private void OnLastLinkClosed()
     {
         _own.Pause();
         if (!_own.IsAway)
@@ -144,24 +144,24 @@ public sealed class MembersActor : UntypedActor, IWithTimers
         _members.Clear();
     }
 
-    private void OnSilent(PeerId peer)
+    private void OnUnresponsive(PeerId peer)
     {
         if (_neighbours.Contains(peer))
             Context.Parent.Tell(new ProbeWanted(peer));
         else
-            _lost.AddSilent(peer);
-        _alarm.Arm();
+            _lost.AddUnresponsive(peer);
+        _timer.Arm();
     }
 
     private void OnMayHaveMerged()
     {
         _own.MayHaveMerged();
-        _alarm.Arm();
+        _timer.Arm();
     }
 
     private void OnDepart()
     {
-        _own.Depart(isHeard: _neighbours.Count > 0);
+        _own.Depart(hasNeighbours: _neighbours.Count > 0);
         _lost.Clear();
         Sender.Tell(new Departed());
     }
@@ -174,10 +174,10 @@ public sealed class MembersActor : UntypedActor, IWithTimers
 
     private void OnDue()
     {
-        _own.Check();
-        _lost.Check(isHeard: _neighbours.Count > 0);
-        _members.AddGone(_members.View.End(PatienceFactor, _clock.Now));
-        _alarm.Arm();
-        _members.TellSoon();
+        _own.AnnounceIfDue();
+        _lost.Check(hasNeighbours: _neighbours.Count > 0);
+        _members.AddGone(_members.View.End(TimeoutFactor, _clock.Now));
+        _timer.Arm();
+        _members.SchedulePublish();
     }
 }

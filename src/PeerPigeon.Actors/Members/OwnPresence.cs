@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Sends this peer's own membership notices (alive and gone), and tracks its incarnation and sequence numbers.</summary>
 internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberList members, OwnHealth health, IActorRef router, IActorClock clock)
 {
-    private const int NewcomersSay = 2;
+    private const int InitialAnnouncements = 2;
 
     private long _incarnation;
     private long _sequence;
@@ -30,13 +30,13 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
             return;
         // The incarnation is the current time, but always greater than any earlier incarnation that we know of.
         if (IsAway)
-            Begin(mesh.Stamp(clock.Now));
+            StartIncarnation(mesh.Stamp(clock.Now));
         IsAway = false;
         plan.Start(clock.Now);
     }
 
     /// <summary>Floods an announcement if one is due.</summary>
-    public void Check()
+    public void AnnounceIfDue()
     {
         DateTimeOffset now = clock.Now;
         if (!(plan.Due <= now))
@@ -54,14 +54,14 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
     public void Announced(GossipFrame frame) => _frame = frame.ToJson();
 
     /// <summary>Our announcement if a neighbour's digest lacks it; null if the neighbour has it or it has expired.</summary>
-    public HandedAnnouncement? LackedBy(LinkControl.KnownMembers told) =>
-        !_frame.IsAbsent && _until > clock.Now && !told.Known.Any(IsUs) ? new(_frame, (long)(_until - clock.Now).TotalMilliseconds) : null;
+    public HandedAnnouncement? LackedBy(LinkControl.KnownMembers digest) =>
+        !_frame.IsAbsent && _until > clock.Now && !digest.Known.Any(IsUpToDate) ? new(_frame, (long)(_until - clock.Now).TotalMilliseconds) : null;
 
     /// <summary>Floods a leave notice and stops announcing.</summary>
-    /// <param name="isHeard">Whether there are neighbours to send the notice to.</param>
-    public void Depart(bool isHeard)
+    /// <param name="hasNeighbours">Whether there are neighbours to send the notice to.</param>
+    public void Depart(bool hasNeighbours)
     {
-        if (isHeard && _sequence > 0 && !IsAway)
+        if (hasNeighbours && _sequence > 0 && !IsAway)
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, new MemberNotice.Gone(_incarnation, ++_sequence).ToJson()));
         IsAway = true;
         _frame = default;
@@ -82,22 +82,22 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
     /// <param name="estimate">How many members the network had without it.</param>
     public void OnNewMember(long announcements, int estimate)
     {
-        if (announcements > NewcomersSay && _sequence >= NewcomersSay)
+        if (announcements > InitialAnnouncements && _sequence >= InitialAnnouncements)
             plan.HeardStranger(estimate, clock.Now);
     }
 
     /// <summary>Whether an announcement with our id has an earlier incarnation.</summary>
-    public bool IsFormerRun(MemberNotice.Alive alive) => alive.Incarnation < _incarnation;
+    public bool IsEarlierIncarnation(MemberNotice.Alive alive) => alive.Incarnation < _incarnation;
 
     /// <summary>
     /// Raises our incarnation above that of an earlier run whose clock was ahead. Otherwise other peers would ignore our announcements.
     /// </summary>
     /// <returns>Whether a new announcement is needed.</returns>
-    public bool Outbid(MemberNotice.Alive alive)
+    public bool Supersede(MemberNotice.Alive alive)
     {
         if (IsAway || (alive.Incarnation == _incarnation && alive.Sequence <= _sequence))
             return false;
-        Begin(alive.Incarnation + 1);
+        StartIncarnation(alive.Incarnation + 1);
         plan.Refute(isOld: false, clock.Now);
         return true;
     }
@@ -114,12 +114,12 @@ internal sealed class OwnPresence(MeshContext mesh, AnnouncePlan plan, MemberLis
         plan.Refute(isOld, now);
     }
 
-    private void Begin(long incarnation)
+    private void StartIncarnation(long incarnation)
     {
         _incarnation = Math.Max(incarnation, _incarnation + 1);
         _sequence = 0;
     }
 
-    private bool IsUs(KnownMember known) =>
+    private bool IsUpToDate(KnownMember known) =>
         known.Id.SameBytes(mesh.Self) && (known.Incarnation > _incarnation || (known.Incarnation == _incarnation && known.Sequence >= _sequence));
 }

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 /// <summary>Limits how many suspicions per minute are accepted from each member.</summary>
 internal sealed class SuspicionLimits(int perMinute)
 {
-    private const int Remembered = 256;
+    private const int MaxTracked = 256;
 
     private readonly SortedDictionary<PeerIdentity, RateLimit> _limits = [];
     private readonly Queue<PeerId> _order = [];
@@ -15,7 +15,7 @@ internal sealed class SuspicionLimits(int perMinute)
     {
         if (!_limits.TryGetValue(suspecter, out RateLimit? limit))
         {
-            if (_limits.Count >= Remembered)
+            if (_limits.Count >= MaxTracked)
                 _limits.Remove(_order.Dequeue());
             _order.Enqueue(suspecter);
             _limits[suspecter] = limit = new(perMinute / 60.0, perMinute);

@@ -8,26 +8,26 @@ namespace PeerPigeon.Actors;
 /// <param name="log">Receives the exceptions of handlers.</param>
 internal sealed class ApplicationHandlers(MeshContext mesh, IHandlers handlers, ILoggingAdapter log)
 {
-    private bool _leavesOut;
+    private bool _isDropping;
 
     /// <summary>Queues a status event. No receive window bounds these events, so they are dropped while the queue is full.</summary>
-    public void Tell(Action raise)
+    public void Enqueue(Action raise)
     {
         if (handlers.TryRun(() => Guard(raise, MeshLog.HandlerThrew)))
         {
-            _leavesOut = false;
+            _isDropping = false;
             return;
         }
 
         mesh.Counters.Drop(DropReason.EventLeftOut);
-        if (!_leavesOut)
+        if (!_isDropping)
             MeshLog.EventsLeftOut.To(log, mesh.Settings.EventsWaiting);
-        _leavesOut = true;
+        _isDropping = true;
     }
 
     /// <summary>Wraps a record subscriber so that it runs on the same queue as the other handlers.</summary>
-    public Action<DhtChange> InTurn(Action<DhtChange> changed) => new ChangeTeller(
-        handlers, change => Guard(() => changed(change), MeshLog.SubscriberThrew), () => mesh.Counters.Drop(DropReason.EventLeftOut)).Tell;
+    public Action<DhtChange> WrapSubscriber(Action<DhtChange> changed) => new RecordChangeNotifier(
+        handlers, change => Guard(() => changed(change), MeshLog.SubscriberThrew), () => mesh.Counters.Drop(DropReason.EventLeftOut)).Notify;
 
     private void Guard(Action raise, LogLine fault)
     {

@@ -24,12 +24,12 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     public void Deliver(NetworkRouterProtocol.Deliver deliver, IActorRef router, DateTimeOffset now)
     {
         GossipFrame frame = deliver.Frame;
-        FrameStanding standing = deliver.Standing == FrameStanding.Unchecked ? mesh.Ports.Verifier.Judge(frame) : deliver.Standing;
-        bool verified = standing == FrameStanding.Verified;
+        FrameStanding status = deliver.Standing == FrameStanding.Unchecked ? mesh.Ports.Verifier.Judge(frame) : deliver.Standing;
+        bool verified = status == FrameStanding.Verified;
         // Only a flooded frame confirms a route: a routed one may have taken a detour.
         if (verified && frame.To is null)
             router.Tell(new NetworkRouterProtocol.ConfirmRoute(frame, deliver.Via));
-        if (standing == FrameStanding.Forged)
+        if (status == FrameStanding.Forged)
             mesh.Counters.Drop(DropReason.ForgedSignature);
         else if (!verified && mesh.Ports.PeerKeys.IsProven(frame.From))
             mesh.Counters.Drop(DropReason.SignatureMissing);      // the router had no time to check it
@@ -37,8 +37,8 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         {
             MeshMessage message = Read(frame, deliver, verified, trail, view.Groups) with { NetworkName = view.NameOf(frame.Network) };
             mesh.Counters.CountDelivered();
-            Hand(message, deliver.Inbound);
-            view.Tell(frame, deliver.Opened.IsAbsent ? frame.Content : deliver.Opened, verified, trail);
+            Dispatch(message, deliver.Inbound);
+            view.RaiseDelivered(frame, deliver.Opened.IsAbsent ? frame.Content : deliver.Opened, verified, trail);
             return;
         }
 
@@ -52,7 +52,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     /// <summary>A neighbour began a stream.</summary>
     public void Deliver(MeshStream stream)
     {
-        stream.Waits = view.Ending.Answers;
+        stream.ShutdownToken = view.Ending.Answers;
         if (!view.HasStreamReader)
             stream.Abort("nobody takes streams here");
         else
@@ -61,9 +61,9 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
 
     private static MeshMessage Read(GossipFrame frame, NetworkRouterProtocol.Deliver deliver, bool verified, BridgeTrail? trail, GroupKeys groups)
     {
-        RawJson said = deliver.Opened.IsAbsent ? frame.Content : deliver.Opened;
-        bool isForGroup = groups.TryOpen(said, out RawJson opened);
-        JToken content = (isForGroup ? opened : said).ToToken();
+        RawJson payload = deliver.Opened.IsAbsent ? frame.Content : deliver.Opened;
+        bool isForGroup = groups.TryOpen(payload, out RawJson opened);
+        JToken content = (isForGroup ? opened : payload).ToToken();
 
         // Only what this peer decrypted counts: any sender can label clear text as encrypted, or name an addressee in a broadcast.
         return new(
@@ -74,7 +74,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
         };
     }
 
-    private void Hand(MeshMessage message, InboundFrame frame)
+    private void Dispatch(MeshMessage message, InboundFrame frame)
     {
         ImmutableArray<MessageFeed> feeds = view.Feeds;
         var claim = new FrameClaim(frame, feeds.Length + 1);

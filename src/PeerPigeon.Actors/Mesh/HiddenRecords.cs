@@ -26,22 +26,22 @@ internal sealed class HiddenRecords(NetworkCipher cipher, NetworkName network)
     /// <summary>Returns the full clear-text key.</summary>
     /// <param name="hidden">The result of <see cref="Hide"/>, possibly with an owner prefix added.</param>
     /// <param name="key">The key that was asked for.</param>
-    public string Show(string hidden, string key) => Prefix(hidden, LabelOf(hidden)) + LabelOf(key);
+    public string Reveal(string hidden, string key) => Prefix(hidden, LabelOf(hidden)) + LabelOf(key);
 
     /// <summary>Encrypts a value.</summary>
-    public RawJson Seal(string hidden, RawJson value) => cipher.Seal(value, Bound(LabelOf(hidden)));
+    public RawJson Seal(string hidden, RawJson value) => cipher.Seal(value, ContextOf(LabelOf(hidden)));
 
     /// <summary>Decrypts a value that a lookup returned.</summary>
     /// <returns>False if no member wrote it, or it was encrypted with a key that this peer does not have.</returns>
     public bool TryOpen(DhtValue found, string key, [NotNullWhen(true)] out DhtValue? opened)
     {
-        opened = cipher.TryOpen(RawJson.From(found.Value), Bound(LabelOf(found.Key)), out RawJson value)
-            ? found with { Key = Show(found.Key, key), Value = value.ToToken(), NetworkName = network }
+        opened = cipher.TryOpen(RawJson.From(found.Value), ContextOf(LabelOf(found.Key)), out RawJson value)
+            ? found with { Key = Reveal(found.Key, key), Value = value.ToToken(), NetworkName = network }
             : null;
         return opened is not null;
     }
 
-    private static string Bound(string label) => $"record\n{label}";
+    private static string ContextOf(string label) => $"record\n{label}";
 
     private static string Prefix(string name, string label) => name[..^label.Length];
 

@@ -33,9 +33,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private readonly List<IActorRef> _disconnectAskers = [];
     private bool _leaving;
     private bool _isRestarting;
-    private bool _beginsAnew;
-    private long _verdicts;     // number of the last Allow sent to the fallback supervisor
-    private long _judged;       // number of the last Allow that it confirmed
+    private bool _isRecovering;
+    private long _allowRequested;     // number of the last Allow sent to the fallback supervisor
+    private long _allowConfirmed;       // number of the last Allow that it confirmed
 
     /// <summary>Starts disconnected.</summary>
     /// <param name="mesh">The identity and settings of the local peer.</param>
@@ -49,9 +49,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         ArgumentNullException.ThrowIfNull(mesh);
         ArgumentNullException.ThrowIfNull(view);
-        mesh = mesh.Guarded();
+        mesh = mesh.WithOwnFaultFlag();
         (_view, _unlisted, _subscriptions) = (view, unlisted, retained.Subscriptions);
-        view.Count(mesh.Counters);
+        view.SetCounters(mesh.Counters);
         view.Streams.TrySetResult(new(mesh, Context.System.Scheduler, _log));
         _random = mesh.Ports.NewRandom();
         _handlers = new(mesh, view.Handlers, _log);
@@ -100,7 +100,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SignalingProtocol.HubConnecting m: _report.On(m); break;
             case SignalingProtocol.HubJoined m: OnHubJoined(m); break;
             case SignalingProtocol.HubMoved m: _fallback.Tell(m); break;
-            case SignalingProtocol.HubLost m: _networks.Tell(new NetworkProtocol.MissHub(IsGone: true)); _fallback.Tell(m); _report.On(m); break;
+            case SignalingProtocol.HubLost m: _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: true)); _fallback.Tell(m); _report.On(m); break;
             case SignalingProtocol.HubLeft: _networks.Tell(new NetworkProtocol.LeaveAll()); break;
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
             case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
@@ -108,14 +108,14 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case NetworkProtocol.PeerJoined m: OnLinks(_view.LinksOf(m.Network).Apply(m, Now)); break;
             case NetworkProtocol.PeerGone m: OnLinks(_view.LinksOf(m.Network).Apply(m)); break;
             case NetworkProtocol.PeerAgent m: _report.On(_view.LinksOf(m.Network).Apply(m)); break;
-            case NetworkProtocol.KeyMissed: _report.MissKey(); break;
+            case NetworkProtocol.KeyMissed: _report.ReportMissingKey(); break;
             case NetworkProtocol.PeersCounted m: _report.On(m); break;
             case NetworkProtocol.PeersUnreachable m: _report.On(m); break;
-            case MembersProtocol.MembersChanged m: TellStorage(m.Network, m); _report.On(m); break;
+            case MembersProtocol.MembersChanged m: NotifyStorage(m.Network, m); _report.On(m); break;
             case NetworkRouterProtocol.Missed m: OnMissed(m.Messages); break;
             case NetworkProtocol.BinaryArrived m: _deliveries.Deliver(m); break;
             case NetworkProtocol.StreamArrived m: _deliveries.Deliver(m.Stream); break;
-            case BeginAnew: OnBeginAnew(); break;
+            case Recover: OnRecover(); break;
             default: Unhandled(message); break;
         }
     }
@@ -158,8 +158,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        _beginsAnew = true;
-        Self.Tell(BeginAnew.Instance);
+        _isRecovering = true;
+        Self.Tell(Recover.Instance);
     }
 
     /// <inheritdoc />
@@ -170,9 +170,9 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     }
 
     // After a fault all links are gone. The application still wants to be connected.
-    private void OnBeginAnew()
+    private void OnRecover()
     {
-        _beginsAnew = false;
+        _isRecovering = false;
         Stash.UnstashAll();
         _view.ForgetMembers(Status.NetworkName);
         _view.ForgetMembers(Status.OriginalNetworkName);
@@ -187,13 +187,13 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     // Sends are stashed until the supervisor confirms whether the global network may be used.
     private bool MustWait(ICommand command) =>
-        _beginsAnew || (_judged < _verdicts && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
+        _isRecovering || (_allowConfirmed < _allowRequested && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
 
     private void OnMissed(MessagesMissed missed)
     {
         _mesh.Counters.Gossip.CountMissed(missed.Count);
         MeshLog.MessagesMissed.To(_log, missed.Count, missed.Origin, missed.NetworkName);
-        _handlers.Tell(() => _view.Raise(missed));
+        _handlers.Enqueue(() => _view.Raise(missed));
     }
 
     private void OnSendDirect(SendDirect command)
@@ -225,7 +225,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     private void Publish(NetworkRouterProtocol.IPublication publication) =>
         _dispatch.Send(new NetworkProtocol.ToRouter(Status.OriginalNetworkName, publication), Sender);
 
-    private void TellStorage(NetworkName network, object fact)
+    private void NotifyStorage(NetworkName network, object fact)
     {
         if (network == Status.OriginalNetworkName)
             _storage.Tell(fact);
@@ -233,7 +233,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private void OnLinks(LinkTable links)
     {
-        TellStorage(links.Network, links);
+        NotifyStorage(links.Network, links);
         _fallback.Tell(links);
         _report.On(links);
     }
@@ -250,15 +250,15 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (IsConnected && network == Status.OriginalNetworkName)
             _dispatch.Synchronize(network);
-        TellStorage(network, new StorageProtocol.Serve());
-        TellAll(_subscriptions.For(network, Status.NetworkName, Status.OriginalNetworkName));
+        NotifyStorage(network, new StorageProtocol.RouterStarted());
+        SendAll(_subscriptions.For(network, Status.NetworkName, Status.OriginalNetworkName));
     }
 
     private void OnUseDht(UseDht use)
     {
         NetworkName network = Status.NetworkName, home = Status.OriginalNetworkName;
         if (use.Command is DhtProtocol.Unsubscribe ended)
-            TellAll(_subscriptions.End(ended, network, home));      // also while disconnected, or the next connection would restore the subscription
+            SendAll(_subscriptions.End(ended, network, home));      // also while disconnected, or the next connection would restore the subscription
         else if (!IsConnected)
             Sender.Tell(new Refused(MeshErrors.NotConnected, "the mesh is disconnected; connect first"));
         else if (use.HomeOnly && network != home)
@@ -267,7 +267,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
                     MeshErrors.HomeAway,
                     $"the peer is in '{network}' because '{home}' is empty; wait until it is home, or allow the active network"));
         else if (use.Command is DhtProtocol.Subscribe subscribe)
-            OnSubscribe(subscribe with { Changed = _handlers.InTurn(subscribe.Changed) }, use.HomeOnly);
+            OnSubscribe(subscribe with { Changed = _handlers.WrapSubscriber(subscribe.Changed) }, use.HomeOnly);
         else
             _dispatch.Send(new NetworkProtocol.ToDht(network, use.Command), Sender);
     }
@@ -281,7 +281,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
                 new Refused(MeshErrors.Busy, $"{_mesh.Settings.Dht.Watches} keys (dht.watches) are watched already; end some subscriptions first"));
     }
 
-    private void TellAll(IEnumerable<NetworkProtocol.ToDht> commands)
+    private void SendAll(IEnumerable<NetworkProtocol.ToDht> commands)
     {
         foreach (NetworkProtocol.ToDht command in commands)
             _dispatch.Send(command, ActorRefs.NoSender);
@@ -365,7 +365,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (Status.IsActive)
         {
-            _view.Settle(command.Number);
+            _view.CompleteChange(command.Number);
             Sender.Tell(
                 new Refused(
                     MeshErrors.ConnectedAlready,
@@ -378,7 +378,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             $"home network is now '{command.Network}'",
             Status with { NetworkName = command.Network, OriginalNetworkName = command.Network });
         _storage.Tell(new StorageProtocol.MoveHome(command.Network));
-        _view.Settle(command.Number);
+        _view.CompleteChange(command.Number);
         Sender.Tell(new Done());
     }
 
@@ -388,17 +388,17 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             MeshStatusChange.Setting,
             command.Allow ? "fallback to the global network is allowed" : "fallback to the global network is forbidden",
             Status with { AllowGlobalFallback = command.Allow });
-        _view.Settle(command.Number);
+        _view.CompleteChange(command.Number);
 
         // Later sends wait for the confirmation, so that nothing more goes out in the global network once it is forbidden.
-        _fallback.Tell(new FallbackProtocol.Allow(command.Allow) { Number = ++_verdicts });
+        _fallback.Tell(new FallbackProtocol.Allow(command.Allow) { Number = ++_allowRequested });
         Sender.Tell(new Done());
     }
 
     private void OnAllowed(long number)
     {
-        _judged = Math.Max(_judged, number);
-        if (_judged == _verdicts)
+        _allowConfirmed = Math.Max(_allowConfirmed, number);
+        if (_allowConfirmed == _allowRequested)
             Stash.UnstashAll();
     }
 
@@ -412,7 +412,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
         // Messages that are accepted from here on must reach the home router behind these commands.
         _dispatch.Synchronize(Status.OriginalNetworkName);
         if (before != switched.Network)
-            TellAll(_subscriptions.Move(before, switched.Network));
+            SendAll(_subscriptions.Move(before, switched.Network));
         _report.On(switched);
     }
 
@@ -432,17 +432,17 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     private void OnHubJoined(SignalingProtocol.HubJoined joined)
     {
-        _networks.Tell(new NetworkProtocol.MissHub(IsGone: false) { IsMember = joined.IsMember });
+        _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: false) { IsMember = joined.IsMember });
         _fallback.Tell(joined);
         _report.On(joined);
     }
 
-    private void OnSignal(SignalingProtocol.SignalHeard heard)
+    private void OnSignal(SignalingProtocol.SignalHeard received)
     {
-        if (heard.Message.Kind is not (SignalKind.Answer or SignalKind.IceCandidate))
-            _fallback.Tell(heard);
-        if (heard.Message.Kind != SignalKind.NetworkCounts)
-            _networks.Tell(new NetworkProtocol.TakeSignal(heard.Message));
+        if (received.Message.Kind is not (SignalKind.Answer or SignalKind.IceCandidate))
+            _fallback.Tell(received);
+        if (received.Message.Kind != SignalKind.NetworkCounts)
+            _networks.Tell(new NetworkProtocol.TakeSignal(received.Message));
     }
 
     /// <summary>State that survives a restart of the mesh actor. Each part is used by one actor at a time: this one or a child.</summary>
@@ -458,8 +458,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     }
 
     /// <summary>Sent to self after a restart. It arrives after the last messages of the previous children.</summary>
-    private sealed class BeginAnew
+    private sealed class Recover
     {
-        public static readonly BeginAnew Instance = new();
+        public static readonly Recover Instance = new();
     }
 }

@@ -12,8 +12,8 @@ internal sealed class MeshCalls(MeshView view)
 {
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _starting = new();
-    private readonly List<MeshProtocol.ICommand> _early = [];
-    private int _mostInFlight;
+    private readonly List<MeshProtocol.ICommand> _beforeStart = [];
+    private int _maxInFlight;
     private int _inFlight;
 
     public Task<IActorRef> Actor => _actor.Task;
@@ -23,15 +23,15 @@ internal sealed class MeshCalls(MeshView view)
 
     /// <summary>Sets the started actor and sends it the buffered commands.</summary>
     /// <param name="actor">The mesh's actor.</param>
-    /// <param name="mostInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
-    public void Attach(IActorRef actor, int mostInFlight)
+    /// <param name="maxInFlight">The maximum number of concurrent publications (<c>peerpigeon.publications.in-flight</c>).</param>
+    public void Attach(IActorRef actor, int maxInFlight)
     {
-        _mostInFlight = mostInFlight;
+        _maxInFlight = maxInFlight;
         lock (_starting)
         {
-            foreach (MeshProtocol.ICommand command in _early)
+            foreach (MeshProtocol.ICommand command in _beforeStart)
                 actor.Tell(command, ActorRefs.NoSender);
-            _early.Clear();
+            _beforeStart.Clear();
             _actor.TrySetResult(actor);
         }
     }
@@ -48,7 +48,7 @@ internal sealed class MeshCalls(MeshView view)
             {
                 if (!_actor.Task.IsCompleted)
                 {
-                    _early.Add(command);
+                    _beforeStart.Add(command);
                     return;
                 }
             }
@@ -62,11 +62,11 @@ internal sealed class MeshCalls(MeshView view)
     public async Task<T> PublishAsync<T>(MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
         await _actor.Task.WaitAsync(cancellationToken);
-        if (Interlocked.Increment(ref _inFlight) > _mostInFlight)
+        if (Interlocked.Increment(ref _inFlight) > _maxInFlight)
         {
             Interlocked.Decrement(ref _inFlight);
             throw new MeshException(
-                MeshErrors.Busy, $"{_mostInFlight} publications (publications.in-flight) are under way at once; await some of them first");
+                MeshErrors.Busy, $"{_maxInFlight} publications (publications.in-flight) are under way at once; await some of them first");
         }
 
         try
@@ -99,12 +99,12 @@ internal sealed class MeshCalls(MeshView view)
     // A stopped actor never replies, and a stopping host waits for these callers, so shutdown must cancel the wait.
     private async Task<object> AskUntilEndedAsync(IActorRef actor, MeshProtocol.ICommand command, CancellationToken cancellationToken)
     {
-        bool forCompany = command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson;
-        if (forCompany && view.Ending.HasBegun && view.Status.ConnectedCount == 0)
+        bool waitsForPeer = command is MeshProtocol.SendBroadcast or MeshProtocol.SendJson;
+        if (waitsForPeer && view.Ending.HasBegun && view.Status.ConnectedCount == 0)
             throw HasEnded();
-        using MeshEnding.Wait wait = command is MeshProtocol.DisconnectMesh
+        using MeshShutdown.CallScope wait = command is MeshProtocol.DisconnectMesh
             ? new(view.Ending.Ended)
-            : view.Ending.Limit(forCompany, cancellationToken);
+            : view.Ending.CreateScope(waitsForPeer, cancellationToken);
         try
         {
             return await SendAsync(actor, command, wait.Token);

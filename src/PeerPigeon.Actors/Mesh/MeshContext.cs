@@ -29,7 +29,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     internal bool IsFallbackNetwork { get; init; }
 
     /// <summary>Set when a supervising actor has failed.</summary>
-    internal FaultMark Fault { get; init; } = new();
+    internal FaultFlag Fault { get; init; } = new();
 
     /// <summary>The agent string that this build sends in announcements.</summary>
     public static string Agent { get; } = $"peerpigeon-actors/{typeof(MeshContext).Assembly.GetName().Version!.ToString(3)}";
@@ -51,7 +51,7 @@ public sealed record MeshContext(PeerId Self, MeshPorts Ports, MeshSettings Sett
     public long Stamp(DateTimeOffset now) => (Ports.WallClock?.Invoke() ?? now).ToUnixTimeMilliseconds();
 
     /// <summary>Returns a copy with a new fault flag, for an actor and its descendants.</summary>
-    internal MeshContext Guarded() => this with { Fault = new(Fault) };
+    internal MeshContext WithOwnFaultFlag() => this with { Fault = new(Fault) };
 
     /// <summary>The capability that advertises a link kind.</summary>
     public static string LinkCapability(string kind) => $"{kind}/1";

@@ -43,19 +43,19 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             },
             UnreachablePeers = _unreachable,
         };
-        view.Show(Status);
+        view.Publish(Status);
         var changed = new MeshStatusChanged(change, message, Status, errorCode);
-        view.Note(changed);
-        handlers.Tell(() => view.Raise(changed));
+        view.RaiseInline(changed);
+        handlers.Enqueue(() => view.Raise(changed));
     }
 
     public void On(SignalingProtocol.HubConnecting connecting) =>
-        Change(MeshStatusChange.Connecting, $"connecting to {Shown(connecting.Hub)}", Status with { Connected = false, SignalingUrl = connecting.Hub });
+        Change(MeshStatusChange.Connecting, $"connecting to {Redact(connecting.Hub)}", Status with { Connected = false, SignalingUrl = connecting.Hub });
 
     public void On(SignalingProtocol.HubJoined joined)
     {
         string who = joined.Description is { } hub ? $"{hub.Name} {hub.Version}" : "hub";
-        Change(MeshStatusChange.Connected, $"connected to {who} at {Shown(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });
+        Change(MeshStatusChange.Connected, $"connected to {who} at {Redact(joined.Hub)}", Status with { Connected = true, SignalingUrl = joined.Hub });
     }
 
     public void On(SignalingProtocol.HubLost lost)
@@ -63,26 +63,26 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         MeshStatus next = Status with { Connected = false, Hub = Status.Hub with { IsOwnAddress = lost.IsOwnAddress } };
         if (lost.IsOwnAddress)
         {
-            Change(MeshStatusChange.Reconnecting, $"waiting for others at {Shown(lost.Hub)}", next);
+            Change(MeshStatusChange.Reconnecting, $"waiting for others at {Redact(lost.Hub)}", next);
             return;
         }
 
         Change(
             MeshStatusChange.Reconnecting,
-            $"hub {Shown(lost.Hub)} {(lost.IsRivalled ? "keeps another process with this peer's id" : "is not there")}: {lost.Reason}; trying {(lost.Next is { } other ? Shown(other) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
+            $"hub {Redact(lost.Hub)} {(lost.IsRivalled ? "keeps another process with this peer's id" : "is not there")}: {lost.Reason}; trying {(lost.Next is { } other ? Redact(other) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
             next);
         if (lost.IsRivalled)
         {
             Change(
                 MeshStatusChange.Error,
-                $"another process uses peer id {Status.PeerId}, and hub {Shown(lost.Hub)} keeps one of them alone; give each a state directory, or an id, of its own",
+                $"another process uses peer id {Status.PeerId}, and hub {Redact(lost.Hub)} keeps one of them alone; give each a state directory, or an id, of its own",
                 Status,
                 MeshErrors.IdInUse);
         }
     }
 
     // Applications print these messages, and the URL may contain a token.
-    private static string Shown(Uri hub) => WebSocketSignalingConnector.Describe(hub);
+    private static string Redact(Uri hub) => WebSocketSignalingConnector.Describe(hub);
 
     public void On(FallbackProtocol.Assessed assessed) =>
         Change(MeshStatusChange.Peers, $"'{Status.OriginalNetworkName}': {Describe(assessed.Status)}", With(assessed));
@@ -94,7 +94,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     });
 
     /// <summary>Reports that members know this peer's key and reject its unsigned messages.</summary>
-    public void MissKey()
+    public void ReportMissingKey()
     {
         if (_isKeyMissed)
             return;
@@ -110,7 +110,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void On(LinkTable links)
     {
         LinkTable before = view.LinksOf(links.Network);
-        view.Show(links);
+        view.Publish(links);
         foreach (LinkChange change in links.ChangesSince(before))
         {
             (PeerId peer, string kind) = (change.Entry.Peer, change.Entry.Link!.Kind);
@@ -129,11 +129,11 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     }
 
     /// <summary>Publishes the list of unreachable peers, and reports each new entry as an error.</summary>
-    public void On(NetworkProtocol.PeersUnreachable told)
+    public void On(NetworkProtocol.PeersUnreachable report)
     {
         ImmutableArray<UnreachablePeer> before = _unreachable;
-        _unreachable = [.. before.Where(peer => peer.NetworkName != told.Network), .. told.Peers];
-        UnreachablePeer[] added = [.. told.Peers.Where(peer => !before.Any(known => known.PeerId == peer.PeerId))];
+        _unreachable = [.. before.Where(peer => peer.NetworkName != report.Network), .. report.Peers];
+        UnreachablePeer[] added = [.. report.Peers.Where(peer => !before.Any(known => known.PeerId == peer.PeerId))];
         foreach (UnreachablePeer peer in added)
         {
             MeshLog.PeerUnreachable.To(log, peer.PeerId, peer.NetworkName, peer.Cause, peer.Remedy);
@@ -143,7 +143,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
         }
 
         if (added.Length == 0)
-            Change(MeshStatusChange.Peers, $"unreachable peers in '{told.Network}': {told.Peers.Length}", Status);
+            Change(MeshStatusChange.Peers, $"unreachable peers in '{report.Network}': {report.Peers.Length}", Status);
     }
 
     /// <summary>Clears the state of a network that has stopped.</summary>
@@ -168,7 +168,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     public void On(MembersProtocol.MembersChanged changed)
     {
         ImmutableArray<MemberFact> before = view.MembersOf(changed.Network)?.Members ?? [];
-        view.ShowMembers(changed);
+        view.PublishMembers(changed);
         // Both lists are sorted by ring position.
         var place = 0;
         foreach (MemberFact member in changed.Members)
@@ -176,11 +176,11 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
             while (place < before.Length && before[place].Position < member.Position)
                 place++;
             if (place == before.Length || before[place].Id != member.Id)
-                handlers.Tell(() => view.Raise(new MemberJoined(MeshView.Describe(member, changed.Network))));
+                handlers.Enqueue(() => view.Raise(new MemberJoined(MeshView.Describe(member, changed.Network))));
         }
 
         foreach (PeerId gone in changed.Gone.Where(gone => before.Any(member => member.Id == gone)))
-            handlers.Tell(() => view.Raise(new MemberLeft(gone, changed.Network)));
+            handlers.Enqueue(() => view.Raise(new MemberLeft(gone, changed.Network)));
     }
 
     private MeshStatus With(FallbackProtocol.Assessed assessed) =>
@@ -199,13 +199,13 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
     private void OnLinked(PeerLinked linked)
     {
         Change(MeshStatusChange.Peers, $"linked with {linked.PeerId.ToShortString()}", Status);
-        view.Note(linked);
-        handlers.Tell(() => view.Raise(linked));
+        view.RaiseInline(linked);
+        handlers.Enqueue(() => view.Raise(linked));
     }
 
     private void OnUnlinked(PeerUnlinked unlinked)
     {
         Change(MeshStatusChange.Peers, $"no longer linked with {unlinked.PeerId.ToShortString()}: {unlinked.Reason}", Status);
-        handlers.Tell(() => view.Raise(unlinked));
+        handlers.Enqueue(() => view.Raise(unlinked));
     }
 }

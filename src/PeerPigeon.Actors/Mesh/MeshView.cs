@@ -14,7 +14,7 @@ public sealed class MeshView
     private ImmutableArray<LinkTable> _links = [];
     private ImmutableArray<MessageFeed> _feeds = [];
     private MeshChanges _changes = MeshChanges.None;
-    private ImmutableSortedDictionary<NetworkName, SeenMembers> _members = ImmutableSortedDictionary<NetworkName, SeenMembers>.Empty;
+    private ImmutableSortedDictionary<NetworkName, MembersSnapshot> _members = ImmutableSortedDictionary<NetworkName, MembersSnapshot>.Empty;
 
     /// <summary>Creates the view of a mesh that has not started yet.</summary>
     public MeshView(MeshStatus status) => _status = status;
@@ -74,7 +74,7 @@ public sealed class MeshView
         get
         {
             NetworkName network = Status.NetworkName;
-            return Volatile.Read(ref _members).GetValueOrDefault(network)?.Shown ?? new(network, [], Estimate: 1);
+            return Volatile.Read(ref _members).GetValueOrDefault(network)?.Members ?? new(network, [], Estimate: 1);
         }
     }
 
@@ -85,17 +85,17 @@ public sealed class MeshView
     internal ImmutableArray<MessageFeed> Feeds => _feeds;
 
     /// <summary>The shutdown state of the mesh.</summary>
-    internal MeshEnding Ending { get; } = new();
+    internal MeshShutdown Ending { get; } = new();
 
     /// <summary>The tokens that were given in the URLs of hubs.</summary>
     internal HubUrlTokens HubTokens { get; init; } = new();
 
     /// <summary>Where the events are raised.</summary>
-    internal IHandlers Handlers { get; init; } = HandlersAtOnce.Instance;
+    internal IHandlers Handlers { get; init; } = InlineHandlers.Instance;
 
     /// <summary>Records a change that the actor has not applied yet.</summary>
     /// <returns>The number of the change.</returns>
-    internal long Begin(Func<MeshChanges, MeshChanges> change)
+    internal long AddPendingChange(Func<MeshChanges, MeshChanges> change)
     {
         while (true)
         {
@@ -106,13 +106,13 @@ public sealed class MeshView
     }
 
     /// <summary>Removes a pending change after the actor has handled it.</summary>
-    internal void Settle(long number) => Begin(before => before.Without(number));
+    internal void CompleteChange(long number) => AddPendingChange(before => before.Without(number));
 
     internal void Add(MessageFeed feed) => ImmutableInterlocked.Update(ref _feeds, static (feeds, feed) => feeds.Add(feed), feed);
 
     internal void Remove(MessageFeed feed) => ImmutableInterlocked.Update(ref _feeds, static (feeds, feed) => feeds.Remove(feed), feed);
 
-    internal void Count(MeshCounters counters) => _counters = counters;
+    internal void SetCounters(MeshCounters counters) => _counters = counters;
 
     /// <summary>Changes of documents that no other member is known to have.</summary>
     internal volatile int PendingDocuments;
@@ -136,42 +136,42 @@ public sealed class MeshView
     internal TaskCompletionSource<StreamContext> Streams { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Restores the home network's display name on a name received from a peer.</summary>
-    internal NetworkName NameOf(NetworkName said)
+    internal NetworkName NameOf(NetworkName name)
     {
         NetworkName home = Status.OriginalNetworkName;
-        return said == home ? home : said;
+        return name == home ? home : name;
     }
 
     /// <summary>The latest member list of a network; null if there is none.</summary>
-    internal MembersProtocol.MembersChanged? MembersOf(NetworkName network) => Volatile.Read(ref _members).GetValueOrDefault(network)?.Told;
+    internal MembersProtocol.MembersChanged? MembersOf(NetworkName network) => Volatile.Read(ref _members).GetValueOrDefault(network)?.Source;
 
     internal static MeshMember Describe(MemberFact member, NetworkName network) =>
         new(member.Id, network, member.Capabilities, member.Agent, member.IsSuspected, member.IsProven);
 
-    internal void ShowMembers(MembersProtocol.MembersChanged told) => Volatile.Write(ref _members, _members.SetItem(told.Network, new(told)));
+    internal void PublishMembers(MembersProtocol.MembersChanged changed) => Volatile.Write(ref _members, _members.SetItem(changed.Network, new(changed)));
 
     internal void ForgetMembers(NetworkName network) => Volatile.Write(ref _members, _members.Remove(network));
 
     internal LinkTable LinksOf(NetworkName network) =>
         _links.FirstOrDefault(links => links.Network == network) ?? LinkTable.Empty with { Network = network };
 
-    internal void Show(LinkTable links) => ImmutableInterlocked.InterlockedExchange(
+    internal void Publish(LinkTable links) => ImmutableInterlocked.InterlockedExchange(
         ref _links, [.. _links.Remove(LinksOf(links.Network)).Add(links).Where(table => table.Count > 0).OrderBy(table => table.Network)]);
 
-    internal void Show(MeshStatus status) => Volatile.Write(ref _status, status);
+    internal void Publish(MeshStatus status) => Volatile.Write(ref _status, status);
 
     /// <summary>Called before the actors start, which take their first status from here.</summary>
-    internal void ShowDtls(string? dtls) => Show(_status with { Dtls = dtls });
+    internal void PublishDtls(string? dtls) => Publish(_status with { Dtls = dtls });
 
-    internal void Note(MeshStatusChanged change) => StatusNoted?.Invoke(change);
+    internal void RaiseInline(MeshStatusChanged change) => StatusNoted?.Invoke(change);
 
-    internal void Note(PeerLinked linked) => LinkNoted?.Invoke(linked);
+    internal void RaiseInline(PeerLinked linked) => LinkNoted?.Invoke(linked);
 
     internal void Raise(MeshStatusChanged change) => StatusChanged?.Invoke(change);
 
     internal void Raise(MeshMessage message) => MessageReceived?.Invoke(message);
 
-    internal void Tell(GossipFrame frame, RawJson content, bool verified, BridgeTrail? trail) => Delivered?.Invoke(frame, content, verified, trail);
+    internal void RaiseDelivered(GossipFrame frame, RawJson content, bool verified, BridgeTrail? trail) => Delivered?.Invoke(frame, content, verified, trail);
 
     internal void Raise(MeshBinary binary) => BinaryReceived?.Invoke(binary);
 
@@ -200,10 +200,10 @@ public sealed class MeshView
     };
 
     // Converts the member list lazily, because it changes far more often than it is read.
-    private sealed class SeenMembers(MembersProtocol.MembersChanged told)
+    private sealed class MembersSnapshot(MembersProtocol.MembersChanged changed)
     {
-        public MembersProtocol.MembersChanged Told => told;
+        public MembersProtocol.MembersChanged Source => changed;
 
-        public MeshMembers Shown => field ??= new(told.Network, [.. told.Members.Select(member => Describe(member, told.Network))], told.Estimate);
+        public MeshMembers Members => field ??= new(changed.Network, [.. changed.Members.Select(member => Describe(member, changed.Network))], changed.Estimate);
     }
 }

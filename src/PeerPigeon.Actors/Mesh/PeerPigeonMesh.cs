@@ -14,28 +14,28 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 {
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
     private readonly MeshView _view;
-    private readonly PreferenceKeeper? _keeper;
+    private readonly PreferenceWriter? _preferenceWriter;
     private readonly MeshCalls _calls;
     private readonly RecordCalls _records;
     private readonly StreamCalls _streams;
     private readonly StorageCalls _storage;
-    private readonly Lock _changing = new();
+    private readonly Lock _gate = new();
     private bool _isActive;
     private EventHandler<MeshStream>? _streamReceived;
 
     /// <summary>Creates a mesh whose actor has not started yet.</summary>
     /// <param name="view">The view to which the actor publishes its state.</param>
-    public PeerPigeonMesh(MeshView view) : this(view, keeper: null)
+    public PeerPigeonMesh(MeshView view) : this(view, preferenceWriter: null)
     {
     }
 
-    internal PeerPigeonMesh(MeshView view, PreferenceKeeper? keeper)
+    internal PeerPigeonMesh(MeshView view, PreferenceWriter? preferenceWriter)
     {
         ArgumentNullException.ThrowIfNull(view);
-        _keeper = keeper;
+        _preferenceWriter = preferenceWriter;
         _view = view;
         _calls = new(view);
         _records = new(_calls, view);
@@ -76,7 +76,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     {
         add
         {
-            lock (_changing)
+            lock (_gate)
             {
                 if (_streamReceived is null)
                     _view.StreamReceived += OnStream;
@@ -86,7 +86,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
 
         remove
         {
-            lock (_changing)
+            lock (_gate)
             {
                 _streamReceived -= value;
                 if (_streamReceived is null)
@@ -125,7 +125,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     internal MeshView View => _view;
 
     /// <summary>The preferences saved in the state directory; empty if there is none.</summary>
-    internal PeerPreferences Preferences => _keeper?.Preferences ?? PeerPreferences.Empty;
+    internal PeerPreferences Preferences => _preferenceWriter?.Preferences ?? PeerPreferences.Empty;
 
     /// <summary>Whether the application has explicitly allowed or forbidden fallback.</summary>
     internal bool IsFallbackChosen { get; set; }
@@ -177,12 +177,12 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
             network = key.NameOf(network);
         }
 
-        lock (_changing)
+        lock (_gate)
         {
             if (_isActive || _view.Status.IsActive)
                 throw new MeshException(
                     MeshErrors.ConnectedAlready, $"cannot move from network '{NetworkName}' to '{network}' while connected; disconnect first");
-            _calls.Tell(new MeshProtocol.ChangeNetwork(network) { Number = _view.Begin(before => before.With(network)) });
+            _calls.Tell(new MeshProtocol.ChangeNetwork(network) { Number = _view.AddPendingChange(before => before.With(network)) });
         }
     }
 
@@ -190,16 +190,16 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     public void SetAllowGlobalFallback(bool allow)
     {
         IsFallbackChosen = true;
-        _keeper?.OnFallbackChosen(allow);
-        lock (_changing)
-            _calls.Tell(new MeshProtocol.AllowFallback(allow) { Number = _view.Begin(before => before.With(allow)) });
+        _preferenceWriter?.OnFallbackChosen(allow);
+        lock (_gate)
+            _calls.Tell(new MeshProtocol.AllowFallback(allow) { Number = _view.AddPendingChange(before => before.With(allow)) });
     }
 
     /// <inheritdoc />
     public async Task ConnectAsync(Uri? hub = null, CancellationToken cancellationToken = default)
     {
         if (hub is not null && !PeerPreferences.IsHub(hub))
-            throw new ArgumentException(PeerPreferences.NoHub(hub), nameof(hub));
+            throw new ArgumentException(PeerPreferences.DescribeInvalidHub(hub), nameof(hub));
         Activate(true);
         try
         {
@@ -223,9 +223,9 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         cancellationToken.ThrowIfCancellationRequested();
         await LeaveAsync().WaitAsync(cancellationToken);
         if (!isHandling)
-            await _view.Handlers.SettleAsync(Settling);      // earlier events are raised before the call returns
-        if (_keeper is not null)
-            await _keeper.FlushAsync();
+            await _view.Handlers.FlushAsync(FlushTimeout);      // earlier events are raised before the call returns
+        if (_preferenceWriter is not null)
+            await _preferenceWriter.FlushAsync();
     }
 
     /// <inheritdoc />
@@ -237,7 +237,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
             throw new MeshException(
                 MeshErrors.NotEncrypted, "every member can read a broadcast; send the message to each reader alone or to a Group, or leave out RequireEncryption");
         var sent = await MeshActivities.TraceAsync("peerpigeon.publish", _view, () => _calls.PublishAsync<NetworkRouterProtocol.Published>(
-            new MeshProtocol.SendBroadcast(content, Here(options)), cancellationToken), static _ => "taken");
+            new MeshProtocol.SendBroadcast(content, EffectiveOptions(options)), cancellationToken), static _ => "taken");
         return new(sent.Id.ToString(), sent.Network) { Confirmations = sent.Confirmations };
     }
 
@@ -255,7 +255,7 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
         ArgumentNullException.ThrowIfNull(content);
         RawJson json = ApplicationJson.Write(content);
         var sent = await MeshActivities.TraceAsync("peerpigeon.direct", _view, () => _calls.PublishAsync<NetworkRouterProtocol.DirectPublished>(
-            new MeshProtocol.SendJson(to, json, Here(options)), cancellationToken),
+            new MeshProtocol.SendJson(to, json, EffectiveOptions(options)), cancellationToken),
             static sent => sent.Acknowledged ? "acknowledged" : "handed_over");
         return new(sent.Id.ToString(), sent.Network, sent.Acknowledged);
     }
@@ -371,14 +371,14 @@ public sealed class PeerPigeonMesh : IPeerPigeonMesh, IMeshDht
     }
 
     // Links resume only when handlers return, so a handler that waited for a slow link could deadlock.
-    private SendOptions Here(SendOptions? options) =>
+    private SendOptions EffectiveOptions(SendOptions? options) =>
         _view.Handlers.IsHandling ? (options ?? SendOptions.Default) with { IsUrgent = true } : options ?? SendOptions.Default;
 
     private void OnStream(MeshStream stream) => _streamReceived?.Invoke(this, stream);
 
     private void Activate(bool isActive)
     {
-        lock (_changing)
+        lock (_gate)
             _isActive = isActive;
     }
 }

@@ -36,7 +36,7 @@ internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
     {
         PendingAnswer pending = new(((IInternalActorRef)actor).Provider, queue, isQuick);
         await using CancellationTokenRegistration waiting = cancellationToken.UnsafeRegister(
-            static (pending, token) => ((PendingAnswer)pending!).Take(new Cancelled(token)), pending);
+            static (pending, token) => ((PendingAnswer)pending!).Complete(new Cancelled(token)), pending);
         actor.Tell(message, pending);
         return await pending._answer.Task;
     }
@@ -49,10 +49,10 @@ internal sealed class PendingAnswer : MinimalActorRef, IThreadPoolWorkItem
             _answer.SetResult(_outcome!);
     }
 
-    protected override void TellInternal(object message, IActorRef sender) => Take(message);
+    protected override void TellInternal(object message, IActorRef sender) => Complete(message);
 
     [SuppressMessage("ApiDesign", "RS0030", Justification = "A caller that blocks must not hold up links or actors.")]
-    private void Take(object outcome)
+    private void Complete(object outcome)
     {
         if (Interlocked.CompareExchange(ref _outcome, outcome, null) is not null)
             return;

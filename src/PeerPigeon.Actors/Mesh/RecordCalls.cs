@@ -26,7 +26,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         if (isFrozen && !options.Readers.IsDefaultOrEmpty)
             throw new MeshException(MeshErrors.BadKey, "a frozen record cannot name its readers: their keys end, and it could not be written anew for them; use an owned key");
         if (hidden is not null || !options.Readers.IsDefaultOrEmpty)
-            json = (isFrozen ? await KeptAsync(hidden!, name, json, options, cancellationToken) : null)
+            json = (isFrozen ? await FindSameCiphertextAsync(hidden!, name, json, options, cancellationToken) : null)
                 ?? await SealAsync(hidden, name, json, options, cancellationToken);
         return Result(await MeshActivities.TraceAsync("peerpigeon.dht.put", view, () => calls.PublishAsync<DhtProtocol.PutDone>(
             new MeshProtocol.UseDht(new DhtProtocol.Put(name, json, options), options.HomeOnly || hidden is not null), cancellationToken),
@@ -64,12 +64,12 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
         options ??= DhtGetOptions.Default;
         HiddenRecords? hidden = Hidden(options.InGlobal);
         string name = hidden?.Hide(key) ?? key;
-        Action<DhtChange> told = changed;
+        Action<DhtChange> callback = changed;
         changed = change =>
         {
             // The home network may have changed since, to another one with the same key.
             if (TryOpen(change, key, Hidden(options.InGlobal), out DhtChange? read))
-                told(read);
+                callback(read);
         };
         long watch = Interlocked.Increment(ref _watches);
         var subscription = new Subscription(calls, watch);
@@ -89,7 +89,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
     }
 
     private static DhtPutResult Result(DhtProtocol.PutDone done, HiddenRecords? hidden, string key) =>
-        new(hidden?.Show(done.Key.Name, key) ?? done.Key.Name, done.Key.Network, done.Owners) { Shortfall = done.Shortfall };
+        new(hidden?.Reveal(done.Key.Name, key) ?? done.Key.Name, done.Key.Network, done.Owners) { Shortfall = done.Shortfall };
 
     private async Task<RawJson> SealAsync(HiddenRecords? hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
     {
@@ -103,7 +103,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
     }
 
     // A frozen record may be rewritten with the same value. Encrypting it again would change the bytes, so the stored ciphertext is reused.
-    private async Task<RawJson?> KeptAsync(HiddenRecords hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
+    private async Task<RawJson?> FindSameCiphertextAsync(HiddenRecords hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
     {
         DhtGetOptions where = options.Space == RecordSpace.Frozen ? new() { Owner = view.Status.PeerId, Frozen = true } : DhtGetOptions.Default;
         DhtProtocol.Got got = await calls.PublishAsync<DhtProtocol.Got>(
@@ -118,7 +118,7 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
     {
         try
         {
-            read = new(hidden?.Show(change.Key, key) ?? change.Key, change.Value is null ? null : Open(change.Value, key, hidden));
+            read = new(hidden?.Reveal(change.Key, key) ?? change.Key, change.Value is null ? null : Open(change.Value, key, hidden));
         }
         catch (MeshException)
         {

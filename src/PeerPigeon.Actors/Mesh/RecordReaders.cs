@@ -56,7 +56,7 @@ internal sealed class RecordReaders(MeshContext mesh, IScheduler scheduler)
             || keys[found.Publisher.ToString()] is not JObject writer || !SealedContent.TryRead(RawJson.From(writer), out _)
             || !Base64Url.IsValid(text) || Base64Url.DecodeFromChars(text) is not { Length: >= TagBytes } encrypted)
             return found;
-        if (keys[mesh.Self.ToString()] is JObject ours && SealedContent.TryRead(RawJson.From(ours), out SealedContent? shared)
+        if (keys[mesh.Self.ToString()] is JObject ownEntry && SealedContent.TryRead(RawJson.From(ownEntry), out SealedContent? shared)
             && mesh.Ports.Cipher?.TryOpen(shared, Info(found.Publisher, mesh.Self), Encoding.UTF8.GetBytes(label), out byte[]? key) == true
             && key.Length == KeyBytes && TryDecrypt(key, encrypted, out RawJson value))
             return found with { Value = value.ToToken() };

@@ -13,10 +13,10 @@ internal sealed class RecordSubscriptions
     /// <summary>Adds a subscription.</summary>
     /// <param name="subscribe">What is watched.</param>
     /// <param name="homeOnly">Whether it stays with home.</param>
-    /// <param name="most">The maximum number of subscriptions (<c>peerpigeon.dht.watches</c>).</param>
+    /// <param name="maxCount">The maximum number of subscriptions (<c>peerpigeon.dht.watches</c>).</param>
     /// <returns>False: there are too many.</returns>
-    public bool TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, int most) =>
-        _all.Count < most && _all.TryAdd(subscribe.Watch, new(subscribe, homeOnly));
+    public bool TryAdd(DhtProtocol.Subscribe subscribe, bool homeOnly, int maxCount) =>
+        _all.Count < maxCount && _all.TryAdd(subscribe.Watch, new(subscribe, homeOnly));
 
     /// <summary>Removes a subscription.</summary>
     /// <returns>Commands for the networks that may hold it.</returns>
@@ -41,12 +41,12 @@ internal sealed class RecordSubscriptions
 
     /// <summary>Replays the subscriptions to a DHT actor that started or restarted.</summary>
     /// <returns>Commands for that network.</returns>
-    public IEnumerable<NetworkProtocol.ToDht> For(NetworkName begun, NetworkName active, NetworkName home)
+    public IEnumerable<NetworkProtocol.ToDht> For(NetworkName started, NetworkName active, NetworkName home)
     {
         foreach ((DhtProtocol.Subscribe subscribe, bool homeOnly) in _all.Values)
         {
-            if (begun == (homeOnly ? home : active))
-                yield return new(begun, subscribe);
+            if (started == (homeOnly ? home : active))
+                yield return new(started, subscribe);
         }
     }
 

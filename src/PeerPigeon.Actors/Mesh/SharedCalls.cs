@@ -47,24 +47,24 @@ internal abstract class SharedCalls<T>(StorageCalls storage, DocumentKind kind, 
         return async (places, stop) =>
         {
             (places, isFirst) = (isFirst ? null : places, false);
-            ImmutableArray<StorageProtocol.Item> came = await ItemsAsync(places, stop);
-            List<StorageProtocol.Item> went = [];
+            ImmutableArray<StorageProtocol.Item> added = await ItemsAsync(places, stop);
+            List<StorageProtocol.Item> removed = [];
             foreach (ulong place in places ?? [.. known.Keys])
             {
                 if (known.Remove(place, out StorageProtocol.Item? item))
-                    went.Add(item);
+                    removed.Add(item);
             }
 
-            foreach (StorageProtocol.Item item in came)
+            foreach (StorageProtocol.Item item in added)
                 known[item.Place] = item;
-            return value = apply(value, went, came);
+            return value = apply(value, removed, added);
         };
     }
 
     protected Task<TAnswer> AskAsync<TAnswer>(StorageProtocol.ICommand command, CancellationToken stop) => storage.AskAsync<TAnswer>(command, stop);
 
     protected async Task<bool> SetAsync(string item, RawJson value, CancellationToken stop) =>
-        (await AskAsync<StorageProtocol.Changed>(new StorageProtocol.SetItem(kind, name, item, value), stop)).WasThere;
+        (await AskAsync<StorageProtocol.Changed>(new StorageProtocol.SetItem(kind, name, item, value), stop)).Existed;
 
     private async IAsyncEnumerable<T> ReadAsync(SharedFeed feed, [EnumeratorCancellation] CancellationToken stop)
     {
@@ -110,8 +110,8 @@ internal sealed class SharedMap(StorageCalls storage, string name)
     }
 
     protected override Func<IReadOnlyCollection<ulong>?, CancellationToken, Task<ImmutableSortedDictionary<string, JToken>>> Follow() => FollowItems(
-        static (map, went, came) =>
-            map.RemoveRange(went.Select(item => item.Name)).SetItems(came.Select(item => KeyValuePair.Create(item.Name, item.Value.ToToken()))),
+        static (map, removed, added) =>
+            map.RemoveRange(removed.Select(item => item.Name)).SetItems(added.Select(item => KeyValuePair.Create(item.Name, item.Value.ToToken()))),
         ImmutableSortedDictionary.Create<string, JToken>(StringComparer.Ordinal));
 }
 
@@ -138,11 +138,11 @@ internal sealed class SharedSet(StorageCalls storage, string name) : SharedCalls
         SortedDictionary<(string Text, ulong Place), JToken> elements = new(Comparer<(string Text, ulong Place)>.Create(
             static (left, right) => string.CompareOrdinal(left.Text, right.Text) is not 0 and var order ? order : left.Place.CompareTo(right.Place)));
         return FollowItems(
-            (_, went, came) =>
+            (_, removed, added) =>
             {
-                foreach (StorageProtocol.Item item in went)
+                foreach (StorageProtocol.Item item in removed)
                     elements.Remove((item.Value.ToString(), item.Place));
-                foreach (StorageProtocol.Item item in came)
+                foreach (StorageProtocol.Item item in added)
                     elements[(item.Value.ToString(), item.Place)] = item.Value.ToToken();
                 return [.. elements.Values];
             },

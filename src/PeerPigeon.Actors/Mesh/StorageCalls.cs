@@ -93,7 +93,7 @@ internal sealed class StorageCalls(MeshCalls calls, MeshView view) : IMeshStorag
     {
         ArgumentNullException.ThrowIfNull(name);
         return (await AskAsync<StorageProtocol.Changed>(
-            new StorageProtocol.Delete(name, options ?? DocumentOptions.Default), cancellationToken)).WasThere;
+            new StorageProtocol.Delete(name, options ?? DocumentOptions.Default), cancellationToken)).Existed;
     }
 
     public Task<Document> GrantAsync(string name, PeerId reader, CancellationToken cancellationToken = default) =>

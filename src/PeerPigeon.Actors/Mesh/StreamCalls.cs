@@ -25,8 +25,8 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
             RemotePeerProtocol.StreamTaken link = await OpenAsync(new(to, open), cancellationToken);
             if (link.Status is null)
             {
-                using MeshEnding.Wait wait = view.Ending.Limit(forCompany: false, cancellationToken);
-                return await new StreamSender(context, to, link, options, progress).RunAsync(source, wait.Token);
+                using MeshShutdown.CallScope wait = view.Ending.CreateScope(waitsForPeer: false, cancellationToken);
+                return await new LegacyStreamSender(context, to, link, options, progress).RunAsync(source, wait.Token);
             }
 
             var sender = new TransferSender(
@@ -52,7 +52,7 @@ internal sealed class StreamCalls(MeshCalls calls, MeshView view)
         catch (OperationCanceledException)
         {
             // It may open all the same, and its reader would wait for ever.
-            _ = StreamSender.AbandonAsync(opening);
+            _ = LegacyStreamSender.AbandonAsync(opening);
             throw;
         }
     }

@@ -13,7 +13,7 @@ public sealed class MeshCounters
     private long _escalated;
     private readonly long[] _misbehaviours = new long[Enum.GetValues<Misbehaviour>().Length];
     private long _refused;
-    private long _barren;
+    private long _idleLinks;
     private long _checked;
     private long _unchecked;
 
@@ -56,7 +56,7 @@ public sealed class MeshCounters
     public long Refused => Interlocked.Read(ref _refused);
 
     /// <summary>Links closed because they were idle and delivered no frames.</summary>
-    public long BarrenLinks => Interlocked.Read(ref _barren);
+    public long BarrenLinks => Interlocked.Read(ref _idleLinks);
 
     /// <summary>Signed frames that were relayed unchecked, being beyond the budget (<c>scoring.checks-per-second</c>).</summary>
     public long UncheckedSignatures => Interlocked.Read(ref _unchecked);
@@ -74,9 +74,9 @@ public sealed class MeshCounters
         Interlocked.Increment(ref _refused);
     }
 
-    internal void CountBarren()
+    internal void CountIdleLink()
     {
-        Interlocked.Increment(ref _barren);
+        Interlocked.Increment(ref _idleLinks);
     }
 
     internal void CountCheck(bool wasChecked)

@@ -97,7 +97,7 @@ public static class MeshMeters
     {
         MeteredMesh mesh = new(view, counters, isStorageFailing);
         ImmutableInterlocked.Update(ref _meshes, static (all, one) => all.Add(one), mesh);
-        return new Shown(() =>
+        return new Registration(() =>
         {
             ImmutableInterlocked.Update(ref _meshes, static (all, one) => all.Remove(one), mesh);
             mesh.Dispose();
@@ -108,7 +108,7 @@ public static class MeshMeters
     internal static IDisposable Add(BridgeCounters bridge)
     {
         ImmutableInterlocked.Update(ref _bridges, static (all, one) => all.Add(one), bridge);
-        return new Shown(() => ImmutableInterlocked.Update(ref _bridges, static (all, one) => all.Remove(one), bridge));
+        return new Registration(() => ImmutableInterlocked.Update(ref _bridges, static (all, one) => all.Remove(one), bridge));
     }
 
     private static void DefineGossip()
@@ -193,7 +193,7 @@ public static class MeshMeters
         Tagged(
             Dht, "peerpigeon.dht.neighbours.asked", "{look-up}", "Look-ups that ended with a question to the neighbours of 1.1.3, by outcome",
             "outcome",
-            ["found", "nothing", "unanswered"], isCounter: true, mesh => outcome => mesh.Counters.Dht.NeighbourAnswers(outcome));
+            ["found", "nothing", "unanswered"], isCounter: true, mesh => outcome => mesh.Counters.Dht.LegacyOutcomes(outcome));
         Gauge(
             "peerpigeon.dht.store.failing", "{mesh}", "Meshes whose records could not be written the last time, the disk being full for example",
             mesh => mesh.IsStorageFailing ? 1 : 0);
@@ -246,7 +246,7 @@ public static class MeshMeters
         return [.. _meshes.GroupBy(mesh => named.Contains(mesh.Network) ? mesh.Network : OtherNetworks, StringComparer.Ordinal)];
     }
 
-    private sealed class Shown(Action end) : IDisposable
+    private sealed class Registration(Action end) : IDisposable
     {
         public void Dispose() => end();
     }

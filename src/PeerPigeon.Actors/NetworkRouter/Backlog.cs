@@ -12,11 +12,11 @@ namespace PeerPigeon.Actors;
 /// <param name="mesh">The limits, and the count of bytes that all networks of the mesh share.</param>
 /// <param name="network">The network.</param>
 /// <param name="neighbours">Each has its own queue.</param>
-/// <param name="answers">Applies backpressure to publishers.</param>
+/// <param name="backpressure">Applies backpressure to publishers.</param>
 /// <param name="clock">The actor's clock.</param>
 /// <param name="log">Logs when broadcasts for a neighbour are dropped.</param>
 internal sealed class Backlog(
-    MeshContext mesh, NetworkName network, Neighbours neighbours, PublisherAnswers answers, IActorClock clock, ILoggingAdapter log)
+    MeshContext mesh, NetworkName network, Neighbours neighbours, PublisherBackpressure backpressure, IActorClock clock, ILoggingAdapter log)
 {
     private readonly GossipCounters _counts = mesh.Counters.Gossip;
 
@@ -43,7 +43,7 @@ internal sealed class Backlog(
         if (!neighbour.Backlog.Contains(id))
             return;
         Remove(neighbour, id);
-        answers.Release();
+        backpressure.Release();
     }
 
     public void OnBlocked(NetworkRouterProtocol.LinkBlocked blocked)
@@ -53,14 +53,14 @@ internal sealed class Backlog(
         bool wasBlocked = neighbour.Backlog.IsBlocked;
         neighbour.Backlog.Sample(clock.Now);
         (neighbour.Backlog.IsBlocked, neighbour.Backlog.BytesPerSecond) = (true, blocked.BytesPerSecond);
-        answers.Release();
+        backpressure.Release();
         Trim();
         if (!wasBlocked)
             return;
         neighbour.BusyAt = clock.Now;      // our requests to it are late too
-        TellSkipped(neighbour);
-        if (neighbour.Takes(Capabilities.Backlog))
-            neighbour.Tell(new LinkControl.Behind());
+        SendSkipped(neighbour);
+        if (neighbour.Supports(Capabilities.Backlog))
+            neighbour.SendControl(new LinkControl.Behind());
     }
 
     /// <summary>Gives a link its next batch.</summary>
@@ -75,11 +75,11 @@ internal sealed class Backlog(
         Push(neighbour, fetch.Bytes);
         if (!isBlocked)
         {
-            TellSkipped(neighbour);
+            SendSkipped(neighbour);
             neighbour.Backlog.IsSkipping = false;
         }
 
-        answers.Release();
+        backpressure.Release();
         return isBlocked;
     }
 
@@ -88,12 +88,12 @@ internal sealed class Backlog(
     {
         foreach (Neighbour neighbour in neighbours.All)
         {
-            TellSkipped(neighbour);
+            SendSkipped(neighbour);
             Push(neighbour, long.MaxValue);
             neighbour.Backlog.IsBlocked = false;
         }
 
-        answers.Release();
+        backpressure.Release();
     }
 
     /// <summary>Drops the queue of a closed link. The remote peer detects the loss from the sequence numbers.</summary>
@@ -108,11 +108,11 @@ internal sealed class Backlog(
 
     private static void Push(Neighbour neighbour, KeptFrame frame) => neighbour.Send(new(frame.Utf8) { IsBroadcast = true });
 
-    private static void TellSkipped(Neighbour neighbour)
+    private static void SendSkipped(Neighbour neighbour)
     {
         ImmutableArray<BroadcastRange> ranges = neighbour.Backlog.TakeSkipped();
-        if (!ranges.IsEmpty && neighbour.Takes(Capabilities.Backlog))
-            neighbour.Tell(new LinkControl.Skipped(ranges));
+        if (!ranges.IsEmpty && neighbour.Supports(Capabilities.Backlog))
+            neighbour.SendControl(new LinkControl.Skipped(ranges));
     }
 
     private void Push(Neighbour neighbour, long bytes)
@@ -145,7 +145,7 @@ internal sealed class Backlog(
     private void Trim()
     {
         // Not counted against the limit: publications whose reply is still held back, and the one that is being added.
-        long limit = mesh.Settings.Link.BacklogBytes + answers.HeldBytes + NeighbourBacklog.CostOf(ProtocolLimits.Default.MaxFrameBytes);
+        long limit = mesh.Settings.Link.BacklogBytes + backpressure.HeldBytes + NeighbourBacklog.CostOf(ProtocolLimits.Default.MaxFrameBytes);
         // A frame older than the deduplication window could be delivered twice.
         DateTimeOffset expired = clock.Now - mesh.Settings.Router.SeenWindow;
         while (Slowest() is { Backlog.Oldest: { } oldest } slowest && (_counts.BacklogBytes > limit || oldest.AcceptedAt <= expired))
@@ -174,6 +174,6 @@ internal sealed class Backlog(
         DataFrameCodec.TryDecode(frame.Utf8, ProtocolLimits.Default, out DataFrame? decoded, out _);
         neighbour.Backlog.AddSkipped(frame.Origin, decoded?.Gossip?.Sequence);
         if (neighbour.Backlog.HasManySkipped)
-            TellSkipped(neighbour);
+            SendSkipped(neighbour);
     }
 }

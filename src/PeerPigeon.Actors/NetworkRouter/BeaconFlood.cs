@@ -36,7 +36,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
     }
 
     /// <summary>Handles a duplicate beacon from another link.</summary>
-    public void CameAgain(GossipFrame frame, PeerId via)
+    public void OnDuplicate(GossipFrame frame, PeerId via)
     {
         if (!_leaders.IsLeader(frame.From))
             return;
@@ -64,7 +64,7 @@ internal sealed class BeaconFlood(MeshContext mesh, Neighbours neighbours, OwnFr
         string? capability = Subtypes.CapabilityFor(frame.Subtype);
         foreach (Neighbour link in neighbours.All)
         {
-            if (link.Peer == via || link.Peer == frame.From || !link.Takes(capability))
+            if (link.Peer == via || link.Peer == frame.From || !link.Supports(capability))
                 continue;
             link.Send(send);
             count++;

@@ -15,7 +15,7 @@ namespace PeerPigeon.Actors;
 internal sealed class Confirmations(MeshContext mesh, OwnFrames frames, RoutedFrames routed, Random random, IActorClock clock)
 {
     private readonly GossipRules _rules = mesh.Settings.Gossip;
-    private readonly FrameTally _passed = new(mesh.Settings.Gossip.Tracked * 64);
+    private readonly FrameTally _forwarded = new(mesh.Settings.Gossip.Tracked * 64);
     private int _confirming;
 
     /// <summary>Schedules the confirmation of a broadcast after a random delay.</summary>
@@ -39,9 +39,9 @@ internal sealed class Confirmations(MeshContext mesh, OwnFrames frames, RoutedFr
     }
 
     /// <summary>Whether another member's confirmation may be forwarded to the broadcast's origin.</summary>
-    public bool MayPass(GossipFrame frame)
+    public bool MayForward(GossipFrame frame)
     {
-        if (frame.Message is { } id && _passed.Add(id) <= _rules.Confirmations)
+        if (frame.Message is { } id && _forwarded.Add(id) <= _rules.Confirmations)
             return true;
         mesh.Counters.Gossip.CountConfirmationShed();
         return false;

@@ -14,7 +14,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     private readonly CheckBudget _budget = new(mesh.Settings.Scoring.ChecksPerSecond, mesh.Settings.Scoring.ChecksInTotal);
 
     /// <summary>Returns the reason to drop the frame, or null if it is accepted. The caller must then record it as seen.</summary>
-    public DropReason? Refuse(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
+    public DropReason? Validate(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)
     {
         if (memory.Frames.Contains(frame.Id))
             return DropReason.Duplicate;
@@ -28,7 +28,7 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
         // A frame that fails from here on is not recorded as seen, because the genuine frame may still arrive.
         if (IsForged(signature, via, now))
             return DropReason.ForgedSignature;
-        return signature.Known == FrameStanding.NotSigned && routes.MustSign(frame.From) ? DropReason.SignatureMissing : null;
+        return signature.Status == FrameStanding.NotSigned && routes.MustSign(frame.From) ? DropReason.SignatureMissing : null;
     }
 
     /// <summary>Whether a frame that is dropped anyway also has a forged signature.</summary>
@@ -36,10 +36,10 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
         !memory.Frames.Contains(frame.Id) && IsForged(new SignatureCheck(frame, mesh.Ports.Verifier), via, now);
 
     /// <summary>Records an accepted frame as seen.</summary>
-    public void Remember(GossipFrame frame, FrameStanding standing, DateTimeOffset now)
+    public void Remember(GossipFrame frame, FrameStanding status, DateTimeOffset now)
     {
         memory.Remember(frame.Id, mesh.Counters.Gossip, now);
-        if (standing == FrameStanding.Verified)
+        if (status == FrameStanding.Verified)
             memory.Frames.Mark(frame.From, frame.Timestamp);
     }
 
@@ -48,11 +48,11 @@ internal sealed class FrameChecks(MeshContext mesh, NetworkMemory memory, KnownR
     // Beyond the budget, the signature stays unchecked until a consumer needs the result.
     private bool IsForged(SignatureCheck signature, PeerId via, DateTimeOffset now)
     {
-        if (signature.Known != FrameStanding.Unchecked)
+        if (signature.Status != FrameStanding.Unchecked)
             return false;
         bool within = _budget.TryTake(via, now);
         mesh.Counters.CountCheck(within);
-        return within && signature.Settle() == FrameStanding.Forged;
+        return within && signature.Verify() == FrameStanding.Forged;
     }
 
     // A replay is a frame so old that its origin's ids from that time have been evicted. A frame that is recent by the local clock is not one: the

@@ -14,7 +14,7 @@ namespace PeerPigeon.Actors;
 /// <param name="resync">Asks all neighbours to advertise again what this peer lacks.</param>
 internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, GossipCounters counts, IActorClock clock, IActorRef network, Action resync)
 {
-    private static readonly TimeSpan Together = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan BatchWindow = TimeSpan.FromMilliseconds(50);
 
     // The lateness estimate also decays by one second per this many seconds, because few frames arrive to lower it after a burst.
     private const int SecondsToForget = 4;
@@ -26,45 +26,45 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     private DateTimeOffset _lenientUntil;
     private TimeSpan _lateness;      // how long full frames arrive after their ids
     private DateTimeOffset _learnedAt;
-    private DateTimeOffset _looksAt = DateTimeOffset.MaxValue;
+    private DateTimeOffset _nextCheckAt = DateTimeOffset.MaxValue;
 
     /// <summary>
     /// How long after its advertisement a frame may still be requested. A neighbour that was busy in that time may have evicted it.
     /// </summary>
     /// <remarks>Assumes the longest delay before the first request, because the current delay may have shrunk since the advertisement.</remarks>
-    private TimeSpan PromiseLife =>
-        rules.GraftAfter + rules.LateAfter + (rules.PullTries * (rules.PullRetry + Together)) + TimeSpan.FromSeconds(1);
+    private TimeSpan PromiseLifetime =>
+        rules.GraftAfter + rules.LateAfter + (rules.PullTries * (rules.PullRetry + BatchWindow)) + TimeSpan.FromSeconds(1);
 
     /// <summary>Records that a neighbour advertised a frame that this peer lacks.</summary>
     /// <param name="id">The frame's id.</param>
     /// <param name="slot">The neighbour's slot.</param>
     /// <param name="hops">The frame's hop count at the neighbour, or null if not given.</param>
     /// <param name="acceptedAt">When the frame was published.</param>
-    /// <param name="patience">The minimum time to wait for the frame before requesting it.</param>
+    /// <param name="timeout">The minimum time to wait for the frame before requesting it.</param>
     /// <param name="now">The current time.</param>
-    public void Miss(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan patience, DateTimeOffset now)
+    public void OnAdvertised(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan timeout, DateTimeOffset now)
     {
-        patience = Patience(patience);
+        timeout = AdaptTimeout(timeout);
         if (now - acceptedAt >= rules.HistoryAge / 2 && neighbours.InSlot(slot) is { } link)
             link.BusyAt = now;      // so old a frame may leave its history before it is requested
         long overflows = _missing.Overflows;
-        _missing.Heard(id, slot, hops, acceptedAt, patience, now);
+        _missing.Heard(id, slot, hops, acceptedAt, timeout, now);
         counts.CountOverflows(_missing.Overflows - overflows);
         if (_missing.Overflows > overflows)
             ResyncLater(now);
-        LookAt(now + patience, now);
+        ScheduleCheck(now + timeout, now);
     }
 
     /// <summary>Records that a frame has arrived.</summary>
     /// <returns>What was known of the frame from earlier advertisements.</returns>
-    public MissedFrame Take(GossipFrame frame, DateTimeOffset now)
+    public MissedFrame OnReceived(GossipFrame frame, DateTimeOffset now)
     {
         MissedFrame missed = _missing.Take(frame.Id, now);
         // Announcements are seconds old on idle links too: their ids wait for a round.
-        if (!missed.From.IsEmpty && !missed.WasPulled && !IdNotices.CanWait(frame.Subtype))
-            Learn(now - missed.AcceptedAt, now);
+        if (!missed.From.IsEmpty && !missed.WasPulled && !IdAdvertiser.CanWait(frame.Subtype))
+            UpdateLateness(now - missed.AcceptedAt, now);
         // Requested frames do arrive, but late: this peer reads slowly, which is no fault of its neighbours.
-        if (!IdNotices.CanWait(frame.Subtype)
+        if (!IdAdvertiser.CanWait(frame.Subtype)
             && (missed.From.IsEmpty ? _requested.Contains(frame.Id) : missed.WasPulled && now - missed.AcceptedAt >= rules.LateAfter / 2))
             _lenientUntil = now + Leniency;
         return missed;
@@ -74,37 +74,37 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
     public void Forget(int slot) => _missing.Forget(slot);
 
     // Frames that are delayed by load still arrive. Requesting each of them would only add load.
-    private TimeSpan Patience(TimeSpan least)
+    private TimeSpan AdaptTimeout(TimeSpan min)
     {
         TimeSpan usual = 2 * Lateness(clock.Now);
-        return usual > least ? usual : least;
+        return usual > min ? usual : min;
     }
 
     private TimeSpan Lateness(DateTimeOffset now) => TimeSpan.FromTicks(Math.Max(0, _lateness.Ticks - ((now - _learnedAt).Ticks / SecondsToForget)));
 
     // The estimate rises at once and falls slowly.
-    private void Learn(TimeSpan late, DateTimeOffset now)
+    private void UpdateLateness(TimeSpan late, DateTimeOffset now)
     {
-        TimeSpan before = Lateness(now), most = rules.LateAfter / 2;
-        _lateness = late > most ? most : late > before ? late : before - ((before - late) / 64);
+        TimeSpan before = Lateness(now), max = rules.LateAfter / 2;
+        _lateness = late > max ? max : late > before ? late : before - ((before - late) / 64);
         _learnedAt = now;
     }
 
     // Requests that fall due shortly afterwards go into the same batch.
-    private void LookAt(DateTimeOffset due, DateTimeOffset now)
+    private void ScheduleCheck(DateTimeOffset due, DateTimeOffset now)
     {
-        if (due + Together >= _looksAt)
+        if (due + BatchWindow >= _nextCheckAt)
             return;
-        _looksAt = due + Together;
-        clock.Once("missing", _looksAt - now, Look);
+        _nextCheckAt = due + BatchWindow;
+        clock.Once("missing", _nextCheckAt - now, RequestDue);
     }
 
     // One slow link may be the neighbour's connection. If every neighbour that can report a backlog has done so, the bottleneck is the local one.
-    private bool IsOwnLineFull(DateTimeOffset now)
+    private bool IsLocalConnectionSaturated(DateTimeOffset now)
     {
         foreach (Neighbour link in neighbours.All)
         {
-            if (link.Takes(Capabilities.Backlog) && !link.WasSlow(now))
+            if (link.Supports(Capabilities.Backlog) && !link.WasSlow(now))
                 return false;
         }
 
@@ -138,13 +138,13 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         });
     }
 
-    private void Look()
+    private void RequestDue()
     {
-        _looksAt = DateTimeOffset.MaxValue;
+        _nextCheckAt = DateTimeOffset.MaxValue;
         DateTimeOffset now = clock.Now;
         List<int> broken = [];
         SortedDictionary<(int Slot, bool Grafts), ImmutableArray<FrameId>.Builder> wanted = [];
-        bool isSaturated = IsOwnLineFull(now);
+        bool isSaturated = IsLocalConnectionSaturated(now);
         foreach (Pull pull in _missing.Due(now, broken))
         {
             // The frame waits in a backlog. Another copy would only add to it.
@@ -164,17 +164,17 @@ internal sealed class FramePulls(GossipRules rules, Neighbours neighbours, Gossi
         {
             counts.CountPulls(ids.Count);
             foreach (FrameId[] part in ids.Chunk(ProtocolLimits.MaxFrameIds))
-                neighbours.InSlot(slot)?.Tell(new LinkControl.Want([.. part], grafts));
+                neighbours.InSlot(slot)?.SendControl(new LinkControl.Want([.. part], grafts));
         }
 
         foreach (int slot in isSaturated ? [] : broken)
         {
             counts.CountBrokenPromise();
-            if (neighbours.InSlot(slot) is { } promised && now - promised.BusyAt > PromiseLife && now >= _lenientUntil)
+            if (neighbours.InSlot(slot) is { } promised && now - promised.BusyAt > PromiseLifetime && now >= _lenientUntil)
                 network.Tell(new ScoringProtocol.Misbehaved(promised.Peer, Misbehaviour.BrokenPromise));
         }
 
         if (_missing.NextDue is { } next)
-            LookAt(next, now);
+            ScheduleCheck(next, now);
     }
 }

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// <para>
 /// Each peer informs every neighbour once that it has a frame, by sending the frame or its id, so it knows which neighbour has what. A neighbour that
-/// has sent neither after a second gets the id again, in case of loss (<see cref="IdNotices"/>, <see cref="FramePulls"/>).
+/// has sent neither after a second gets the id again, in case of loss (<see cref="IdAdvertiser"/>, <see cref="FramePulls"/>).
 /// </para>
 /// <para>
 /// Member announcements use less traffic: new links get only their ids, a neighbour known to have one is not informed, and a newcomer's first
@@ -34,7 +34,7 @@ internal sealed class GossipRelay
     private readonly GossipCounters _counts;
     private readonly GossipTrees _trees;
     private readonly KeptFrames _kept;
-    private readonly IdNotices _ids;
+    private readonly IdAdvertiser _ids;
     private readonly FramePulls _pulls;
     private readonly Backlog _backlog;
     private readonly MissedBroadcasts _missed;
@@ -42,7 +42,7 @@ internal sealed class GossipRelay
     private readonly Random _random;
 
     // Advertise every announcement, because neighbours may score this link by what it advertises (scoring.barren-frames).
-    private readonly bool _saysAll;
+    private readonly bool _advertisesAll;
 
     /// <summary>Creates the component with an empty history.</summary>
     /// <param name="mesh">The local peer's identity, settings and counters.</param>
@@ -64,10 +64,10 @@ internal sealed class GossipRelay
         (_backlog, _missed, _random, _clock, _network) = (backlog, missed, random, clock, network);
         _rules = mesh.Settings.Gossip;
         _counts = mesh.Counters.Gossip;
-        _saysAll = mesh.Settings.Topology.RequiresRelaying;
+        _advertisesAll = mesh.Settings.Topology.RequiresRelaying;
         _trees = new(_rules.Origins);
         _kept = new(_rules, _counts);
-        _ids = new(_rules, _saysAll, neighbours, _kept, _counts, clock);
+        _ids = new(_rules, _advertisesAll, neighbours, _kept, _counts, clock);
         _pulls = new(_rules, neighbours, _counts, clock, network, _ids.Resync);
     }
 
@@ -78,9 +78,9 @@ internal sealed class GossipRelay
     public void Begin(Neighbour link) => _ids.Begin(link);
 
     /// <summary>Resumes after the network was suspended. Broadcasts sent in the meantime are not requested.</summary>
-    public void Wake()
+    public void Resume()
     {
-        _ids.Wake();
+        _ids.Resume();
         _missed.Reset();
     }
 
@@ -99,7 +99,7 @@ internal sealed class GossipRelay
         var kept = new KeptFrame(frame.Id, frame.From, frame.Subtype, frame.Utf8, now, now);
         _missed.Add(frame, now);
         Keep(kept);
-        Pass(kept, via: null, now);
+        Forward(kept, via: null, now);
     }
 
     /// <summary>
@@ -111,9 +111,9 @@ internal sealed class GossipRelay
     /// that it only advertises.
     /// </remarks>
     public bool EndsHere(GossipFrame frame) =>
-        frame.Subtype is Subtypes.Chat or Subtypes.Encrypted && !IsPassedOn(frame) && _random.Next(SampledFrames) != 0;
+        frame.Subtype is Subtypes.Chat or Subtypes.Encrypted && !IsForwarded(frame) && _random.Next(SampledFrames) != 0;
 
-    private bool IsPassedOn(GossipFrame frame)
+    private bool IsForwarded(GossipFrame frame)
     {
         if (!frame.CanForward)
             return false;
@@ -135,7 +135,7 @@ internal sealed class GossipRelay
     {
         DateTimeOffset now = _clock.Now;
         int slot = _neighbours.Find(via)?.Slot ?? LinkSet.None, hops = frame.Hops + 1;
-        MissedFrame awaited = _pulls.Take(frame, now);
+        MissedFrame awaited = _pulls.OnReceived(frame, now);
         _missed.Add(frame, awaited.AcceptedAt);
         _counts.CountReceived(hops);
         if (awaited.WasPulled)
@@ -155,12 +155,12 @@ internal sealed class GossipRelay
         };
         Keep(kept);
         if (!late && awaited.Nearest != LinkSet.None)
-            TakeShorterWay(kept, awaited.Nearest, awaited.NearestHops);
-        Pass(kept, via, now);
+            SwitchToShorterPath(kept, awaited.Nearest, awaited.NearestHops);
+        Forward(kept, via, now);
     }
 
     /// <summary>Handles a duplicate broadcast: one of the two paths is pruned from the origin's tree.</summary>
-    public void CameAgain(GossipFrame frame, PeerId via)
+    public void OnDuplicate(GossipFrame frame, PeerId via)
     {
         _counts.CountDuplicate();
         if (_neighbours.Find(via) is not { Slot: not LinkSet.None } link || _kept.Find(frame.Id) is not { } kept)
@@ -169,7 +169,7 @@ internal sealed class GossipRelay
         _backlog.Cancel(link, frame.Id);
         if (kept.Origin == _mesh.Self)
         {
-            Tell(_trees.Refuse(kept.Origin, link.Slot), kept.Origin);
+            SendTreeMove(_trees.Refuse(kept.Origin, link.Slot), kept.Origin);
             return;
         }
 
@@ -177,7 +177,7 @@ internal sealed class GossipRelay
         TreeMove move = _trees.CameAgain(kept.Origin, kept.Via, kept.Hops, link.Slot, hops);
         if (move.Prune != link.Slot && link.Slot != kept.Via)
             (kept.Via, kept.Hops) = (link.Slot, hops);
-        Tell(move, kept.Origin);
+        SendTreeMove(move, kept.Origin);
     }
 
     /// <summary>Handles a gossip control frame from a neighbour.</summary>
@@ -210,7 +210,7 @@ internal sealed class GossipRelay
                 break;
             case LinkControl.Sync sync when link.MaySync(_clock.Now):
                 _ids.OnSync(link, sync);
-                _missed.TellLatest(link);
+                _missed.SendLatest(link);
                 break;
             case LinkControl.Behind:
                 link.BusyAt = link.BehindAt = _clock.Now;
@@ -235,13 +235,13 @@ internal sealed class GossipRelay
             if (_kept.Find(id) is { } kept)
             {
                 kept.Known = kept.Known.With(link.Slot);
-                _credit.Bears(link.Peer, kept.Origin, kept.Subtype);
-                _routes.LearnAgain(kept.Origin, id, link.Peer, (have.Hops.IsEmpty ? kept.Hops : have.Hops[i]) + 1);
+                _credit.RecordRelaying(link.Peer, kept.Origin, kept.Subtype);
+                _routes.LearnAlternative(kept.Origin, id, link.Peer, (have.Hops.IsEmpty ? kept.Hops : have.Hops[i]) + 1);
                 if (!have.Hops.IsEmpty && (have.Ages.IsEmpty || now - acceptedAt < _rules.LateAfter) && kept.Origin != _mesh.Self)
-                    TakeShorterWay(kept, link.Slot, have.Hops[i]);
+                    SwitchToShorterPath(kept, link.Slot, have.Hops[i]);
             }
             else if (!_seen.Contains(id) && acceptedAt >= _ids.MemberSince)
-                _pulls.Miss(id, link.Slot, have.Hops.IsEmpty ? null : have.Hops[i], acceptedAt, _rules.GraftAfter, now);
+                _pulls.OnAdvertised(id, link.Slot, have.Hops.IsEmpty ? null : have.Hops[i], acceptedAt, _rules.GraftAfter, now);
         }
     }
 
@@ -254,7 +254,7 @@ internal sealed class GossipRelay
             if (_kept.Find(id) is { } kept)
                 kept.Known = kept.Known.With(link.Slot);
             else if (!_seen.Contains(id))
-                _pulls.Miss(id, link.Slot, hops: null, now, _rules.LargePatience, now);
+                _pulls.OnAdvertised(id, link.Slot, hops: null, now, _rules.LargePatience, now);
         }
     }
 
@@ -265,7 +265,7 @@ internal sealed class GossipRelay
         {
             if (_kept.Find(id) is not { IsForged: false } kept)
                 continue;
-            if (link.Since > kept.AcceptedAt || !link.Takes(Subtypes.CapabilityFor(kept.Subtype)))
+            if (link.Since > kept.AcceptedAt || !link.Supports(Subtypes.CapabilityFor(kept.Subtype)))
             {
                 _counts.CountPullRefused();
                 continue;
@@ -310,25 +310,25 @@ internal sealed class GossipRelay
     private void Keep(KeptFrame kept)
     {
         _kept.Add(kept);
-        _ids.LookAfter(kept);
+        _ids.ScheduleRepeats(kept);
     }
 
-    private void Pass(KeptFrame kept, PeerId? via, DateTimeOffset now)
+    private void Forward(KeptFrame kept, PeerId? via, DateTimeOffset now)
     {
         string? capability = Subtypes.CapabilityFor(kept.Subtype);
         LinkSet lazy = LazyFor(kept, capability, via, now);
-        bool late = now - kept.AcceptedAt >= _rules.LateAfter, canWait = IdNotices.CanWait(kept.Subtype);
+        bool late = now - kept.AcceptedAt >= _rules.LateAfter, canWait = IdAdvertiser.CanWait(kept.Subtype);
         if (kept.Utf8.Length >= _rules.LargeFrame && via is not null)
-            TellLarge(kept, via, capability);
+            SendDontWant(kept, via, capability);
 
         var count = 0;
         foreach (Neighbour link in _neighbours.All)
         {
-            if (!link.Takes(capability) || (late && link.Since > kept.AcceptedAt))
+            if (!link.Supports(capability) || (late && link.Since > kept.AcceptedAt))
                 continue;
             if (link.Slot != LinkSet.None && (late || kept.Known.Contains(link.Slot) || lazy.Contains(link.Slot) || link.Peer == kept.Origin))
             {
-                if (!canWait || link.Peer != kept.Origin || _saysAll)
+                if (!canWait || link.Peer != kept.Origin || _advertisesAll)
                     _ids.Add(link, kept);
             }
             else if (link.Peer != via && link.Peer != kept.Origin)
@@ -357,15 +357,15 @@ internal sealed class GossipRelay
     {
         if (via is not null)
         {
-            return IdNotices.CanWait(kept.Subtype)
-                ? _trees.LazyForAnnouncement(kept.Origin, _neighbours.Slots, _saysAll ? default : _beacons.Redundant(now))
+            return IdAdvertiser.CanWait(kept.Subtype)
+                ? _trees.LazyForAnnouncement(kept.Origin, _neighbours.Slots, _advertisesAll ? default : _beacons.Redundant(now))
                 : _trees.LazyFor(kept.Origin);
         }
 
         LinkSet lazy = _trees.LazyFor(kept.Origin);
         foreach (Neighbour link in _neighbours.All)
         {
-            if (link.Takes(capability) && !lazy.Contains(link.Slot) && !link.Backlog.IsBlocked)
+            if (link.Supports(capability) && !lazy.Contains(link.Slot) && !link.Backlog.IsBlocked)
                 return lazy;
         }
 
@@ -375,13 +375,13 @@ internal sealed class GossipRelay
     }
 
     // A large frame takes long to transmit. Without this notice, two neighbours that have it would send it to each other.
-    private void TellLarge(KeptFrame kept, PeerId? via, string? capability)
+    private void SendDontWant(KeptFrame kept, PeerId? via, string? capability)
     {
         var notice = new LinkControl.DontWant([kept.Id]);
         foreach (Neighbour link in _neighbours.All)
         {
-            if (link.Slot != LinkSet.None && link.Peer != via && link.Takes(capability))
-                link.Tell(notice);
+            if (link.Slot != LinkSet.None && link.Peer != via && link.Supports(capability))
+                link.SendControl(notice);
         }
     }
 
@@ -389,7 +389,7 @@ internal sealed class GossipRelay
     // the publisher.
     private bool IsAvoided(Neighbour link, KeptFrame kept) => link.WasSlow(_clock.Now) && link.Peer != kept.Origin;
 
-    private void TakeShorterWay(KeptFrame kept, int slot, int hops)
+    private void SwitchToShorterPath(KeptFrame kept, int slot, int hops)
     {
         if (_neighbours.InSlot(slot) is { } link && IsAvoided(link, kept))
             return;
@@ -397,12 +397,12 @@ internal sealed class GossipRelay
         if (move.Graft == LinkSet.None)
             return;
         (kept.Via, kept.Hops) = (slot, hops + 1);
-        Tell(move, kept.Origin);
+        SendTreeMove(move, kept.Origin);
     }
 
-    private void Tell(TreeMove move, PeerId origin)
+    private void SendTreeMove(TreeMove move, PeerId origin)
     {
-        _neighbours.InSlot(move.Prune)?.Tell(new LinkControl.Prune(origin));
-        _neighbours.InSlot(move.Graft)?.Tell(new LinkControl.Graft(origin));
+        _neighbours.InSlot(move.Prune)?.SendControl(new LinkControl.Prune(origin));
+        _neighbours.InSlot(move.Graft)?.SendControl(new LinkControl.Graft(origin));
     }
 }

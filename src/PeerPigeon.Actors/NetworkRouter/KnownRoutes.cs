@@ -11,7 +11,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     private readonly RateLimit _verifications = new(mesh.Settings.Router.VerificationsPerSecond, mesh.Settings.Router.VerificationsPerSecond);
 
     /// <summary>The next hops to the peer, best first.</summary>
-    public ImmutableArray<PeerId> WaysTo(PeerId peer) => _routes.WaysTo(peer, clock.Now, out _);
+    public ImmutableArray<PeerId> NextHopsTo(PeerId peer) => _routes.WaysTo(peer, clock.Now, out _);
 
     /// <summary>Classifies the route through this hop for the routing counters.</summary>
     public RoutingEvent KindOf(PeerId peer, PeerId hop)
@@ -37,10 +37,10 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
         // A search response returns on the path that the search just found, so its route is fresh. A peer may also respond for its neighbour.
         var found = frame.Subtype == Subtypes.Ack && RouteNotice.TryRead(frame.Content, out RouteNotice? notice) ? notice as RouteNotice.Found : null;
         // A peer with a key signs its frames, so an unsigned one is spoofed.
-        bool isPretended = signature.Known == FrameStanding.NotSigned && IsKeyed(frame.From);
-        if (signature.Known == FrameStanding.Verified && _routes.IsProven(frame.From) && neighbours.Tells(via))
+        bool isSpoofed = signature.Status == FrameStanding.NotSigned && IsKeyed(frame.From);
+        if (signature.Status == FrameStanding.Verified && _routes.IsProven(frame.From) && neighbours.AcksHops(via))
             LearnFromSigned(frame, via, now);
-        else if (!isPretended && _routes.Learn(frame.From, frame.Id, via, now, frame.IsSigned,
+        else if (!isSpoofed && _routes.Learn(frame.From, frame.Id, via, now, frame.IsSigned,
             mayDetour: found is null && Subtypes.IsRouted(frame.Subtype), LinksTo(frame)))
             Count(RoutingEvent.HintLearned);
         if (found is null)
@@ -52,10 +52,10 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     }
 
     /// <summary>Learns an alternative route from a duplicate broadcast.</summary>
-    public void LearnAgain(GossipFrame frame, PeerId via) => LearnAgain(frame.From, frame.Id, via, LinksTo(frame));
+    public void LearnAlternative(GossipFrame frame, PeerId via) => LearnAlternative(frame.From, frame.Id, via, LinksTo(frame));
 
     /// <summary>Learns an alternative route from another neighbour that has the broadcast.</summary>
-    public void LearnAgain(PeerId origin, FrameId frame, PeerId neighbour, int links) => _routes.LearnAgain(origin, frame, neighbour, links);
+    public void LearnAlternative(PeerId origin, FrameId frame, PeerId neighbour, int links) => _routes.LearnAgain(origin, frame, neighbour, links);
 
     /// <summary>Learns a route from a verified announcement.</summary>
     public void Learn(NetworkRouterProtocol.LearnRoute route)
@@ -68,7 +68,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     public void Learn(NetworkRouterProtocol.ConfirmRoute route)
     {
         // Anyone can generate a key and send a frame, so that is not enough to enter the table.
-        if (_routes.IsProven(route.Frame.From) && neighbours.Tells(route.Via))
+        if (_routes.IsProven(route.Frame.From) && neighbours.AcksHops(route.Via))
             LearnFromSigned(route.Frame, route.Via, clock.Now);
     }
 
@@ -76,7 +76,7 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     public void Confirm(GossipFrame frame, PeerId via, DateTimeOffset now, bool mayDetour = false)
     {
         // A neighbour without hop acknowledgements may silently drop routed frames, even if it forwards broadcasts correctly.
-        if (neighbours.Tells(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame, now), now, LinksTo(frame), mayDetour))
+        if (neighbours.AcksHops(via) && _routes.Confirm(frame.From, via, frame.Id, SignedAt(frame, now), now, LinksTo(frame), mayDetour))
             Count(RoutingEvent.RouteVerified);
     }
 

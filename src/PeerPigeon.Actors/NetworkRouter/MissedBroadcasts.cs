@@ -62,13 +62,13 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
     }
 
     /// <summary>Responds to a sync request with the range of each origin's broadcasts since the neighbour joined.</summary>
-    public void TellLatest(Neighbour neighbour)
+    public void SendLatest(Neighbour neighbour)
     {
-        if (clock.Now - neighbour.ToldOfLatestAt < RepeatedWithin)
+        if (clock.Now - neighbour.LatestSentAt < RepeatedWithin)
             return;
-        neighbour.ToldOfLatestAt = clock.Now;
+        neighbour.LatestSentAt = clock.Now;
         DateTimeOffset since = neighbour.Since + Margin;
-        Tell(neighbour, _sources.Values.Where(source => source.LatestAt >= since).OrderByDescending(source => source.LatestAt).Select(RangeOf));
+        SendRanges(neighbour, _sources.Values.Where(source => source.LatestAt >= since).OrderByDescending(source => source.LatestAt).Select(RangeOf));
 
         BroadcastRange RangeOf(Source source) => source.First is { } first && first.At >= since
             ? new(source.Origin, source.Latest - first.Number + 1, first.Number)
@@ -83,13 +83,13 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         _memberSince = clock.Now;
     }
 
-    private static void Tell(Neighbour neighbour, IEnumerable<BroadcastRange> ranges)
+    private static void SendRanges(Neighbour neighbour, IEnumerable<BroadcastRange> ranges)
     {
-        if (!neighbour.Takes(Capabilities.Backlog))
+        if (!neighbour.Supports(Capabilities.Backlog))
             return;
-        ImmutableArray<BroadcastRange> told = [.. ranges.Where(range => range.Origin != neighbour.Peer).Take(LinkControl.Skipped.MaxRanges)];
-        if (!told.IsEmpty)
-            neighbour.Tell(new LinkControl.Skipped(told));
+        ImmutableArray<BroadcastRange> toSend = [.. ranges.Where(range => range.Origin != neighbour.Peer).Take(LinkControl.Skipped.MaxRanges)];
+        if (!toSend.IsEmpty)
+            neighbour.SendControl(new LinkControl.Skipped(toSend));
     }
 
     private Source GetOrAdd(PeerId origin, long? number)
@@ -97,10 +97,10 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         (PeerIdentity, long?) key = (origin, number >> SequenceGaps.CounterBits);
         if (_sources.TryGetValue(key, out Source? source))
             return source;
-        int most = mesh.Settings.Gossip.Origins;
-        if (_sources.Count >= 2 * most)
+        int max = mesh.Settings.Gossip.Origins;
+        if (_sources.Count >= 2 * max)
         {
-            foreach (KeyValuePair<(PeerIdentity, long?), Source> quiet in _sources.OrderBy(entry => entry.Value.LatestAt).Take(most).ToArray())
+            foreach (KeyValuePair<(PeerIdentity, long?), Source> quiet in _sources.OrderBy(entry => entry.Value.LatestAt).Take(max).ToArray())
                 _sources.Remove(quiet.Key);
         }
 
@@ -136,11 +136,11 @@ internal sealed class MissedBroadcasts(MeshContext mesh, NetworkName network, Ne
         // affected.
         foreach (Neighbour neighbour in neighbours.All)
         {
-            bool isLongHere = clock.Now - neighbour.Since > mesh.Settings.Router.SeenWindow;
+            bool isLongTimeMember = clock.Now - neighbour.Since > mesh.Settings.Router.SeenWindow;
             // The gap of a long outage may begin before the neighbour joined, so only its end is certain to concern it.
-            Tell(
+            SendRanges(
                 neighbour,
-                lost.Where(gap => isLongHere || neighbour.Since <= gap.SentAfter).Select(gap => neighbour.Since <= gap.SentAfter
+                lost.Where(gap => isLongTimeMember || neighbour.Since <= gap.SentAfter).Select(gap => neighbour.Since <= gap.SentAfter
                     ? gap.Range
                     : new(gap.Range.Origin, 1, gap.Range.First + gap.Range.Count - 1)));
         }

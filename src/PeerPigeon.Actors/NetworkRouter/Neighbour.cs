@@ -13,16 +13,16 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     private const int BusyBytes = 256 * 1024;
 
     private readonly List<KeptFrame> _pending = [];
-    private readonly List<KeptFrame> _waiting = [];
+    private readonly List<KeptFrame> _deferred = [];
     private readonly RateLimit _syncs = new(perSecond: 1, burst: 8);
     private ImmutableArray<string> _capabilities = [];
-    private string? _asked;
-    private bool _takes;
+    private string? _cachedCapability;
+    private bool _cachedSupport;
     private DateTimeOffset _servedSince;
     private long _served;
-    private DateTimeOffset _broughtSince;
-    private int _broughtFrames;
-    private int _broughtBytes;
+    private DateTimeOffset _receivedSince;
+    private int _receivedFrames;
+    private int _receivedBytes;
 
     public PeerId Peer => peer;
 
@@ -38,7 +38,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public bool IsNative { get; private set; }
 
     /// <summary>Whether the neighbour acknowledges or refuses each routed frame.</summary>
-    public bool Tells { get; private set; }
+    public bool AcksHops { get; private set; }
 
     /// <summary>Whether the neighbour signs its frames.</summary>
     public bool Signs { get; private set; }
@@ -64,16 +64,16 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public DateTimeOffset Since { get; set; } = openedAt;
 
     /// <summary>Whether the neighbour has been notified that its unsigned frames are dropped.</summary>
-    public bool IsToldOfKey { get; set; }
+    public bool IsNotifiedOfMissingKey { get; set; }
 
     /// <summary>The number of sync requests still to send. They are repeated because they can be lost.</summary>
-    public int Syncs { get; set; }
+    public int RemainingSyncs { get; set; }
 
     /// <summary>The number of frames that the neighbour delivered first and has not yet been credited for.</summary>
-    public int BroughtFirst { get; set; }
+    public int FirstDeliveries { get; set; }
 
     /// <summary>The number of ids waiting to be advertised.</summary>
-    public int Pending => _pending.Count + _waiting.Count;
+    public int Pending => _pending.Count + _deferred.Count;
 
     /// <summary>When the link was last full or delivered a burst.</summary>
     public DateTimeOffset BusyAt { get; set; } = DateTimeOffset.MinValue;
@@ -85,7 +85,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public NeighbourBacklog Backlog { get; } = new();
 
     /// <summary>When the neighbour was last sent the latest sequence number of each origin.</summary>
-    public DateTimeOffset ToldOfLatestAt { get; set; } = DateTimeOffset.MinValue;
+    public DateTimeOffset LatestSentAt { get; set; } = DateTimeOffset.MinValue;
 
     /// <summary>Whether the neighbour currently has a backlog for this peer.</summary>
     public bool IsSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromSeconds(3);
@@ -94,37 +94,37 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public bool WasSlow(DateTimeOffset now) => now - BehindAt < TimeSpan.FromMinutes(1);
 
     /// <summary>Stores the neighbour's capabilities. It is sent only frames that they cover.</summary>
-    public void Mark(ImmutableArray<string> capabilities)
+    public void SetCapabilities(ImmutableArray<string> capabilities)
     {
-        (_capabilities, _asked, IsNative) = (capabilities, null, true);
-        Tells = capabilities.Contains(Capabilities.Routing);
+        (_capabilities, _cachedCapability, IsNative) = (capabilities, null, true);
+        AcksHops = capabilities.Contains(Capabilities.Routing);
         Signs = capabilities.Contains(Capabilities.Signatures);
         SharesSignatures = capabilities.Contains(Capabilities.SharedSignatures);
         OpensMessages = capabilities.Contains(Capabilities.Hpke);
     }
 
     /// <summary>Whether the neighbour has identified itself as native, or has had time to do so.</summary>
-    public bool IsGreeted(DateTimeOffset now) => IsNative || now - Since >= Neighbours.Greeting;
+    public bool IsKindKnown(DateTimeOffset now) => IsNative || now - Since >= Neighbours.HelloTimeout;
 
     /// <summary>Counts a received frame to detect bursts.</summary>
-    public void CountBrought(int bytes, DateTimeOffset now)
+    public void CountReceived(int bytes, DateTimeOffset now)
     {
-        if (now - _broughtSince >= TimeSpan.FromSeconds(1))
-            (_broughtSince, _broughtFrames, _broughtBytes) = (now, 0, 0);
-        _broughtFrames++;
-        _broughtBytes += bytes;
-        if (_broughtFrames >= BusyFrames || _broughtBytes >= BusyBytes)
+        if (now - _receivedSince >= TimeSpan.FromSeconds(1))
+            (_receivedSince, _receivedFrames, _receivedBytes) = (now, 0, 0);
+        _receivedFrames++;
+        _receivedBytes += bytes;
+        if (_receivedFrames >= BusyFrames || _receivedBytes >= BusyBytes)
             BusyAt = now;
     }
 
     /// <summary>Whether the neighbour has the capability. Null stands for frames that every peer supports.</summary>
-    public bool Takes(string? capability)
+    public bool Supports(string? capability)
     {
         // Cached: this is called per link and frame, mostly with the same capability.
-        if (capability is null || ReferenceEquals(capability, _asked))
-            return capability is null || _takes;
-        (_asked, _takes) = (capability, _capabilities.Contains(capability));
-        return _takes;
+        if (capability is null || ReferenceEquals(capability, _cachedCapability))
+            return capability is null || _cachedSupport;
+        (_cachedCapability, _cachedSupport) = (capability, _capabilities.Contains(capability));
+        return _cachedSupport;
     }
 
     public void Send(RemotePeerProtocol.SendFrame frame) => link.Tell(frame);
@@ -132,25 +132,25 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     /// <summary>Sends a direct message to this legacy neighbour, followed by a query that proves its receipt.</summary>
     public void SendForReceipt(ReadOnlyMemory<byte> utf8, FrameId message) => link.Tell(new RemotePeerProtocol.SendForReceipt(utf8, message));
 
-    public void Tell(LinkControl notice) => Send(new(notice.Encode()) { IsControl = true });
+    public void SendControl(LinkControl notice) => Send(new(notice.Encode()) { IsControl = true });
 
     /// <summary>Adds a frame's id to the next batch.</summary>
     /// <param name="frame">The frame to advertise.</param>
     /// <param name="canWait">Whether the id may wait for the next round.</param>
-    public void Add(KeptFrame frame, bool canWait) => (canWait ? _waiting : _pending).Add(frame);
+    public void Add(KeptFrame frame, bool canWait) => (canWait ? _deferred : _pending).Add(frame);
 
     /// <summary>Sends all queued ids, and returns their number.</summary>
-    /// <param name="saysAll">Whether to include deferred ids of frames that the neighbour is now known to have.</param>
+    /// <param name="advertisesAll">Whether to include deferred ids of frames that the neighbour is now known to have.</param>
     /// <param name="now">The current time.</param>
-    public int Flush(bool saysAll, DateTimeOffset now)
+    public int Flush(bool advertisesAll, DateTimeOffset now)
     {
-        foreach (KeptFrame frame in _waiting)
+        foreach (KeptFrame frame in _deferred)
         {
-            if (saysAll || !frame.Known.Contains(Slot))
+            if (advertisesAll || !frame.Known.Contains(Slot))
                 _pending.Add(frame);
         }
 
-        _waiting.Clear();
+        _deferred.Clear();
         return FlushUrgent(now);
     }
 
@@ -173,7 +173,7 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
             ages.Add((int)Math.Clamp(age, 0, int.MaxValue));
         }
 
-        Tell(new LinkControl.Have(ids.MoveToImmutable(), hops.MoveToImmutable(), old ? ages.MoveToImmutable() : []));
+        SendControl(new LinkControl.Have(ids.MoveToImmutable(), hops.MoveToImmutable(), old ? ages.MoveToImmutable() : []));
         _pending.Clear();
         return count;
     }
@@ -182,11 +182,11 @@ internal sealed class Neighbour(PeerId peer, IActorRef link, DateTimeOffset open
     public bool MaySync(DateTimeOffset now) => _syncs.TryTake(now);
 
     /// <summary>Whether the neighbour may pull this many more bytes in the current second.</summary>
-    public bool MayPull(int bytes, long most, DateTimeOffset now)
+    public bool MayPull(int bytes, long max, DateTimeOffset now)
     {
         if (now - _servedSince >= TimeSpan.FromSeconds(1))
             (_servedSince, _served) = (now, 0);
-        if (_served > 0 && _served + bytes > most)
+        if (_served > 0 && _served + bytes > max)
             return false;
         _served += bytes;
         return true;

@@ -8,9 +8,9 @@ namespace PeerPigeon.Actors;
 internal sealed class Neighbours
 {
     // A neighbour that has not identified itself as native within this time counts as a legacy peer.
-    public static readonly TimeSpan Greeting = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<string, WayNeighbour[]> _takers = new(StringComparer.Ordinal);      // by routed subtype
+    private readonly Dictionary<string, WayNeighbour[]> _candidates = new(StringComparer.Ordinal);      // by routed subtype
     private readonly Neighbour?[] _bySlot = new Neighbour?[LinkSet.Slots];
     private Neighbour[] _all = [];
 
@@ -24,7 +24,7 @@ internal sealed class Neighbours
 
     /// <summary>Whether every native neighbour supports shared signatures. Legacy neighbours do not verify signatures.</summary>
     public bool AllShareSignatures(DateTimeOffset now) =>
-        !Array.Exists(_all, neighbour => !neighbour.SharesSignatures && (neighbour.IsNative || now - neighbour.Since < Greeting));
+        !Array.Exists(_all, neighbour => !neighbour.SharesSignatures && (neighbour.IsNative || now - neighbour.Since < HelloTimeout));
 
     public Neighbour? Find(PeerId peer)
     {
@@ -61,14 +61,14 @@ internal sealed class Neighbours
     public bool IsNative(PeerId peer) => Find(peer) is { IsNative: true };
 
     /// <summary>Whether the peer is a neighbour that acknowledges or refuses each routed frame.</summary>
-    public bool Tells(PeerId peer) => Find(peer) is { Tells: true };
+    public bool AcksHops(PeerId peer) => Find(peer) is { AcksHops: true };
 
     /// <summary>A link opened.</summary>
     public void Add(Neighbour added)
     {
         int place = Array.FindIndex(_all, known => added.Peer < known.Peer);
         _all = place < 0 ? [.. _all, added] : [.. _all[..place], added, .. _all[place..]];
-        _takers.Clear();
+        _candidates.Clear();
     }
 
     /// <summary>Removes a closed link and frees its slot for reuse.</summary>
@@ -78,7 +78,7 @@ internal sealed class Neighbours
         if (Find(peer) is not { } removed)
             return null;
         _all = [.. _all.Where(other => other != removed)];
-        _takers.Clear();
+        _candidates.Clear();
         if (removed.Slot != LinkSet.None)
         {
             _bySlot[removed.Slot] = null;
@@ -90,13 +90,13 @@ internal sealed class Neighbours
 
     /// <summary>Stores a neighbour's capabilities, and assigns a slot if it supports lazy gossip.</summary>
     /// <returns>The neighbour if it was assigned a slot now, otherwise null.</returns>
-    public Neighbour? Mark(PeerId peer, ImmutableArray<string> capabilities)
+    public Neighbour? SetCapabilities(PeerId peer, ImmutableArray<string> capabilities)
     {
         if (Find(peer) is not { } neighbour)
             return null;
-        neighbour.Mark(capabilities);
-        _takers.Clear();
-        if (neighbour.Slot != LinkSet.None || !neighbour.Takes(Capabilities.LazyGossip) || (neighbour.Slot = Slots.FirstFree()) == LinkSet.None)
+        neighbour.SetCapabilities(capabilities);
+        _candidates.Clear();
+        if (neighbour.Slot != LinkSet.None || !neighbour.Supports(Capabilities.LazyGossip) || (neighbour.Slot = Slots.FirstFree()) == LinkSet.None)
             return null;
         Slots = Slots.With(neighbour.Slot);
         _bySlot[neighbour.Slot] = neighbour;
@@ -104,25 +104,25 @@ internal sealed class Neighbours
     }
 
     /// <summary>The neighbours that can be the next hop of a routed frame of this subtype.</summary>
-    public WayNeighbour[] Takers(string subtype)
+    public WayNeighbour[] NextHopCandidates(string subtype)
     {
         // Cached: needed for every forwarded frame, and changes only when a link opens, closes or declares capabilities.
-        if (!_takers.TryGetValue(subtype, out WayNeighbour[]? takers))
+        if (!_candidates.TryGetValue(subtype, out WayNeighbour[]? candidates))
         {
             string? capability = Subtypes.CapabilityFor(subtype);
-            _takers.Add(
+            _candidates.Add(
                 subtype,
-                takers = [
-                    .. _all.Where(neighbour => neighbour.Takes(capability)).Select(neighbour => new WayNeighbour(neighbour.Peer, neighbour.Tells))]);
+                candidates = [
+                    .. _all.Where(neighbour => neighbour.Supports(capability)).Select(neighbour => new WayNeighbour(neighbour.Peer, neighbour.AcksHops))]);
         }
 
-        return takers;
+        return candidates;
     }
 
     /// <summary>Sends the acknowledgement or refusal of a routed frame to the previous hop, if it supports them.</summary>
-    public void TellOfForward(PeerId peer, LinkControl notice)
+    public void SendHopReply(PeerId peer, LinkControl notice)
     {
-        if (Find(peer) is { Tells: true } neighbour)
-            neighbour.Tell(notice);
+        if (Find(peer) is { AcksHops: true } neighbour)
+            neighbour.SendControl(notice);
     }
 }

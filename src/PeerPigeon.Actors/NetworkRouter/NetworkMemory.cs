@@ -23,7 +23,7 @@ public sealed class NetworkMemory(RouterSettings settings, DateTimeOffset now)
     internal long? Sequence { get; set; }
 
     /// <summary>Until this time, the network may have a member that does not support shared signatures.</summary>
-    internal DateTimeOffset SignsAloneUntil { get; set; }
+    internal DateTimeOffset SignsSeparatelyUntil { get; set; }
 
     /// <summary>The encryption keys of legacy neighbours.</summary>
     internal RecipientKeys LegacyKeys { get; } = new();

@@ -134,7 +134,7 @@ public static class NetworkRouterProtocol
     public sealed record Escalate(IActorRef GlobalRouter) : ICommand;
 
     /// <summary>A member does not support shared signatures, so each broadcast is signed separately until the given time.</summary>
-    internal sealed record SignAlone(DateTimeOffset Until) : ICommand;
+    internal sealed record SignSeparately(DateTimeOffset Until) : ICommand;
 
     /// <summary>Home is the active network again. Only the fallback supervisor decides this.</summary>
     public sealed record ReturnHome : ICommand;
@@ -183,7 +183,7 @@ public static class NetworkRouterProtocol
     /// <summary>
     /// A DHT message that a neighbour sent directly over a sealed link. The last actor to handle it releases <paramref name="Inbound"/>.
     /// </summary>
-    internal sealed record HeardOnLink(PeerId From, RawJson Content, InboundFrame Inbound) : ICommand, IEvent;
+    internal sealed record LinkRecordsReceived(PeerId From, RawJson Content, InboundFrame Inbound) : ICommand, IEvent;
 
     /// <summary>Reply to <see cref="PublishBeacon"/>: the beacon has been sent.</summary>
     public sealed record BeaconSent(FrameId Id) : IEvent;

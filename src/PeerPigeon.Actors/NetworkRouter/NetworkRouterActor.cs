@@ -19,7 +19,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly NetworkName _network;
     private readonly IActorRef _meshActor;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly Dictionary<string, IActorRef> _servers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, IActorRef> _handlers = new(StringComparer.Ordinal);
     private readonly NetworkMemory _memory;
     private readonly ActorClock _clock;
     private readonly OwnFrames _frames;
@@ -30,20 +30,20 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private readonly BeaconFlood _beacons;
     private readonly GossipRelay _gossip;
     private readonly RoutedFrames _routed;
-    private readonly BrowserKeys _browsers;
-    private readonly MessageSecrecy _secrecy;
+    private readonly LegacyEncryption _legacyEncryption;
+    private readonly MessageEncryption _encryption;
     private readonly DirectMessages _direct;
     private readonly ReceivedMessages _received;
     private readonly TrackedBroadcasts _tracked;
     private readonly Confirmations _confirmations;
-    private readonly PublisherAnswers _answers;
+    private readonly PublisherBackpressure _backpressure;
     private readonly Backlog _backlog;
     private readonly OwnBroadcasts _broadcasts;
     private readonly WaitingPublications _waiting;
     private LinkTable _links = LinkTable.Empty;
     private IActorRef? _globalRouter;
     private bool _isSwitching;
-    private bool _hasToldOfOldKey;
+    private bool _hasLoggedOutdatedKey;
 
     /// <summary>Creates a router without links.</summary>
     /// <param name="mesh">The local peer's identity, settings and counters.</param>
@@ -61,18 +61,18 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _routes = new(mesh, _neighbours, _clock);
         _checks = new(mesh, _memory, _routes);
         _beacons = new(mesh, _neighbours, _frames, Context.Parent);
-        _answers = new(mesh.Settings, _neighbours);
-        _backlog = new(mesh, network, _neighbours, _answers, _clock, _log);
+        _backpressure = new(mesh.Settings, _neighbours);
+        _backlog = new(mesh, network, _neighbours, _backpressure, _clock, _log);
         MissedBroadcasts missed = new(mesh, network, _neighbours, application, _clock);
         _gossip = new(mesh, _neighbours, _routes, _beacons, _credit, _memory.Frames, _backlog, missed, random, _clock, Context.Parent);
         _routed = new(mesh, _neighbours, _routes, _frames, _clock, Context.Parent);
-        _browsers = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
-        _secrecy = new(mesh, network, _neighbours, _browsers, _clock);
-        _direct = new(mesh, _neighbours, _routes, _frames, _routed, _gossip, _answers, _secrecy, _clock);
-        _received = new(mesh.Counters.Routing, _memory, _secrecy, _routed, application, _clock);
+        _legacyEncryption = new(mesh, _memory.LegacyKeys, _frames, _neighbours, _clock);
+        _encryption = new(mesh, network, _neighbours, _legacyEncryption, _clock);
+        _direct = new(mesh, _neighbours, _routes, _frames, _routed, _gossip, _backpressure, _encryption, _clock);
+        _received = new(mesh.Counters.Routing, _memory, _encryption, _routed, application, _clock);
         _tracked = new(mesh.Settings.Gossip, network, _clock);
         _confirmations = new(mesh, _frames, _routed, random, _clock);
-        _broadcasts = new(mesh, _frames, _gossip, _tracked, _answers, _secrecy, _clock);
+        _broadcasts = new(mesh, _frames, _gossip, _tracked, _backpressure, _encryption, _clock);
         _waiting = new(mesh, network, _clock);
     }
 
@@ -97,12 +97,12 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case Rest m: OnRest(m); break;
             case LinkTable m: OnLinks(m); break;
             case AttachLink or DetachLink or MarkOurs: OnLinks(_links.Apply(message)); break;
-            case Serve m: _servers[m.Subtype] = m.Server; break;
+            case Serve m: _handlers[m.Subtype] = m.Server; break;
             case SendRouted m: _routed.Send(m); break;
-            case HeardOnLink m: OnHeardOnLink(m); break;
+            case LinkRecordsReceived m: OnLinkRecords(m); break;
             case LearnRoute m: OnAnnounced(m); break;
             case ConfirmRoute m: _routes.Learn(m); break;
-            case SignAlone m: _memory.SignsAloneUntil = m.Until > _memory.SignsAloneUntil ? m.Until : _memory.SignsAloneUntil; break;
+            case SignSeparately m: _memory.SignsSeparatelyUntil = m.Until > _memory.SignsSeparatelyUntil ? m.Until : _memory.SignsSeparatelyUntil; break;
             case FrameTaken m: _routed.OnTaken(m.Frame, m.Peer); break;
             case MessageReceived m: _routed.OnReceived(m.Message, m.Peer); break;
             case FrameRefused m: _routed.OnRefused(m.Frame, m.Peer); break;
@@ -110,11 +110,11 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case ScoringProtocol.Silence m: OnGraylist(m); break;
             case TakeNotice m when _neighbours.Find(m.From) is { IsGraylisted: true }: _mesh.Counters.Drop(DropReason.Silenced); break;
             case TakeNotice m: _gossip.OnNotice(m.From, m.Notice); break;
-            case Wake: _gossip.Wake(); break;
-            case LinkCongested m: _answers.OnCongested(m.Peer); break;
+            case Wake: _gossip.Resume(); break;
+            case LinkCongested m: _backpressure.OnCongested(m.Peer); break;
             case LinkBlocked m: _backlog.OnBlocked(m); break;
             case FetchBacklog m: Sender.Tell(new RemotePeerProtocol.BacklogFetched(_backlog.Serve(m))); break;
-            case LinkClear m: _answers.OnClear(m.Peer); break;
+            case LinkClear m: _backpressure.OnClear(m.Peer); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
         }
@@ -135,14 +135,14 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     {
         _broadcasts.Flush();
         _backlog.Flush();
-        PublishFailed reason = WhyEnded();
-        _waiting.End(reason);
+        PublishFailed reason = StopFailure();
+        _waiting.FailAll(reason);
         _tracked.EndAll();
-        _direct.End(reason);
-        _answers.GiveAll();
+        _direct.FailAll(reason);
+        _backpressure.ReleaseAll();
     }
 
-    private PublishFailed WhyEnded() => (_mesh.Fault.IsSet, _isSwitching) switch
+    private PublishFailed StopFailure() => (_mesh.Fault.IsSet, _isSwitching) switch
     {
         (true, _) => new(
             MeshErrors.Internal, $"network '{_network}' begins anew after an internal fault, and the message may not have gone out; send it again"),
@@ -151,14 +151,14 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _ => new(MeshErrors.NotConnected, $"the mesh left network '{_network}' before the message was done with; connect first"),
     };
 
-    private void Publish(IPublication command, IActorRef asker)
+    private void Publish(IPublication command, IActorRef replyTo)
     {
         if (_neighbours.Count == 0)
-            _waiting.Add(command, asker);
+            _waiting.Add(command, replyTo);
         else if (command is PublishDirect direct)
-            _direct.Send(direct, asker);
+            _direct.Send(direct, replyTo);
         else
-            _broadcasts.Send((PublishBroadcast)command, asker);
+            _broadcasts.Send((PublishBroadcast)command, replyTo);
     }
 
     // A home with too few peers: what is published here goes out in the global network instead
@@ -169,8 +169,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _globalRouter = escalate.GlobalRouter;
         if (_network.IsPrivate)
             return;
-        foreach ((IPublication command, IActorRef asker) in _waiting.TakeCarried())
-            _globalRouter.Tell(new GlobalRouterProtocol.Escalated(command), asker);
+        foreach ((IPublication command, IActorRef replyTo) in _waiting.TakeCarried())
+            _globalRouter.Tell(new GlobalRouterProtocol.Escalated(command), replyTo);
     }
 
     private PublishFailed StaysHome() => new(
@@ -189,8 +189,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         if (rest.CarryTo is not null)
         {
             _isSwitching = true;
-            foreach ((IPublication command, IActorRef asker) in _waiting.TakeCarried())
-                rest.CarryTo.Tell(new GlobalRouterProtocol.CarriedHome(command), asker);
+            foreach ((IPublication command, IActorRef replyTo) in _waiting.TakeCarried())
+                rest.CarryTo.Tell(new GlobalRouterProtocol.CarriedHome(command), replyTo);
         }
 
         Sender.Tell(new Rested());
@@ -203,7 +203,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             switch (change)
             {
                 case LinkChange.Opened: OnAttach(change.Entry); break;
-                case LinkChange.Identified m when _neighbours.Mark(m.Entry.Peer, m.Capabilities) is { } link: _gossip.Begin(link); break;
+                case LinkChange.Identified m when _neighbours.SetCapabilities(m.Entry.Peer, m.Capabilities) is { } link: _gossip.Begin(link); break;
                 case LinkChange.Closed: OnDetach(change.Entry); break;
             }
         }
@@ -224,10 +224,10 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _broadcasts.Flush();
         ForgetSlot(_neighbours.Remove(detach.Peer));
         _routes.ForgetNeighbour(detach.Peer);
-        _routed.PassBy(detach.Peer);
+        _routed.Reroute(detach.Peer);
         _credit.Forget(detach.Peer);
         _checks.Forget(detach.Peer);
-        _answers.OnClear(detach.Peer);
+        _backpressure.OnClear(detach.Peer);
     }
 
     private void ForgetSlot(Neighbour? gone)
@@ -241,10 +241,10 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         _beacons.Forget(gone.Slot);
     }
 
-    private void OnGraylist(ScoringProtocol.Silence silence)
+    private void OnGraylist(ScoringProtocol.Silence command)
     {
-        if (_neighbours.Find(silence.Peer) is { } neighbour)
-            neighbour.IsGraylisted = silence.IsSilenced;
+        if (_neighbours.Find(command.Peer) is { } neighbour)
+            neighbour.IsGraylisted = command.IsSilenced;
     }
 
     private void OnFlood(Flood flood)
@@ -263,20 +263,20 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             Context.Parent.Tell(new NeighbourKeyLearned());
     }
 
-    private void OnHeardOnLink(HeardOnLink heard)
+    private void OnLinkRecords(LinkRecordsReceived received)
     {
-        if (_neighbours.Find(heard.From) is { IsGraylisted: true })
-            Drop(DropReason.Silenced, heard.Inbound);
-        else if (_servers.TryGetValue(Subtypes.Dht, out IActorRef? server))
-            server.Tell(heard);
+        if (_neighbours.Find(received.From) is { IsGraylisted: true })
+            Drop(DropReason.Silenced, received.Inbound);
+        else if (_handlers.TryGetValue(Subtypes.Dht, out IActorRef? handler))
+            handler.Tell(received);
         else
-            heard.Inbound.Release();
+            received.Inbound.Release();
     }
 
     private void OnForeignNetwork(RouteFrame route)
     {
         _mesh.Counters.Drop(DropReason.WrongNetwork);
-        Blame(route.Via, Misbehaviour.WrongNetwork);
+        Penalize(route.Via, Misbehaviour.WrongNetwork);
         _log.Debug(
             "Frame {Frame} for {Foreign} on a link of {Network} from {Peer} dropped", route.Frame.Id, route.Frame.Network, _network, route.Via);
         route.Inbound.Release();
@@ -286,7 +286,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private void OnGraylistedFrame(RouteFrame route)
     {
         if (_checks.IsForged(route.Frame, route.Via, _clock.Now))
-            Blame(route.Via, Misbehaviour.ForgedSignature);
+            Penalize(route.Via, Misbehaviour.ForgedSignature);
         Drop(DropReason.Silenced, route.Inbound);
     }
 
@@ -295,26 +295,26 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         GossipFrame frame = route.Frame;
         DateTimeOffset now = _clock.Now;
         Neighbour? link = _neighbours.Find(route.Via);
-        link?.CountBrought(frame.Utf8.Length, now);
+        link?.CountReceived(frame.Utf8.Length, now);
         var signature = new SignatureCheck(frame, _mesh.Ports.Verifier);
         // Only in the neighbour's own spelling: version 0.2.0 forwards frames that name it in another one.
         if (link is { IsSealed: true } && frame.From == route.Via && EndsHere(frame))
             signature.Trust();
-        if (_checks.Refuse(frame, signature, route.Via, now) is { } reason)
+        if (_checks.Validate(frame, signature, route.Via, now) is { } reason)
         {
             OnRefused(frame, route.Via, reason);
             Drop(reason, route.Inbound);
             return;
         }
 
-        _credit.BroughtFirst(route.Via, frame, now);
-        _checks.Remember(frame, signature.Known, now);
+        _credit.RecordFirstDelivery(route.Via, frame, now);
+        _checks.Remember(frame, signature.Status, now);
         _routes.Learn(frame, signature, route.Via, now);
         if (frame.Subtype == Subtypes.Beacon && !_beacons.TryAccept(frame, route.Via, now))
             Drop(DropReason.Outranked, route.Inbound);
         else if (IsRouted(frame))
             OnRouted(route, signature);
-        else if (!IsSound(frame))
+        else if (!HasValidContent(frame))
             Drop(DropReason.InvalidContent, route.Inbound);
         else
             OnBroadcast(route, signature);
@@ -328,16 +328,16 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         switch (reason)
         {
             case DropReason.Duplicate:
-                OnRepeated(frame, via);
+                OnDuplicate(frame, via);
                 break;
             case DropReason.TtlSpent or DropReason.PathLoop when IsRouted(frame):
                 _routed.Refuse(frame, via);
                 break;
             case DropReason.ForgedSignature:
-                Blame(via, Misbehaviour.ForgedSignature);
+                Penalize(via, Misbehaviour.ForgedSignature);
                 break;
             case DropReason.SignatureMissing:
-                TellOfKey(frame.From, via);
+                NotifyKeyMissing(frame.From, via);
                 break;
         }
     }
@@ -345,29 +345,29 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
     private static bool IsRouted(GossipFrame frame) => frame.To is not null && Subtypes.IsRouted(frame.Subtype);
 
     // Handles a duplicate, from the same neighbour or another.
-    private void OnRepeated(GossipFrame frame, PeerId via)
+    private void OnDuplicate(GossipFrame frame, PeerId via)
     {
-        _credit.Bears(via, frame.From, frame.Subtype);
+        _credit.RecordRelaying(via, frame.From, frame.Subtype);
         if (IsRouted(frame))
         {
-            _routed.CameAgain(frame, via);
+            _routed.OnDuplicate(frame, via);
             return;
         }
 
         if (GossipRelay.Carries(frame.Subtype))
-            _gossip.CameAgain(frame, via);
+            _gossip.OnDuplicate(frame, via);
         else if (frame.Subtype == Subtypes.Beacon)
-            _beacons.CameAgain(frame, via);
-        _routes.LearnAgain(frame, via);
+            _beacons.OnDuplicate(frame, via);
+        _routes.LearnAlternative(frame, via);
     }
 
     // Without this notice, a neighbour that no longer has its key would never learn that its frames are dropped.
-    private void TellOfKey(PeerId origin, PeerId via)
+    private void NotifyKeyMissing(PeerId origin, PeerId via)
     {
-        if (origin == via && _neighbours.Find(via) is { Tells: true, IsToldOfKey: false } link)
+        if (origin == via && _neighbours.Find(via) is { AcksHops: true, IsNotifiedOfMissingKey: false } link)
         {
-            link.IsToldOfKey = true;
-            link.Tell(new LinkControl.KeyMissing());
+            link.IsNotifiedOfMissingKey = true;
+            link.SendControl(new LinkControl.KeyMissing());
         }
     }
 
@@ -376,8 +376,8 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         GossipFrame frame = route.Frame;
         if (frame.Subtype == Subtypes.Search)
             _routed.AnswerSearch(frame, route.Via);
-        if (BrowserKeys.Carries(frame.Subtype))
-            _browsers.Take(frame, route.Via);
+        if (LegacyEncryption.Carries(frame.Subtype))
+            _legacyEncryption.OnKeyExchange(frame, route.Via);
         if (GossipRelay.Carries(frame.Subtype))
             _gossip.Spread(frame, route.Via, signature.IsTrusted);
         else
@@ -385,13 +385,13 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 
         if (frame.Subtype is Subtypes.Chat or Subtypes.Encrypted)
         {
-            if (!_secrecy.TryOpenForMembers(frame, out RawJson opened))
+            if (!_encryption.TryOpenForMembers(frame, out RawJson opened))
             {
                 Drop(DropReason.NotOpened, route.Inbound);
                 return;
             }
 
-            if (frame.Subtype == Subtypes.Chat && _secrecy.IsPrivate && !IsSpeech(opened))
+            if (frame.Subtype == Subtypes.Chat && _encryption.IsPrivate && !IsChatContent(opened))
             {
                 Drop(DropReason.InvalidContent, route.Inbound);
                 return;
@@ -399,26 +399,26 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
 
             if (frame.Message == frame.Id)
                 _confirmations.ConfirmSoon(frame, signature);
-            _meshActor.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Known, Opened = opened });
+            _meshActor.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Status, Opened = opened });
         }
         else if (Subtypes.IsRouted(frame.Subtype))
             route.Inbound.Release();                // a routed subtype without a recipient
         else
-            TellServer(route, signature);
+            DispatchToHandler(route, signature);
     }
 
     private void OnRouted(RouteFrame route, SignatureCheck signature)
     {
         GossipFrame frame = route.Frame;
-        _neighbours.TellOfForward(route.Via, new LinkControl.Taken(frame.Id));
+        _neighbours.SendHopReply(route.Via, new LinkControl.Taken(frame.Id));
         if (!frame.To!.Value.SameBytes(_mesh.Self))
         {
-            if (frame.Subtype != Subtypes.Confirm || _confirmations.MayPass(frame))
-                _routed.Relay(frame, route.Via);
+            if (frame.Subtype != Subtypes.Confirm || _confirmations.MayForward(frame))
+                _routed.Forward(frame, route.Via);
             route.Inbound.Release();
         }
-        else if (_servers.ContainsKey(frame.Subtype))
-            TellServer(route, signature);
+        else if (_handlers.ContainsKey(frame.Subtype))
+            DispatchToHandler(route, signature);
         else
             OnAddressedToUs(route, signature);
     }
@@ -437,7 +437,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
                 route.Inbound.Release();
                 break;
             case Subtypes.DirectMessage:
-                if (_received.Take(route, signature) is { } reason)
+                if (_received.Receive(route, signature) is { } reason)
                     Drop(reason, route.Inbound);
                 break;
             default:
@@ -446,30 +446,30 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         }
     }
 
-    private void TellServer(RouteFrame route, SignatureCheck signature)
+    private void DispatchToHandler(RouteFrame route, SignatureCheck signature)
     {
-        if (_servers.TryGetValue(route.Frame.Subtype, out IActorRef? server))
-            server.Tell(new Heard(route.Frame, route.Via) { Standing = signature.Known });
+        if (_handlers.TryGetValue(route.Frame.Subtype, out IActorRef? handler))
+            handler.Tell(new Heard(route.Frame, route.Via) { Standing = signature.Status });
         route.Inbound.Release();
     }
 
     /// <summary>1.1.3 neither delivers nor relays a chat whose content is not text.</summary>
     // In a private network, the content can be checked only after decryption.
-    private bool IsSound(GossipFrame frame) => frame.Subtype != Subtypes.Chat || _secrecy.IsPrivate || IsSpeech(frame.Content);
+    private bool HasValidContent(GossipFrame frame) => frame.Subtype != Subtypes.Chat || _encryption.IsPrivate || IsChatContent(frame.Content);
 
-    private static bool IsSpeech(RawJson content) =>
+    private static bool IsChatContent(RawJson content) =>
         content.Utf8.Span is [(byte)'"', > (byte)' ' and < 0x7F and not ((byte)'"' or (byte)'\\'), ..]     // fast path without decoding
         || (content.TryGetString(out string? text) && !string.IsNullOrWhiteSpace(text))
         || (content.TryGetMember("encrypted", out RawJson encrypted) && encrypted.Kind == RawJsonKind.True);
 
-    private static void Blame(PeerId neighbour, Misbehaviour kind) => Context.Parent.Tell(new ScoringProtocol.Misbehaved(neighbour, kind));
+    private static void Penalize(PeerId neighbour, Misbehaviour kind) => Context.Parent.Tell(new ScoringProtocol.Misbehaved(neighbour, kind));
 
     private void Drop(DropReason reason, InboundFrame inbound)
     {
         _mesh.Counters.Drop(reason);
-        if (_secrecy.HasOtherKey && !_hasToldOfOldKey)
+        if (_encryption.HasOtherKey && !_hasLoggedOutdatedKey)
         {
-            _hasToldOfOldKey = true;
+            _hasLoggedOutdatedKey = true;
             MeshLog.KeyOutdated.To(_log, _network);
         }
 

@@ -13,27 +13,27 @@ namespace PeerPigeon.Actors;
 /// <param name="frames">Creates and signs the frames.</param>
 /// <param name="gossip">Spreads the frames.</param>
 /// <param name="tracked">Collects confirmations.</param>
-/// <param name="answers">Replies to the publisher.</param>
-/// <param name="secrecy">Encrypts the content in a private network.</param>
+/// <param name="backpressure">Replies to the publisher.</param>
+/// <param name="encryption">Encrypts the content in a private network.</param>
 /// <param name="clock">Schedules the flush behind the messages now in the mailbox.</param>
 internal sealed class OwnBroadcasts(
-    MeshContext mesh, OwnFrames frames, GossipRelay gossip, TrackedBroadcasts tracked, PublisherAnswers answers, MessageSecrecy secrecy,
+    MeshContext mesh, OwnFrames frames, GossipRelay gossip, TrackedBroadcasts tracked, PublisherBackpressure backpressure, MessageEncryption encryption,
     IActorClock clock)
 {
-    private readonly List<Said> _unsent = [];
+    private readonly List<UnsentBroadcast> _unsent = [];
 
-    public void Send(PublishBroadcast command, IActorRef asker)
+    public void Send(PublishBroadcast command, IActorRef replyTo)
     {
         bool isTracked = command.Options.Track is not null;
         if (isTracked && tracked.Busy is { } busy)
         {
-            asker.Tell(busy);
+            replyTo.Tell(busy);
             return;
         }
 
         FrameId id = frames.NewId();
-        RawJson content = secrecy.SealForMembers(id, to: null, command.Content);
-        _unsent.Add(new(frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, asker));
+        RawJson content = encryption.SealForMembers(id, to: null, command.Content);
+        _unsent.Add(new(frames.Stamp(command.Subtype, content, bridge: command.Bridge, isTracked: isTracked, given: id), command.Options, replyTo));
         bool mayBeTooLarge = content.Utf8.Length > ProtocolLimits.Default.MaxFrameBytes / 2;      // only the newest frame can be discarded
         if (isTracked || mayBeTooLarge || _unsent.Count == SignatureTree.MostFrames || !frames.MayShareSignature)
             Flush();
@@ -46,30 +46,30 @@ internal sealed class OwnBroadcasts(
     {
         if (_unsent.Count == 0)
             return;
-        Said[] said = [.. _unsent];
+        UnsentBroadcast[] batch = [.. _unsent];
         _unsent.Clear();
-        GossipFrame[] bare = [.. said.Select(one => one.Frame)];
-        GossipFrame[] signed = frames.MayShareSignature ? frames.Sign(bare) : [.. bare.Select(frame => frames.Sign([frame])[0])];
-        for (var i = 0; i < said.Length; i++)
-            Send(signed[i], said[i].Options, said[i].Asker);
+        GossipFrame[] unsigned = [.. batch.Select(one => one.Frame)];
+        GossipFrame[] signed = frames.MayShareSignature ? frames.Sign(unsigned) : [.. unsigned.Select(frame => frames.Sign([frame])[0])];
+        for (var i = 0; i < batch.Length; i++)
+            Send(signed[i], batch[i].Options, batch[i].ReplyTo);
     }
 
-    private void Send(GossipFrame frame, SendOptions options, IActorRef asker)
+    private void Send(GossipFrame frame, SendOptions options, IActorRef replyTo)
     {
-        if (OwnFrames.RefuseSize(frame) is { } tooLarge)
+        if (OwnFrames.CheckSize(frame) is { } tooLarge)
         {
             frames.Discard(frame);
-            asker.Tell(tooLarge);
+            replyTo.Tell(tooLarge);
             return;
         }
 
         gossip.Publish(frame);
         mesh.Counters.CountPublished();
         if (options.Track is { } track)
-            tracked.Begin(frame.Id, asker, track);
+            tracked.Begin(frame.Id, replyTo, track);
         else
-            answers.Give(asker, options, new Published(frame.Id, frames.Network), NeighbourBacklog.CostOf(frame.Utf8.Length));
+            backpressure.Reply(replyTo, options, new Published(frame.Id, frames.Network), NeighbourBacklog.CostOf(frame.Utf8.Length));
     }
 
-    private sealed record Said(GossipFrame Frame, SendOptions Options, IActorRef Asker);
+    private sealed record UnsentBroadcast(GossipFrame Frame, SendOptions Options, IActorRef ReplyTo);
 }

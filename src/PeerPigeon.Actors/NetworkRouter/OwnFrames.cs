@@ -12,7 +12,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
     public NetworkName Network => network;
 
     /// <summary>Whether this peer has a key, and every peer known to verify signatures supports shared ones.</summary>
-    public bool MayShareSignature => mesh.Ports.Key is not null && clock.Now >= memory.SignsAloneUntil && neighbours.AllShareSignatures(clock.Now);
+    public bool MayShareSignature => mesh.Ports.Key is not null && clock.Now >= memory.SignsSeparatelyUntil && neighbours.AllShareSignatures(clock.Now);
 
     /// <summary>Creates and signs a frame.</summary>
     /// <inheritdoc cref="Stamp" path="/param" />
@@ -36,7 +36,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         FrameId salt = given ?? NewId(), id = NumberCommitment.IdOf(content, salt);
         if (subtype == Subtypes.DirectMessage || isTracked)
             message ??= id;
-        long timestamp = SayAt(mesh.Stamp(clock.Now));
+        long timestamp = NextTimestamp(mesh.Stamp(clock.Now));
         memory.Remember(id, mesh.Counters.Gossip, clock.Now);
         long? sequence = to is null && subtype is (Subtypes.Chat or Subtypes.Encrypted) ? NextSequence(salt) : null;
         return GossipFrame.CreateSalted(
@@ -64,13 +64,13 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
     }
 
     /// <summary>Returns the failure for a frame that is too large to send, or null if it fits.</summary>
-    public static NetworkRouterProtocol.PublishFailed? RefuseSize(GossipFrame frame)
+    public static NetworkRouterProtocol.PublishFailed? CheckSize(GossipFrame frame)
     {
         // Each forwarding peer adds its id, so a frame that only just fits would get no further than the neighbours.
-        int most = ProtocolLimits.Default.MaxFrameBytes - GossipFrame.MaxWayBytes;
-        return frame.Utf8.Length <= most ? null : new(
+        int max = ProtocolLimits.Default.MaxFrameBytes - GossipFrame.MaxWayBytes;
+        return frame.Utf8.Length <= max ? null : new(
             MeshErrors.TooLarge,
-            $"message of {frame.Utf8.Length} bytes, envelope included, exceeds {most} bytes, "
+            $"message of {frame.Utf8.Length} bytes, envelope included, exceeds {max} bytes, "
             + $"the frame limit of {ProtocolLimits.Default.MaxFrameBytes} less the ids that relays add; split it");
     }
 
@@ -81,7 +81,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         memory.Sequence = (memory.Sequence ?? (long)(id.GetHashCode() & 0xFFFFF) << SequenceGaps.CounterBits) + 1;
 
     // Timestamps never go backwards. Otherwise, frames sent after the clock was set back would look like replays.
-    private long SayAt(long wallClock) => memory.LastSaid = wallClock >= memory.LastSaid ? wallClock : memory.LastSaid + 1;
+    private long NextTimestamp(long wallClock) => memory.LastSaid = wallClock >= memory.LastSaid ? wallClock : memory.LastSaid + 1;
 
     /// <summary>Generates a random frame id.</summary>
     public FrameId NewId()

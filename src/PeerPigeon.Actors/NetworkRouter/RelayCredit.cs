@@ -14,24 +14,24 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
     private static readonly TimeSpan YieldInterval = TimeSpan.FromSeconds(2);
     private const int CreditedAtOnce = 50;
 
-    private readonly SortedSet<PeerId> _bearing = [];
+    private readonly SortedSet<PeerId> _relaying = [];
     private readonly SortedDictionary<PeerId, int> _own = [];
     private int _passed;
-    private DateTimeOffset _toldAt;
+    private DateTimeOffset _reportedAt;
 
     /// <summary>Records that a neighbour sent or advertised a frame. Its own frames do not count as forwarding.</summary>
-    public void Bears(PeerId neighbour, PeerId origin, string subtype)
+    public void RecordRelaying(PeerId neighbour, PeerId origin, string subtype)
     {
         if (rules.RequiresRelaying && origin != neighbour && GossipRelay.Carries(subtype))
-            _bearing.Add(neighbour);
+            _relaying.Add(neighbour);
     }
 
-    public void BroughtFirst(PeerId neighbour, GossipFrame frame, DateTimeOffset now)
+    public void RecordFirstDelivery(PeerId neighbour, GossipFrame frame, DateTimeOffset now)
     {
-        if (neighbours.Find(neighbour) is { } link && ++link.BroughtFirst >= CreditedAtOnce)
+        if (neighbours.Find(neighbour) is { } link && ++link.FirstDeliveries >= CreditedAtOnce)
         {
-            network.Tell(new ScoringProtocol.DeservedWell(neighbour, link.BroughtFirst));
-            link.BroughtFirst = 0;
+            network.Tell(new ScoringProtocol.DeservedWell(neighbour, link.FirstDeliveries));
+            link.FirstDeliveries = 0;
         }
 
         // Beacons do not count, because a peer could forward only those to appear useful.
@@ -40,19 +40,19 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
         _passed++;
         if (frame.From == neighbour)
             _own[neighbour] = _own.GetValueOrDefault(neighbour) + 1;
-        Bears(neighbour, frame.From, frame.Subtype);
-        if (now - _toldAt < YieldInterval)
+        RecordRelaying(neighbour, frame.From, frame.Subtype);
+        if (now - _reportedAt < YieldInterval)
             return;
-        network.Tell(new ScoringProtocol.Yield(_passed, [.. _bearing], _own.ToImmutableSortedDictionary()));
-        _toldAt = now;
+        network.Tell(new ScoringProtocol.Yield(_passed, [.. _relaying], _own.ToImmutableSortedDictionary()));
+        _reportedAt = now;
         _passed = 0;
-        _bearing.Clear();
+        _relaying.Clear();
         _own.Clear();
     }
 
     public void Forget(PeerId neighbour)
     {
-        _bearing.Remove(neighbour);
+        _relaying.Remove(neighbour);
         _own.Remove(neighbour);
     }
 }

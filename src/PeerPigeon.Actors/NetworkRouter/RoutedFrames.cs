@@ -13,7 +13,7 @@ namespace PeerPigeon.Actors;
 internal sealed class RoutedFrames
 {
     // Beyond this many hops a frame tries only the best next hop, so that it backtracks near its origin instead of exploring the end of every branch.
-    private const int MostTurns = 16;
+    private const int MaxBacktrackHops = 16;
 
     private readonly MeshContext _mesh;
     private readonly Neighbours _neighbours;
@@ -21,7 +21,7 @@ internal sealed class RoutedFrames
     private readonly OwnFrames _frames;
     private readonly IActorClock _clock;
     private readonly IActorRef _networkActor;
-    private readonly Transits _transits;
+    private readonly Transits _pendingForwards;
     private readonly SeenFrames _handed;                            // messages whose receipt a legacy neighbour has proved
     private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
 
@@ -37,7 +37,7 @@ internal sealed class RoutedFrames
         (_mesh, _neighbours, _routes, _frames, _clock, _networkActor) = (mesh, neighbours, routes, frames, clock, network);
         RouterSettings settings = mesh.Settings.Router;
         _handed = new(settings.SeenCapacity / 16, settings.SeenWindow, clock.Now);
-        _transits = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
+        _pendingForwards = new(settings.InTransit, settings.InTransitBytes, settings.HopTimeout, settings.AcknowledgeTimeout / 2);
     }
 
     /// <summary>Raised when every next hop for one of this peer's frames has failed.</summary>
@@ -51,58 +51,58 @@ internal sealed class RoutedFrames
     /// A DHT message to a neighbour on a sealed link needs no signature and no hop acknowledgement. An unanswered request is retried as a routed
     /// frame, and a change that is lost with the link arrives when the watch is renewed.
     /// </remarks>
-    public void Send(NetworkRouterProtocol.SendRouted said)
+    public void Send(NetworkRouterProtocol.SendRouted command)
     {
-        if (said is { Way: 0, Subtype: Subtypes.Dht } && _mesh.Ports.Key is not null
-            && _neighbours.Find(said.To) is { IsSealed: true } near && near.Takes(Capabilities.LinkRecords))
-            near.Send(new(new LinkControl.Records(said.Content).Encode()));
+        if (command is { Way: 0, Subtype: Subtypes.Dht } && _mesh.Ports.Key is not null
+            && _neighbours.Find(command.To) is { IsSealed: true } near && near.Supports(Capabilities.LinkRecords))
+            near.Send(new(new LinkControl.Records(command.Content).Encode()));
         else
-            Send(_frames.Make(said.Subtype, said.Content, said.To), said.Way);
+            Send(_frames.Make(command.Subtype, command.Content, command.To), command.Way);
     }
 
     /// <summary>Sends a frame of this peer.</summary>
     /// <param name="frame">The frame.</param>
-    /// <param name="way">0 for the best known route; a higher number selects another first hop.</param>
+    /// <param name="firstHopIndex">0 for the best known route; a higher number selects another first hop.</param>
     /// <param name="first">The preferred first hop, used if it is a candidate.</param>
-    public void Send(GossipFrame frame, int way = 0, PeerId? first = null)
+    public void Send(GossipFrame frame, int firstHopIndex = 0, PeerId? first = null)
     {
         PeerId to = frame.To!.Value;
-        ImmutableArray<PeerId> ways = Ways.Out(to, _routes.WaysTo(to), _routes.IsKeyed(to), _neighbours.Takers(frame.Subtype), way);
-        if (first is { } preferred && ways.Contains(preferred) && !ways[0].SameBytes(to))
-            ways = [preferred, .. ways.Where(hop => hop != preferred)];
-        Dispatch(frame, from: null, frame.Utf8, ways);
+        ImmutableArray<PeerId> nextHops = Ways.Out(to, _routes.NextHopsTo(to), _routes.IsKeyed(to), _neighbours.NextHopCandidates(frame.Subtype), firstHopIndex);
+        if (first is { } preferred && nextHops.Contains(preferred) && !nextHops[0].SameBytes(to))
+            nextHops = [preferred, .. nextHops.Where(hop => hop != preferred)];
+        Dispatch(frame, from: null, frame.Utf8, nextHops);
     }
 
     /// <summary>Sends a route notice to a frame's origin, if possible through the neighbour that delivered the frame.</summary>
     public void Notify(PeerId origin, RouteNotice notice, PeerId via) => Send(_frames.Make(Subtypes.Ack, notice.Encode(), origin), first: via);
 
     /// <summary>Forwards a frame that is addressed to another member.</summary>
-    public void Relay(GossipFrame frame, PeerId via)
+    public void Forward(GossipFrame frame, PeerId via)
     {
         PeerId to = frame.To!.Value;
-        ImmutableArray<PeerId> ways = frame.CanForward
-            ? Ways.On(to, _routes.WaysTo(to), _routes.IsKeyed(to), _neighbours.Takers(frame.Subtype), frame.Path, via)
+        ImmutableArray<PeerId> nextHops = frame.CanForward
+            ? Ways.On(to, _routes.NextHopsTo(to), _routes.IsKeyed(to), _neighbours.NextHopCandidates(frame.Subtype), frame.Path, via)
             : [];
-        if (WayBack(frame) is { } back && !_neighbours.Contains(to) && CanTake(back, frame, via))
-            ways = [back, .. ways.Where(hop => hop != back)];
-        if (frame.Hops > MostTurns && ways.Length > 1)
-            ways = [ways[0]];
-        if (!ways.IsEmpty)
+        if (ReverseHop(frame) is { } back && !_neighbours.Contains(to) && CanTake(back, frame, via))
+            nextHops = [back, .. nextHops.Where(hop => hop != back)];
+        if (frame.Hops > MaxBacktrackHops && nextHops.Length > 1)
+            nextHops = [nextHops[0]];
+        if (!nextHops.IsEmpty)
             _mesh.Counters.CountForwarded(1);
-        Dispatch(frame, via, ways.IsEmpty ? default : frame.EncodeForward(_mesh.Self), ways);
+        Dispatch(frame, via, nextHops.IsEmpty ? default : frame.EncodeForward(_mesh.Self), nextHops);
     }
 
     /// <summary>Acknowledges or refuses a duplicate routed frame.</summary>
-    public void CameAgain(GossipFrame frame, PeerId via)
+    public void OnDuplicate(GossipFrame frame, PeerId via)
     {
-        if (frame.To!.Value.SameBytes(_mesh.Self) || _transits.CameFrom(frame.Id, via))
-            _neighbours.TellOfForward(via, new LinkControl.Taken(frame.Id));
+        if (frame.To!.Value.SameBytes(_mesh.Self) || _pendingForwards.CameFrom(frame.Id, via))
+            _neighbours.SendHopReply(via, new LinkControl.Taken(frame.Id));
         else
             Refuse(frame, via);
     }
 
     /// <summary>Notifies the previous hop that it must try another route for the frame.</summary>
-    public void Refuse(GossipFrame frame, PeerId via) => _neighbours.TellOfForward(via, new LinkControl.NoWay(frame.Id));
+    public void Refuse(GossipFrame frame, PeerId via) => _neighbours.SendHopReply(via, new LinkControl.NoWay(frame.Id));
 
     /// <summary>Responds to a search for this peer, or for a legacy neighbour, which cannot respond itself.</summary>
     public void AnswerSearch(GossipFrame frame, PeerId via)
@@ -117,15 +117,15 @@ internal sealed class RoutedFrames
     }
 
     /// <summary>Handles a next hop's acknowledgement.</summary>
-    public void OnTaken(FrameId frame, PeerId neighbour) => _transits.Taken(frame, neighbour, _clock.Now);
+    public void OnTaken(FrameId frame, PeerId neighbour) => _pendingForwards.Taken(frame, neighbour, _clock.Now);
 
     /// <summary>Handles a next hop's refusal by trying the next candidate.</summary>
     public void OnRefused(FrameId frame, PeerId neighbour)
     {
-        if (_transits.NoWay(frame, neighbour, _clock.Now) is not { } step)
+        if (_pendingForwards.NoWay(frame, neighbour, _clock.Now) is not { } step)
             return;
         // Beyond the backtracking limit only one hop is tried, so a refusal is no evidence against the route.
-        if (step.Transit.Frame is { Hops: < MostTurns, To: { } to })
+        if (step.Transit.Frame is { Hops: < MaxBacktrackHops, To: { } to })
             _routes.Fail(to, neighbour);
         if (step is TransitStep.Send)
             Count(RoutingEvent.WayChanged);
@@ -140,43 +140,43 @@ internal sealed class RoutedFrames
         neighbour.HasShownReceipt = true;
         if (_handed.Add(message, _clock.Now))
             Count(RoutingEvent.HandedToForeign);
-        if (_transits.Received(message, by, _clock.Now) is { } transit)
-            TellHanded(transit.Frame, transit.From);
+        if (_pendingForwards.Received(message, by, _clock.Now) is { } transit)
+            ReportHanded(transit.Frame, transit.From);
     }
 
     /// <summary>Reroutes the frames that were pending on a closed link.</summary>
-    public void PassBy(PeerId neighbour)
+    public void Reroute(PeerId neighbour)
     {
-        foreach (TransitStep step in _transits.Lost(neighbour, _clock.Now))
+        foreach (TransitStep step in _pendingForwards.Lost(neighbour, _clock.Now))
             Perform(step);
     }
 
     // An acknowledgement takes the reverse path of its message, which is the most recently proven route.
-    private PeerId? WayBack(GossipFrame frame) =>
+    private PeerId? ReverseHop(GossipFrame frame) =>
         frame.CanForward && frame.Subtype == Subtypes.Ack && RouteNotice.TryRead(frame.Content, out RouteNotice? notice)
             ? notice switch
             {
-                RouteNotice.Arrived arrived => _transits.BringerOf(arrived.Message),
-                RouteNotice.Handed handed => _transits.BringerOf(handed.Message),
+                RouteNotice.Arrived arrived => _pendingForwards.BringerOf(arrived.Message),
+                RouteNotice.Handed handed => _pendingForwards.BringerOf(handed.Message),
                 _ => null,
             }
             : null;
 
-    private bool CanTake(PeerId hop, GossipFrame frame, PeerId via) => hop != via && _neighbours.Tells(hop) && !frame.Path.Contains(hop);
+    private bool CanTake(PeerId hop, GossipFrame frame, PeerId via) => hop != via && _neighbours.AcksHops(hop) && !frame.Path.Contains(hop);
 
-    private void Dispatch(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> ways)
+    private void Dispatch(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> nextHops)
     {
-        if (ways.IsEmpty)
+        if (nextHops.IsEmpty)
             NoNextHopFor(frame, from);
-        else if (_transits.TryBegin(frame, from, utf8, ways) is { } transit)
+        else if (_pendingForwards.TryBegin(frame, from, utf8, nextHops) is { } transit)
         {
-            Count(_routes.KindOf(frame.To!.Value, ways[0]));
-            Perform(_transits.Next(transit, _clock.Now));
+            Count(_routes.KindOf(frame.To!.Value, nextHops[0]));
+            Perform(_pendingForwards.Next(transit, _clock.Now));
         }
         else
         {
             Count(RoutingEvent.TransitFull);
-            Give(frame, from, utf8, ways[0]);
+            SendToHop(frame, from, utf8, nextHops[0]);
         }
     }
 
@@ -188,31 +188,31 @@ internal sealed class RoutedFrames
                 NoNextHopFor(transit.Frame, transit.From);
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop } when !_neighbours.Contains(hop):
-                Perform(_transits.Next(transit, _clock.Now));
+                Perform(_pendingForwards.Next(transit, _clock.Now));
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop } when IsForLegacy(transit.Frame, hop):
                 HandOver(transit, hop);
                 break;
             case TransitStep.Send { Transit: var transit, Hop: var hop }:
-                if (!_neighbours.Tells(hop))
-                    EndBlindly(transit, hop);
+                if (!_neighbours.AcksHops(hop))
+                    EndUnacknowledged(transit, hop);
                 else
                     Arm();
-                Give(transit.Frame, transit.From, transit.Utf8, hop);
+                SendToHop(transit.Frame, transit.From, transit.Utf8, hop);
                 break;
         }
     }
 
     // A neighbour without hop acknowledgements may drop the frame silently, so the previous hop tries other routes too. The recipient discards
     // duplicates.
-    private void EndBlindly(Transit transit, PeerId hop)
+    private void EndUnacknowledged(Transit transit, PeerId hop)
     {
-        _transits.End(transit);
+        _pendingForwards.End(transit);
         if (transit.From is { } via && !hop.SameBytes(transit.Frame.To!.Value))
             Refuse(transit.Frame, via);
     }
 
-    private void Give(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, PeerId hop)
+    private void SendToHop(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, PeerId hop)
     {
         if (_neighbours.Find(hop) is not { } link)
             return;
@@ -236,22 +236,22 @@ internal sealed class RoutedFrames
 
     private void HandOver(Transit transit, PeerId hop)
     {
-        bool isThere = _handed.Contains(transit.Frame.Message!.Value);
-        if (isThere)
+        bool isDelivered = _handed.Contains(transit.Frame.Message!.Value);
+        if (isDelivered)
             _mesh.Counters.Drop(DropReason.DuplicateDirect);
         // A legacy peer without a DHT never proves receipt, so the link is trusted to have delivered the message.
-        if (isThere || (transit.IsRepeated && _neighbours.Find(hop) is not { HasShownReceipt: true }))
+        if (isDelivered || (transit.IsRepeated && _neighbours.Find(hop) is not { HasShownReceipt: true }))
         {
-            _transits.End(transit);
-            TellHanded(transit.Frame, transit.From);
+            _pendingForwards.End(transit);
+            ReportHanded(transit.Frame, transit.From);
             return;
         }
 
         Arm();
-        Give(transit.Frame, transit.From, transit.Utf8, hop);
+        SendToHop(transit.Frame, transit.From, transit.Utf8, hop);
     }
 
-    private void TellHanded(GossipFrame frame, PeerId? from)
+    private void ReportHanded(GossipFrame frame, PeerId? from)
     {
         (FrameId message, PeerId to) = (frame.Message!.Value, frame.To!.Value);
         if (from is { } via)
@@ -272,7 +272,7 @@ internal sealed class RoutedFrames
     // Timeouts that fall due within a tenth of hop-timeout are handled together.
     private void Arm()
     {
-        if (_transits.Due is not { } due || due >= _armedFor)
+        if (_pendingForwards.Due is not { } due || due >= _armedFor)
             return;
         _armedFor = due;
         _clock.Once("transit", due + (_mesh.Settings.Router.HopTimeout / 10) - _clock.Now, OnDue);
@@ -281,7 +281,7 @@ internal sealed class RoutedFrames
     private void OnDue()
     {
         _armedFor = DateTimeOffset.MaxValue;
-        foreach (TransitStep step in _transits.Overdue(_clock.Now))
+        foreach (TransitStep step in _pendingForwards.Overdue(_clock.Now))
         {
             if (step is TransitStep.Send { Transit.IsRepeated: true, Hop: var silent })
             {

@@ -7,10 +7,10 @@ namespace PeerPigeon.Actors;
 internal sealed class SignatureCheck(GossipFrame frame, ISignatureVerifier verifier)
 {
     /// <summary>The signature status so far. It is passed to other actors with the frame.</summary>
-    public FrameStanding Known { get; private set; } = frame.IsSigned ? FrameStanding.Unchecked : FrameStanding.NotSigned;
+    public FrameStanding Status { get; private set; } = frame.IsSigned ? FrameStanding.Unchecked : FrameStanding.NotSigned;
 
     /// <summary>Whether the signature is valid. Costs an elliptic-curve operation unless the result is cached.</summary>
-    public bool IsVerified => Settle() == FrameStanding.Verified;
+    public bool IsVerified => Verify() == FrameStanding.Verified;
 
     /// <summary>Whether the signature was accepted without verification, by <see cref="Trust"/>.</summary>
     public bool IsTrusted { get; private set; }
@@ -18,10 +18,10 @@ internal sealed class SignatureCheck(GossipFrame frame, ISignatureVerifier verif
     /// <summary>Accepts the signature without verification, because the frame came from its origin over a sealed link.</summary>
     public void Trust()
     {
-        if (Known == FrameStanding.Unchecked)
-            (Known, IsTrusted) = (FrameStanding.Verified, true);
+        if (Status == FrameStanding.Unchecked)
+            (Status, IsTrusted) = (FrameStanding.Verified, true);
     }
 
     /// <summary>Checks the signature, unless that was done before.</summary>
-    public FrameStanding Settle() => Known == FrameStanding.Unchecked ? Known = verifier.Judge(frame) : Known;
+    public FrameStanding Verify() => Status == FrameStanding.Unchecked ? Status = verifier.Judge(frame) : Status;
 }

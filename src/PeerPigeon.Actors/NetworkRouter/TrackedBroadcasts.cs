@@ -19,9 +19,9 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
         ? null
         : new(MeshErrors.Busy, $"{_tracked.Count} broadcasts (gossip.tracked) collect confirmations already; await some of them first");
 
-    public void Begin(FrameId id, IActorRef asker, TimeSpan time)
+    public void Begin(FrameId id, IActorRef replyTo, TimeSpan time)
     {
-        _tracked.Add(id, new(asker, clock.Now));
+        _tracked.Add(id, new(replyTo, clock.Now));
         clock.Once(("tracking", id), time, () => End(id, isCapped: false));
     }
 
@@ -52,10 +52,10 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
         if (!_tracked.Remove(id, out Tracked? tracked))
             return;
         clock.Cancel(("tracking", id));
-        tracked.Asker.Tell(new Published(id, network, new([.. tracked.After], isCapped)));
+        tracked.ReplyTo.Tell(new Published(id, network, new([.. tracked.After], isCapped)));
     }
 
-    private sealed record Tracked(IActorRef Asker, DateTimeOffset SentAt)
+    private sealed record Tracked(IActorRef ReplyTo, DateTimeOffset SentAt)
     {
         public SortedSet<PeerIdentity> Members { get; } = [];
 

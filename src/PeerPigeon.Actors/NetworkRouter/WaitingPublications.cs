@@ -18,11 +18,11 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
         new(mesh.Settings.Router.OutboxMessages, mesh.Settings.Router.OutboxAge);
 
     /// <summary>Queues a publication. The publisher always gets a reply, now or later.</summary>
-    public void Add(IPublication command, IActorRef asker)
+    public void Add(IPublication command, IActorRef replyTo)
     {
-        if (!_outbox.TryAdd((command, asker), clock.Now, command.WaitsUntil))
+        if (!_outbox.TryAdd((command, replyTo), clock.Now, command.WaitsUntil))
         {
-            asker.Tell(new PublishFailed(
+            replyTo.Tell(new PublishFailed(
                 MeshErrors.OutboxFull,
                 $"{_settings.OutboxMessages} messages (outbox.messages) wait for a link in network '{network}' already; wait, or raise it"));
         }
@@ -46,7 +46,7 @@ internal sealed class WaitingPublications(MeshContext mesh, NetworkName network,
             }, taken.Item.Asker));
 
     /// <summary>Fails all queued publications.</summary>
-    public void End(PublishFailed reason)
+    public void FailAll(PublishFailed reason)
     {
         while (_outbox.TryTake(out (IPublication Command, IActorRef Asker) waiting))
             waiting.Asker.Tell(reason);

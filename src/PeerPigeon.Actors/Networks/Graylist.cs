@@ -16,26 +16,26 @@ internal sealed class Graylist(
     private readonly SortedSet<PeerId> _graylisted = [];
     private readonly SortedSet<PeerId> _banned = [];      // banned peers whose link is being closed
 
-    /// <summary>Whether no peer is graylisted. Otherwise <see cref="Forgive"/> must be called periodically.</summary>
+    /// <summary>Whether no peer is graylisted. Otherwise <see cref="ReleaseRecovered"/> must be called periodically.</summary>
     public bool IsEmpty => _graylisted.Count == 0;
 
-    public void Credit(ScoringProtocol.DeservedWell told) => _scores.Credit(told.Peer, told.Frames, clock.Now);
+    public void Credit(ScoringProtocol.DeservedWell report) => _scores.Credit(report.Peer, report.Frames, clock.Now);
 
     /// <returns>Whether the neighbour is graylisted from now on.</returns>
-    public bool Charge(ScoringProtocol.Misbehaved told)
+    public bool Charge(ScoringProtocol.Misbehaved report)
     {
-        RemotePeer? remote = peers.Find(told.Peer);
-        bool isLinked = topology.IsLinked(told.Peer);
-        mesh.Counters.CountMisbehaviour(told.Kind, told.Times);
-        switch (_scores.Charge(told.Peer, told.Kind, remote is { IsNative: true }, told.Times, clock.Now))
+        RemotePeer? remote = peers.Find(report.Peer);
+        bool isLinked = topology.IsLinked(report.Peer);
+        mesh.Counters.CountMisbehaviour(report.Kind, report.Times);
+        switch (_scores.Charge(report.Peer, report.Kind, remote is { IsNative: true }, report.Times, clock.Now))
         {
-            case Standing.Silenced when isLinked && _graylisted.Add(told.Peer):
-                router.Tell(new ScoringProtocol.Silence(told.Peer, IsSilenced: true));
+            case Standing.Silenced when isLinked && _graylisted.Add(report.Peer):
+                router.Tell(new ScoringProtocol.Silence(report.Peer, IsSilenced: true));
                 return true;
             case Standing.Refused:
-                topology.Shun(told.Peer, _scores.RefusedUntil(told.Peer));
-                if (isLinked && _banned.Add(told.Peer))
-                    Ban(remote!, told.Kind);
+                topology.Ban(report.Peer, _scores.RefusedUntil(report.Peer));
+                if (isLinked && _banned.Add(report.Peer))
+                    Ban(remote!, report.Kind);
                 break;
         }
 
@@ -43,7 +43,7 @@ internal sealed class Graylist(
     }
 
     /// <summary>Removes the peers whose penalty has decayed from the graylist.</summary>
-    public void Forgive()
+    public void ReleaseRecovered()
     {
         if (IsEmpty)
             return;

@@ -15,37 +15,37 @@ internal sealed class HubSignals(
     IActorRef self, IActorRef streams, ILoggingAdapter log)
 {
     private readonly SealedSignals _sealed = new(mesh, network);
-    private readonly SignalWays _ways = new(signaling, members: self);
-    private bool _hasToldOfOldKey;
+    private readonly SignalPaths _paths = new(signaling, members: self);
+    private bool _hasWarnedOfOldKey;
 
     /// <summary>Handles a change or loss of the hub.</summary>
     /// <param name="isMember">Whether it is a member's hub, which reaches only the peers that it introduces.</param>
-    public void OnHub(bool isMember) => _ways.OnHub(isMember);
+    public void OnHub(bool isMember) => _paths.OnHub(isMember);
 
     /// <summary>Handles a signal from a hub. Replies to its sender take the same path.</summary>
     /// <param name="message">The signal.</param>
     /// <param name="by">The actor that owns the hub connection; null for the mesh's regular hub.</param>
-    public void Take(SignalMessage message, IActorRef? by) => On(message, by ?? signaling);
+    public void Receive(SignalMessage message, IActorRef? by) => On(message, by ?? signaling);
 
     /// <summary>A link closed. Members may have carried its candidates while the hub was away, but may no longer reach the peer.</summary>
-    public void OnLinkClosed(PeerId peer) => _ways.Forget(peer, self);
+    public void OnLinkClosed(PeerId peer) => _paths.Forget(peer, self);
 
     /// <summary>Handles a signal that members forwarded.</summary>
-    public void TakeFromMesh(SignalMessage message, PeerId from) => On(message with { From = from, Network = network, Target = mesh.Self }, self);
+    public void ReceiveFromMesh(SignalMessage message, PeerId from) => On(message with { From = from, Network = network, Target = mesh.Self }, self);
 
-    private void On(SignalMessage message, IActorRef way)
+    private void On(SignalMessage message, IActorRef path)
     {
-        if (message.From is { } speaker)
-            _ways.Note(speaker, way);
+        if (message.From is { } sender)
+            _paths.Learn(sender, path);
         switch (message.Kind)
         {
             case SignalKind.PeerDiscovered when PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _):
-                _ways.Note(found.PeerId, way);
+                _paths.Learn(found.PeerId, path);
                 if (!found.IsHub)
-                    Meet(found.PeerId, found.Capabilities);
+                    Discover(found.PeerId, found.Capabilities);
                 break;
             case SignalKind.Announce when message.From is { } announced:
-                Meet(announced, []);
+                Discover(announced, []);
                 break;
             case SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate when message.From is { } from:
                 if (!_sealed.TryOpen(message.Kind, from, message.Data, out RawJson data))
@@ -64,7 +64,7 @@ internal sealed class HubSignals(
                 OnGoodbye(leaving);
                 break;
             case SignalKind.PeerDisconnected when PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _):
-                _ways.Forget(gone.PeerId, way);
+                _paths.Forget(gone.PeerId, path);
                 OnSessionEnded(gone.PeerId);
                 break;
             case SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate or SignalKind.Goodbye or SignalKind.Announce:
@@ -79,7 +79,7 @@ internal sealed class HubSignals(
     /// <summary>
     /// Notifies a legacy peer of a failed handshake. Otherwise it keeps its side for a minute or more, and ignores offers until then.
     /// </summary>
-    public void TellFailed(PeerId peer, string reason)
+    public void NotifyFailed(PeerId peer, string reason)
     {
         bool hasHalf = reason is not (LinkReasons.MaxPeersReached or LinkReasons.OfferedTooEarly or LinkReasons.LeftNetwork);
         if (hasHalf && topology.Rules.OffersToJavaScript && peers.Find(peer) is { IsNative: false })
@@ -89,25 +89,25 @@ internal sealed class HubSignals(
     private void OnNotOpened()
     {
         mesh.Counters.Drop(DropReason.NotOpened);
-        if (!_sealed.HasOtherKey || _hasToldOfOldKey)
+        if (!_sealed.HasOtherKey || _hasWarnedOfOldKey)
             return;
-        _hasToldOfOldKey = true;
+        _hasWarnedOfOldKey = true;
         MeshLog.KeyOutdated.To(log, network);
     }
 
     /// <summary>Sends a signal on the path on which the peer was last seen.</summary>
-    public void Send(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) => Pass(to, kind, _sealed.Seal(to, kind, data), throughMesh);
+    public void Send(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) => Forward(to, kind, _sealed.Seal(to, kind, data), throughMesh);
 
-    private void Pass(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
-        (throughMesh ? self : _ways.To(to)).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);
+    private void Forward(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
+        (throughMesh ? self : _paths.To(to)).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);
 
     /// <summary>Records a discovered peer and schedules a link decision.</summary>
-    public void Meet(PeerId peer, ImmutableArray<string> capabilities)
+    public void Discover(PeerId peer, ImmutableArray<string> capabilities)
     {
         if (peer.SameBytes(mesh.Self))
             return;
         peers.Introduce(peer, capabilities, topology.IsKnown);
-        if (topology.OffersInVain(peer))
+        if (topology.IsOfferUndeliverable(peer))
             peers.Find(peer)?.Actor.Tell(new RemotePeerProtocol.AbandonHandshake(LinkReasons.OfferedTooEarly));
         bool isNative = capabilities.Contains(Capabilities.Topology);
         topology.Discovered(peer, new(isNative, mesh.LinkFor(capabilities) is not null)
@@ -145,7 +145,7 @@ internal sealed class HubSignals(
 
         decisions.Perform(effects);
         decisions.Arm();
-        if (!topology.Concerns(peer))
+        if (!topology.HasLinkOrHandshake(peer))
             peers.Retire(peer);
     }
 
@@ -162,17 +162,17 @@ internal sealed class HubSignals(
             Send(peer, SignalKind.Answer, answer.ToAnswer(answered));
         }
         else if (refusal.Reason == LinkReasons.MaxPeersReached && topology.Rules.OffersToJavaScript)
-            TellFull(peer);
+            RejectAsFull(peer);
     }
 
     // Without it a legacy peer would not offer to us again for five minutes. It passes through native hubs alone.
-    private void TellFull(PeerId peer)
+    private void RejectAsFull(PeerId peer)
     {
-        int links = topology.State.Links.Count, most = topology.Rules.MaxPeers;
-        Reject(peer, new RejectionData(RejectionData.Full, $"{RejectionData.Full} ({links}/{most} connected)", links, most));
+        int links = topology.State.Links.Count, max = topology.Rules.MaxPeers;
+        Reject(peer, new RejectionData(RejectionData.Full, $"{RejectionData.Full} ({links}/{max} connected)", links, max));
     }
 
-    private void Reject(PeerId peer, RejectionData rejection) => Pass(peer, SignalKind.ConnectionRejected, rejection.ToJson());
+    private void Reject(PeerId peer, RejectionData rejection) => Forward(peer, SignalKind.ConnectionRejected, rejection.ToJson());
 
     // A full legacy peer sends a rejection. If the hub does not forward it, the offer times out.
     private void OnRejected(PeerId peer, RawJson data)

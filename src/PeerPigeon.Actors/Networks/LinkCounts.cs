@@ -9,36 +9,36 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class LinkCounts(NetworkTopology topology, RemotePeers peers, TimeSpan interval, IActorClock clock)
 {
-    private int _told = -1;
-    private DateTimeOffset _toldAt;
+    private int _sent = -1;
+    private DateTimeOffset _sentAt;
 
     /// <summary>When the changed count is due to be sent; null if it has been sent.</summary>
-    public DateTimeOffset? NextDeadline => topology.LinksToTell is var links && links != _told ? DueFor(links) : null;
+    public DateTimeOffset? NextDeadline => topology.AdvertisedLinks is var links && links != _sent ? DueFor(links) : null;
 
     /// <summary>Sends the count to all native neighbours, if it has changed and is due.</summary>
-    public void TellAll()
+    public void SendToAll()
     {
-        int links = topology.LinksToTell;
-        if (links == _told || clock.Now < DueFor(links))
+        int links = topology.AdvertisedLinks;
+        if (links == _sent || clock.Now < DueFor(links))
             return;
-        (_told, _toldAt) = (links, clock.Now);
+        (_sent, _sentAt) = (links, clock.Now);
         foreach (PeerId peer in topology.State.Links.Keys)
-            Tell(peer);
+            Send(peer);
     }
 
     /// <summary>Sends the count to a new neighbour, unless it was just sent to all.</summary>
-    public void TellNew(PeerId peer)
+    public void SendToNew(PeerId peer)
     {
-        if (_toldAt != clock.Now)
-            Tell(peer);
+        if (_sentAt != clock.Now)
+            Send(peer);
     }
 
-    private void Tell(PeerId peer)
+    private void Send(PeerId peer)
     {
         if (topology.State.Links.GetValueOrDefault(peer) is { IsOurs: true })
-            peers.Find(peer)!.Actor.Tell(new RemotePeerProtocol.TellLinks(topology.LinksToTell));
+            peers.Find(peer)!.Actor.Tell(new RemotePeerProtocol.TellLinks(topology.AdvertisedLinks));
     }
 
     // A change is more urgent if the old or new count is below two.
-    private DateTimeOffset DueFor(int links) => _toldAt + (interval * (Math.Min(links, _told) < 2 ? 1 : 4));
+    private DateTimeOffset DueFor(int links) => _sentAt + (interval * (Math.Min(links, _sent) < 2 ? 1 : 4));
 }

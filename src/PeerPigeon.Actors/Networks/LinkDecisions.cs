@@ -18,13 +18,13 @@ internal sealed class LinkDecisions(
     /// <summary>
     /// Schedules the first decision at a random point of the first interval, so that peers that start together do not stay in step.
     /// </summary>
-    public void Begin(double chance) => Arm(clock.Now + (_times.Tick * chance));
+    public void Start(double jitter) => Arm(clock.Now + (_times.Tick * jitter));
 
     public void Decide()
     {
-        graylist.Forgive();
+        graylist.ReleaseRecovered();
         Perform(topology.Decide());
-        counts.TellAll();
+        counts.SendToAll();
         Report();
         Arm();
     }
@@ -43,9 +43,9 @@ internal sealed class LinkDecisions(
     public void Arm()
     {
         DateTimeOffset soonest = clock.Now + _times.Tick;
-        DateTimeOffset calm = graylist.IsEmpty ? topology.NextDeadline : soonest;
-        calm = counts.NextDeadline is { } due && due < calm ? due : calm;
-        Arm(calm > soonest ? calm : soonest);
+        DateTimeOffset deadline = graylist.IsEmpty ? topology.NextDeadline : soonest;
+        deadline = counts.NextDeadline is { } due && due < deadline ? due : deadline;
+        Arm(deadline > soonest ? deadline : soonest);
     }
 
     public void Perform(ImmutableArray<TopologyEffect> effects)
@@ -71,7 +71,7 @@ internal sealed class LinkDecisions(
             case TopologyEffect.Close close when peers.Find(close.Peer) is { } closed:
                 closed.Actor.Tell(new RemotePeerProtocol.CloseLink(close.Reason, close.Notify));
                 if (close.Reason == LinkReasons.Barren)
-                    mesh.Counters.CountBarren();
+                    mesh.Counters.CountIdleLink();
                 break;
             case TopologyEffect.HandOver handOver:
                 peers.Find(handOver.To)?.Actor.Tell(new RemotePeerProtocol.HandOver(handOver.Peers));

@@ -15,13 +15,13 @@ internal sealed class MeshSignals(
     MeshContext mesh, NetworkTopology topology, HubSignals signals, IActorRef router, Random random)
 {
     // The number of peers that a hub introduces initially.
-    private const int Introduced = 8;
+    private const int MaxIntroduced = 8;
 
     private ImmutableArray<MemberFact> _members = [];
     private bool _isNeeded;
 
     /// <summary>Handles the loss, return or change of the hub.</summary>
-    public void OnHub(NetworkProtocol.MissHub hub)
+    public void OnHub(NetworkProtocol.HubAvailability hub)
     {
         _isNeeded = hub.IsGone || hub.IsMember;
         signals.OnHub(hub.IsMember);
@@ -42,8 +42,8 @@ internal sealed class MeshSignals(
             return;
         MemberFact[] others = [.. _members.Where(member => !member.IsSuspected && !topology.IsLinked(member.Id))];
         random.Shuffle(others);
-        foreach (MemberFact member in others.Take(Introduced))
-            signals.Meet(member.Id, member.Capabilities);
+        foreach (MemberFact member in others.Take(MaxIntroduced))
+            signals.Discover(member.Id, member.Capabilities);
     }
 
     /// <summary>Routes a signal that no hub can deliver through the members.</summary>
@@ -51,18 +51,18 @@ internal sealed class MeshSignals(
     {
         byte[] signal = SignalCodec.Encode(SignalMessage.Create(unsent.Kind, unsent.Data));
         if (topology.State.Links.Count > 0 && unsent.Kind is (SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
-            && RawJson.TryParse(signal, ProtocolLimits.Default, out RawJson said, out _))
-            router.Tell(new NetworkRouterProtocol.SendRouted(unsent.To, Subtypes.Dht, new RecordMessage.Signal(said).Encode()));
+            && RawJson.TryParse(signal, ProtocolLimits.Default, out RawJson payload, out _))
+            router.Tell(new NetworkRouterProtocol.SendRouted(unsent.To, Subtypes.Dht, new RecordMessage.Signal(payload).Encode()));
         else
             mesh.Counters.Drop(DropReason.SignalingUnavailable);
     }
 
     /// <summary>Handles a signal that was routed through members. Its sender is already verified.</summary>
-    public void Take(PeerId from, RawJson said)
+    public void Receive(PeerId from, RawJson payload)
     {
-        if (SignalCodec.TryDecode(said.Utf8, ProtocolLimits.Default, out SignalMessage? message, out _)
+        if (SignalCodec.TryDecode(payload.Utf8, ProtocolLimits.Default, out SignalMessage? message, out _)
             && message.Kind is SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate)
-            signals.TakeFromMesh(message, from);
+            signals.ReceiveFromMesh(message, from);
         else
             mesh.Counters.Drop(DropReason.MalformedSignal);
     }

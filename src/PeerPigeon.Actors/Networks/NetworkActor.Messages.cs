@@ -41,7 +41,7 @@ public static class NetworkProtocol
     }
 
     /// <summary>The hub was lost or is back. While it is gone, members carry the signaling.</summary>
-    internal sealed record MissHub(bool IsGone) : ICommand
+    internal sealed record HubAvailability(bool IsGone) : ICommand
     {
         /// <summary>Whether it is a member's hub, which knows only newcomers. Members then carry the signaling for all other peers.</summary>
         public bool IsMember { get; init; }
@@ -51,7 +51,7 @@ public static class NetworkProtocol
     internal sealed record MeetNewcomers(NetworkName Network, ISignalingConnection Hub) : ICommand;
 
     /// <summary>A signal that was routed through members instead of a hub. Its signature has been verified.</summary>
-    internal sealed record SaidInMesh(PeerId From, RawJson Said) : ICommand;
+    internal sealed record MeshSignalReceived(PeerId From, RawJson Payload) : ICommand;
 
     /// <summary>Forwards a command to the network's router, keeping the sender.</summary>
     public sealed record ToRouter(NetworkName Network, NetworkRouterProtocol.ICommand Command) : ICommand;

@@ -37,7 +37,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private readonly HubSignals _signals;
     private readonly MeshSignals _meshSignals;
     private readonly Newcomers _newcomers;
-    private IActorRef? _entrance;
+    private IActorRef? _bootstrap;
     private bool _isSuspended;
     private bool _isLeaving;
     private IActorRef? _carryTo;
@@ -51,7 +51,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     public NetworkActor(MeshContext mesh, NetworkName network, IActorRef application, IActorRef signaling, NetworkMemory? memory)
     {
         ArgumentNullException.ThrowIfNull(mesh);
-        (_mesh, _network, _meshActor) = (mesh = mesh.Guarded(), network, application);
+        (_mesh, _network, _meshActor) = (mesh = mesh.WithOwnFaultFlag(), network, application);
         _random = mesh.Ports.NewRandom();
         _router = Context.Watch(Context.ActorOf(NetworkRouterActor.Props(mesh, network, application, memory), "router"));
         _members = Context.ActorOf(MembersActor.Props(mesh, network, _router, application), "members");
@@ -83,10 +83,10 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         switch (message)
         {
             case TakeSignal m: OnSignal(m); break;
-            case SaidInMesh m: _meshSignals.Take(m.From, m.Said); break;
+            case MeshSignalReceived m: _meshSignals.Receive(m.From, m.Payload); break;
             case SignalingProtocol.SignalUnsent m: _meshSignals.Send(m.Signal); break;
             case SignalingProtocol.SendSignal m: _meshSignals.Send(m); break;
-            case MissHub m: _meshSignals.OnHub(m); break;
+            case HubAvailability m: _meshSignals.OnHub(m); break;
             case MeetNewcomers m: OnMeetNewcomers(m); break;
             case MembersProtocol.MembersChanged m: OnMembers(m.Members); _streams.Tell(m); break;
             case ToRouter m: _router.Forward(m.Command); break;
@@ -120,11 +120,11 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
             case MembersProtocol.ProbeWanted m when _topology.IsLinked(m.Peer): _peers.Find(m.Peer)?.Probe(); break;
             case MembersProtocol.ProbeWanted: break;
             case NetworkRouterProtocol.BeaconHeard m: OnBeacon(m); break;
-            case NetworkRouterProtocol.BeaconRepeated m: _topology.HeardBeaconAgain(m); break;
+            case NetworkRouterProtocol.BeaconRepeated m: _topology.OnDuplicateBeacon(m); break;
             case NetworkRouterProtocol.BeaconSent m: _topology.SentBeacon(m.Id); break;
             case ScoringProtocol.Misbehaved m: OnMisbehaved(m); break;
             case ScoringProtocol.DeservedWell m: _graylist.Credit(m); break;
-            case ScoringProtocol.Yield m: _topology.HeardYield(m); break;
+            case ScoringProtocol.Yield m: _topology.OnGossip(m); break;
             case Terminated m when m.ActorRef.Equals(_router): Context.Stop(Self); break;
             case Terminated m: OnPeerActorGone(m.ActorRef); break;
             case ActorClock.Due m: m.Call(); break;
@@ -144,7 +144,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     {
         _meshActor.Tell(new RecordsBegun(_network));
         _members.Tell(new MembersProtocol.Subscribe(Self));
-        _decisions.Begin(_random.NextDouble());
+        _decisions.Start(_random.NextDouble());
     }
 
     /// <inheritdoc />
@@ -198,7 +198,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         if (_isLeaving)
             remote.Actor.Tell(new RemotePeerProtocol.LeaveLink());
         _decisions.Decide();
-        _counts.TellNew(opened.Peer);
+        _counts.SendToNew(opened.Peer);
     }
 
     // A link can open without a proof before the key behind its id is known.
@@ -226,7 +226,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
     private void OnHandshakeFailed(RemotePeerProtocol.HandshakeFailed failed)
     {
         _peers.IntroduceNamed(failed.Try, _topology.IsKnown);
-        _signals.TellFailed(failed.Peer, failed.Reason);
+        _signals.NotifyFailed(failed.Peer, failed.Reason);
         if (failed.Reason == LinkReasons.SameComponent)
             _newcomers.OnSameComponent(failed.Peer);
         _failures.Add(failed);
@@ -253,13 +253,13 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         if (!remote.IsNative || remote.Agent != hello.Agent)
         {
             if (!remote.IsNative)
-                remote.Actor.Tell(new RemotePeerProtocol.TellLinks(_topology.LinksToTell));
+                remote.Actor.Tell(new RemotePeerProtocol.TellLinks(_topology.AdvertisedLinks));
             (remote.Capabilities, remote.Agent) = (hello.Capabilities, hello.Agent);
             _links.Identify(remote, hello.Agent);
             _meshActor.Tell(new PeerAgent(_network, hello.Peer, hello.Agent) { Links = _links.Table });
         }
 
-        _topology.HeardLinks(hello.Peer, hello.Links, RemotePeer.IsPartial(hello.Capabilities));
+        _topology.OnLinkCount(hello.Peer, hello.Links, RemotePeer.IsPartial(hello.Capabilities));
         _decisions.Arm();
     }
 
@@ -270,23 +270,23 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _decisions.Decide();
     }
 
-    private void OnMisbehaved(ScoringProtocol.Misbehaved told)
+    private void OnMisbehaved(ScoringProtocol.Misbehaved report)
     {
-        if (_graylist.Charge(told))
+        if (_graylist.Charge(report))
             _decisions.Arm();
     }
 
-    private void OnBeacon(NetworkRouterProtocol.BeaconHeard heard)
+    private void OnBeacon(NetworkRouterProtocol.BeaconHeard received)
     {
-        if (_topology.HeardBeacon(heard))
+        if (_topology.OnBeacon(received))
             _members.Tell(new MembersProtocol.MayHaveMerged());
     }
 
     private void OnSignal(TakeSignal signal)
     {
-        _signals.Take(signal.Message, signal.By);
+        _signals.Receive(signal.Message, signal.By);
         if (signal.By is not null)
-            _newcomers.Take(signal.Message);
+            _newcomers.OnSignal(signal.Message);
     }
 
     private void OnMembers(ImmutableArray<MemberFact> members)
@@ -297,9 +297,9 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private void OnMeetNewcomers(MeetNewcomers meet)
     {
-        if (_entrance is not null)
-            Context.Stop(_entrance);
-        _entrance = Context.ActorOf(EntranceActor.Props(_mesh, _network, meet.Hub));
+        if (_bootstrap is not null)
+            Context.Stop(_bootstrap);
+        _bootstrap = Context.ActorOf(BootstrapActor.Props(_mesh, _network, meet.Hub));
         Sender.Tell(new MeshProtocol.Done());
     }
 
@@ -311,7 +311,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
         _topology.IsPassive = _isLeaving;
         _router.Tell(new NetworkRouterProtocol.Wake());
         if (_topology.IsEmpty)
-            _topology.BeginAnew();      // known peers may be long gone; the hub introduces peers again
+            _topology.Reset();      // known peers may be long gone; the hub introduces peers again
         _decisions.DecideSoon();
     }
 
@@ -371,7 +371,7 @@ public sealed class NetworkActor : GuardedActor, IWithTimers
 
     private void Retire(PeerId peer)
     {
-        if (!_topology.Concerns(peer))
+        if (!_topology.HasLinkOrHandshake(peer))
             _peers.Retire(peer);
     }
 

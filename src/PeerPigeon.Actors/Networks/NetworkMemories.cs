@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 internal sealed class NetworkMemories
 {
     /// <summary>The maximum number of networks. The least recently joined one is evicted first.</summary>
-    private const int Most = 4;
+    private const int Capacity = 4;
 
     private readonly List<(NetworkName Network, NetworkMemory Memory)> _known = [];
 
@@ -19,7 +19,7 @@ internal sealed class NetworkMemories
         (NetworkName, NetworkMemory Memory) found = at < 0 ? (network, create()) : _known[at];
         if (at >= 0)
             _known.RemoveAt(at);
-        else if (_known.Count == Most)
+        else if (_known.Count == Capacity)
             _known.RemoveAt(0);
         _known.Add(found);
         return found.Memory;

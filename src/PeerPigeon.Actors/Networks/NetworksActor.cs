@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors;
 public sealed class NetworksActor : GuardedActor, IWithTimers
 {
     /// <summary>A network whose actor fails twice within this time is not joined again at once.</summary>
-    private static readonly TimeSpan FaultsApart = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RepeatedFaultWindow = TimeSpan.FromSeconds(10);
 
     /// <summary>The delay before rejoining after a repeated failure.</summary>
     private static readonly TimeSpan RejoinAfter = TimeSpan.FromSeconds(1);
@@ -22,11 +22,11 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     private readonly SortedDictionary<NetworkName, IActorRef> _networks = [];
     private readonly SortedDictionary<NetworkName, Leaving> _leaving = [];
     private readonly SortedDictionary<NetworkName, DateTimeOffset> _faults = [];
-    private readonly StandingOrders _orders = new();
+    private readonly RetainedCommands _commands = new();
     private readonly NetworkMemories _memories;
     private NetworkName? _home;
     private IActorRef? _leaver;
-    private MissHub _hub = new(IsGone: false);
+    private HubAvailability _hub = new(IsGone: false);
 
     /// <summary>Starts in no network.</summary>
     public NetworksActor(MeshContext mesh, IActorRef signaling) : this(mesh, signaling, new())
@@ -43,7 +43,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         if (message is ICommand command)
-            _orders.Note(command);
+            _commands.Record(command);
         switch (message)
         {
             case TakeSignal m: OnSignal(m); break;
@@ -53,7 +53,7 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
             case SetHome m: _home = m.Home; break;
             case SendBinaryTo m: Forward(m.Network, m, new RemotePeerProtocol.BinaryTaken(Transport.SendOutcome.Closed)); break;
             case OpenStreamTo m: Forward(m.Network, m, NetworkActor.NoLinkTo(m.To)); break;
-            case MissHub m: OnMissHub(m); break;
+            case HubAvailability m: OnHubAvailability(m); break;
             case MeetNewcomers m: Forward(m.Network, m, new MeshProtocol.Refused(MeshErrors.NotConnected, NotJoined(m.Network))); break;
             case JoinNetwork m: OnJoin(m); break;
             case Rejoin m: OnRejoin(m.Network); break;
@@ -96,22 +96,22 @@ public sealed class NetworksActor : GuardedActor, IWithTimers
             _networks[join.Network] = network = Context.Watch(Context.ActorOf(
                 NetworkActor.Props(mesh, join.Network, Context.Parent, _signaling, memory), Uri.EscapeDataString(join.Network.Value)));
             network.Tell(_hub);
-            foreach (ICommand order in _orders.Of(join.Network))
-                network.Tell(order);
+            foreach (ICommand retained in _commands.Of(join.Network))
+                network.Tell(retained);
         }
     }
 
-    private void OnMissHub(MissHub miss)
+    private void OnHubAvailability(HubAvailability availability)
     {
-        _hub = miss;
+        _hub = availability;
         foreach (IActorRef network in _networks.Values)
-            network.Tell(miss);
+            network.Tell(availability);
     }
 
     private void RejoinSoon(NetworkName network)
     {
         DateTimeOffset now = Context.System.Scheduler.Now;
-        bool isFirst = now - _faults.GetValueOrDefault(network) >= FaultsApart;
+        bool isFirst = now - _faults.GetValueOrDefault(network) >= RepeatedFaultWindow;
         _faults[network] = now;
         if (isFirst)
             OnRejoin(network);

@@ -13,39 +13,39 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class Newcomers(NetworkTopology topology, LinkDecisions decisions, IActorClock clock, Random random)
 {
-    private readonly SortedSet<PeerId> _strangers = [];
+    private readonly SortedSet<PeerId> _unjoined = [];
     private ImmutableArray<MemberFact> _members = [];
 
     /// <summary>Handles a signal from this peer's own hub.</summary>
-    public void Take(SignalMessage message)
+    public void OnSignal(SignalMessage message)
     {
         if (message.Kind == SignalKind.PeerDiscovered && PeerDiscoveredData.TryRead(message.Data, out PeerDiscoveredData? found, out _))
         {
-            _strangers.Add(found.PeerId);
-            AskLater();
+            _unjoined.Add(found.PeerId);
+            ScheduleProbe();
         }
         else if (message.Kind == SignalKind.PeerDisconnected && PeerDisconnectedData.TryRead(message.Data, out PeerDisconnectedData? gone, out _))
-            _strangers.Remove(gone.PeerId);
+            _unjoined.Remove(gone.PeerId);
     }
 
     /// <summary>Updates the member list.</summary>
     public void OnMembers(ImmutableArray<MemberFact> members) => _members = members;
 
     /// <summary>The peer is already in our component, although it is not in the partial member list.</summary>
-    public void OnSameComponent(PeerId peer) => _strangers.Remove(peer);
+    public void OnSameComponent(PeerId peer) => _unjoined.Remove(peer);
 
-    private void AskLater()
+    private void ScheduleProbe()
     {
-        if (_strangers.Count > 0 && !clock.IsRunning("newcomers"))
-            clock.Once("newcomers", topology.Rules.MergeProbe / 4, Ask);
+        if (_unjoined.Count > 0 && !clock.IsRunning("newcomers"))
+            clock.Once("newcomers", topology.Rules.MergeProbe / 4, Probe);
     }
 
-    private void Ask()
+    private void Probe()
     {
-        _strangers.ExceptWith(_members.Select(member => member.Id));      // members also connect here when their own hub is gone
-        if (_strangers.Count > 0 && !topology.IsPassive)
-            decisions.Perform(topology.Merge(_strangers.ElementAt(random.Next(_strangers.Count))));
+        _unjoined.ExceptWith(_members.Select(member => member.Id));      // members also connect here when their own hub is gone
+        if (_unjoined.Count > 0 && !topology.IsPassive)
+            decisions.Perform(topology.Merge(_unjoined.ElementAt(random.Next(_unjoined.Count))));
         decisions.Arm();
-        AskLater();
+        ScheduleProbe();
     }
 }

@@ -7,17 +7,17 @@ namespace PeerPigeon.Actors;
 /// <summary>
 /// Creates and tracks the <see cref="RemotePeerActor"/> of each remote peer in one network, and remembers the capabilities of introduced peers.
 /// </summary>
-/// <param name="mostKnown">The maximum number of peers that the topology knows.</param>
-/// <param name="leastOfNative">The capabilities that every native peer with our link kinds has.</param>
+/// <param name="maxKnown">The maximum number of peers that the topology knows.</param>
+/// <param name="nativeBaseline">The capabilities that every native peer with our link kinds has.</param>
 /// <param name="context">The context in which the child actors are created.</param>
-/// <param name="recipe">Creates the props of a peer's actor.</param>
+/// <param name="propsFor">Creates the props of a peer's actor.</param>
 /// <param name="links">The open links.</param>
 internal sealed class RemotePeers(
-    int mostKnown, ImmutableArray<string> leastOfNative, IActorContext context, Func<PeerId, Props> recipe, LinkPublisher links)
+    int maxKnown, ImmutableArray<string> nativeBaseline, IActorContext context, Func<PeerId, Props> propsFor, LinkPublisher links)
 {
     private readonly SortedDictionary<PeerId, RemotePeer> _peers = [];
     private readonly SortedDictionary<PeerId, ImmutableArray<string>> _introduced = [];
-    private int _made;
+    private int _created;
 
     /// <summary>The peer, if it has an actor.</summary>
     public RemotePeer? Find(PeerId peer) => _peers.GetValueOrDefault(peer);
@@ -30,7 +30,7 @@ internal sealed class RemotePeers(
     {
         if (_peers.TryGetValue(peer, out RemotePeer? remote))
             return remote;
-        IActorRef actor = context.Watch(context.ActorOf(recipe(peer), $"{peer}.{++_made}"));
+        IActorRef actor = context.Watch(context.ActorOf(propsFor(peer), $"{peer}.{++_created}"));
         return _peers[peer] = new(peer, actor) { Capabilities = _introduced.GetValueOrDefault(peer, []) };
     }
 
@@ -40,7 +40,7 @@ internal sealed class RemotePeers(
     /// <summary>Remembers a peer's introduced capabilities for as long as the topology knows the peer.</summary>
     public void Introduce(PeerId peer, ImmutableArray<string> capabilities, Func<PeerId, bool> isKnown)
     {
-        if (_introduced.Count >= 2 * mostKnown)
+        if (_introduced.Count >= 2 * maxKnown)
         {
             foreach (PeerId forgotten in _introduced.Keys.Where(known => !isKnown(known)).ToArray())
                 _introduced.Remove(forgotten);
@@ -54,7 +54,7 @@ internal sealed class RemotePeers(
 
     /// <summary>Whether the peer was introduced as a native peer without a key.</summary>
     public bool DeclaresNoKey(PeerId peer) =>
-        _introduced.GetValueOrDefault(peer, []) is { IsEmpty: false } declared && declared != leastOfNative
+        _introduced.GetValueOrDefault(peer, []) is { IsEmpty: false } declared && declared != nativeBaseline
         && !declared.Contains(Capabilities.Signatures);
 
     /// <summary>
@@ -63,7 +63,7 @@ internal sealed class RemotePeers(
     public void IntroduceNamed(ImmutableArray<PeerId> named, Func<PeerId, bool> isKnown)
     {
         foreach (PeerId peer in named.Where(peer => _introduced.GetValueOrDefault(peer, []).IsEmpty))
-            Introduce(peer, leastOfNative, isKnown);
+            Introduce(peer, nativeBaseline, isKnown);
     }
 
     /// <summary>Stops the peer's actor after it has processed its mailbox, so that every request gets a reply.</summary>

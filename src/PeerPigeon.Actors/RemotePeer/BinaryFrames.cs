@@ -22,13 +22,13 @@ internal sealed class BinaryFrames(
     /// <summary>A header arrived.</summary>
     /// <param name="header">The header.</param>
     /// <param name="chunk">A <see cref="StreamFrame.Chunk"/> or a <see cref="LinkControl.TransferData"/>; null: the frame is a message.</param>
-    public void Announce(BinaryHeader header, object? chunk)
+    public void OnHeader(BinaryHeader header, object? chunk)
     {
-        int most = mesh.Settings.Link.PendingHeaders;
-        if (_headers.Count < most)
+        int max = mesh.Settings.Link.PendingHeaders;
+        if (_headers.Count < max)
             _headers.Enqueue((header, chunk));
         else
-            end(new($"more than link.pending-headers ({most}) binary headers without a frame", OnPurpose: true));
+            end(new($"more than link.pending-headers ({max}) binary headers without a frame", OnPurpose: true));
     }
 
     /// <summary>A binary frame arrived.</summary>

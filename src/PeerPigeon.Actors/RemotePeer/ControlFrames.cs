@@ -26,7 +26,7 @@ internal sealed class ControlFrames(
                 network.Tell(new HelloHeard(remote.Id, hello.Agent, hello.Capabilities, hello.Links));
                 break;
             case LinkControl.Ping ping:
-                output.Say(new LinkControl.Pong(ping.Nonce));
+                output.SendControl(new LinkControl.Pong(ping.Nonce));
                 break;
             case LinkControl.Pong pong:
                 onPong(pong);

@@ -24,7 +24,7 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
 
     /// <inheritdoc cref="Take(GossipFrame, InboundFrame)" />
     public void Take(LinkControl.Records records, InboundFrame inbound) =>
-        Take(new NetworkRouterProtocol.HeardOnLink(from, records.Content, inbound));
+        Take(new NetworkRouterProtocol.LinkRecordsReceived(from, records.Content, inbound));
 
     private void Take(NetworkRouterProtocol.ICommand arrived)
     {
@@ -37,7 +37,7 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
         mesh.Counters.Gossip.CountSlowed();
         _waiting.Enqueue(arrived);
         if (_waiting.Count == 1)
-            GoOnLater();
+            ScheduleDrain();
     }
 
     /// <summary>Passes all delayed frames to the router when the link closes.</summary>
@@ -49,18 +49,18 @@ internal sealed class InboundGossip(MeshContext mesh, PeerId from, IActorRef rou
             router.Tell(_waiting.Dequeue());
     }
 
-    private void GoOn()
+    private void Drain()
     {
         DateTimeOffset now = clock.Now;
         while (_waiting.Count > 0 && _rate.TryTake(now))
             router.Tell(_waiting.Dequeue());
         if (_waiting.Count > 0)
-            GoOnLater();
+            ScheduleDrain();
     }
 
-    private void GoOnLater()
+    private void ScheduleDrain()
     {
-        TimeSpan wait = _rate.Wait(clock.Now), least = mesh.Settings.Link.DrainInterval;
-        clock.Once("slowed", wait > least ? wait : least, GoOn);
+        TimeSpan wait = _rate.Wait(clock.Now), min = mesh.Settings.Link.DrainInterval;
+        clock.Once("slowed", wait > min ? wait : min, Drain);
     }
 }

@@ -33,7 +33,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
             Need = command.Need == LinkNeed.None ? null : command.Need.ToString()
         };
         int number = ++_attempts;
-        _current = new(number, transport.Kind, transport.Offer(terms, new LinkCallbacks(self, number)), Taken: null);
+        _current = new(number, transport.Kind, transport.Offer(terms, new LinkCallbacks(self, number)), RemoteOffer: null);
     }
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     /// </summary>
     public void Answer(TakeOffer command)
     {
-        if (_current?.Taken == command.Offer)
+        if (_current?.RemoteOffer == command.Offer)
             return;
         Supersede(command.Capabilities);
         int number = ++_attempts;
@@ -161,9 +161,9 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
     /// <param name="Number">The attempt number that tags its callbacks.</param>
     /// <param name="Kind">The kind of link.</param>
     /// <param name="Attempt">The transport's connection attempt.</param>
-    /// <param name="Taken">The remote offer being answered, or null if this peer made the offer.</param>
-    private sealed record Handshake(int Number, string Kind, ILinkAttempt Attempt, RawJson? Taken)
+    /// <param name="RemoteOffer">The remote offer being answered, or null if this peer made the offer.</param>
+    private sealed record Handshake(int Number, string Kind, ILinkAttempt Attempt, RawJson? RemoteOffer)
     {
-        public bool IsOffer => Taken is null;
+        public bool IsOffer => RemoteOffer is null;
     }
 }

@@ -66,11 +66,11 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
             Shed?.Invoke();
         for (; shed > 0; shed--)
             mesh.Counters.Drop(DropReason.LinkFull);
-        Wait();
+        StartPolling();
         return true;
     }
 
-    public void Say(LinkControl control) => Send(control.Encode(), isControl: true);
+    public void SendControl(LinkControl control) => Send(control.Encode(), isControl: true);
 
     /// <summary>Sends or queues a broadcast.</summary>
     public void SendBroadcast(ReadOnlyMemory<byte> utf8)
@@ -101,7 +101,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (outcome == SendOutcome.Full)
         {
             _isStreamWaiting = true;
-            Wait();
+            StartPolling();
         }
 
         return outcome;
@@ -124,14 +124,14 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         if (remote.Link is null)
             return;
         _isLeaving = true;
-        clock.Once("leave", mesh.Settings.Link.LeaveTimeout, SayGoodbyeAndEnd);
+        clock.Once("leave", mesh.Settings.Link.LeaveTimeout, SendGoodbyeAndClose);
         if (!HasFrames)
-            SayGoodbyeAndEnd();
+            SendGoodbyeAndClose();
     }
 
     /// <summary>Sends a goodbye with the reason for closing. It bypasses the queues, which are dropped with the link.</summary>
     /// <remarks>This short frame often fits even when the next queued frame does not.</remarks>
-    public void SayGoodbye(string reason)
+    public void SendGoodbye(string reason)
     {
         if (remote.IsNative)
             remote.Link?.TrySend(new(new LinkControl.Goodbye(reason).Encode(), IsBinary: false));
@@ -175,7 +175,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
 
         _messages.Enqueue(message);
         _messageBytes += message.Cost;
-        Wait();
+        StartPolling();
         if (_messageBytes > BlockingBytes)
             _backlog.OnWaiting(Progress, clock.Now);
         return SendOutcome.Sent;
@@ -223,7 +223,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return SendOutcome.Closed;
     }
 
-    private void Wait()
+    private void StartPolling()
     {
         if (_isPolling)
             return;
@@ -272,7 +272,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         SetCongestion(isFull: false, _isBehind);
         if (_isLeaving)
         {
-            SayGoodbyeAndEnd();
+            SendGoodbyeAndClose();
         }
         else if (_isStreamWaiting)
         {
@@ -300,9 +300,9 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         return true;
     }
 
-    private void SayGoodbyeAndEnd()
+    private void SendGoodbyeAndClose()
     {
-        SayGoodbye(LinkReasons.LeftNetwork);
+        SendGoodbye(LinkReasons.LeftNetwork);
         end(new(LinkReasons.LeftNetwork, OnPurpose: true));
     }
 

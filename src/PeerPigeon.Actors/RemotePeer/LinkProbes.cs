@@ -16,7 +16,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     private long _nonce;
     private bool _isProbing;
-    private bool _isHeard;      // since the last probe
+    private bool _hasReceived;      // since the last probe
     private int _pathChanges;
     private long _progress;
     private bool _isPresumedDead;
@@ -30,13 +30,13 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
         _isPresumedDead |= hasLeftHub && remote.Link is not (null or IRoamingLink { IsRelayed: true });
         if (remote.Link is null || _isProbing)
             return;
-        (_isProbing, _isHeard) = (true, false);
-        output.Say(new LinkControl.Ping(++_nonce));
+        (_isProbing, _hasReceived) = (true, false);
+        output.SendControl(new LinkControl.Ping(++_nonce));
         Wait();
     }
 
     /// <summary>Records that a frame of any kind has arrived.</summary>
-    public void OnHeard() => _isHeard = true;
+    public void OnReceived() => _hasReceived = true;
 
     /// <summary>A signal of the neighbour arrived. If its hub session ended, it has a new one, as after a change of address.</summary>
     public void OnSignal() => _isPresumedDead = false;
@@ -67,14 +67,14 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private void OnExpired()
     {
         // The ping may wait behind data, and a neighbour that acknowledges data is alive.
-        if (!_isHeard && (IsMoving() || output.Progress > _progress + ProofBytes))
+        if (!_hasReceived && (IsMoving() || output.Progress > _progress + ProofBytes))
         {
             Wait();
             return;
         }
 
         _isProbing = false;
-        if (_isHeard)
+        if (_hasReceived)
             Probe();          // alive but busy, so the pong is late
         else
             end(new("no answer to a probe"));

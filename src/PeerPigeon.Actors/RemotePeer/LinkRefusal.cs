@@ -9,8 +9,8 @@ namespace PeerPigeon.Actors;
 /// <remarks>The type is derived from the offer's: <c>{"type":"direct-answer","attempt":…,"accepted":false,"reason":…,"try":[ids]}</c>.</remarks>
 internal sealed record LinkRefusal(string Reason, ImmutableArray<PeerId> Try)
 {
-    private const int TryAtMost = 8;
-    private const int ReasonAtMost = 128;
+    private const int MaxAlternatives = 8;
+    private const int MaxReasonLength = 128;
 
     public static bool TryRead(RawJson answer, [NotNullWhen(true)] out LinkRefusal? refusal)
     {
@@ -18,12 +18,12 @@ internal sealed record LinkRefusal(string Reason, ImmutableArray<PeerId> Try)
         if (!answer.TryGetMember("accepted", out RawJson accepted) || accepted.Kind != RawJsonKind.False)
             return false;
 
-        string reason = answer.TryGetMember("reason", out RawJson text) && text.TryGetString(out string? words) && words.Length <= ReasonAtMost
+        string reason = answer.TryGetMember("reason", out RawJson text) && text.TryGetString(out string? words) && words.Length <= MaxReasonLength
             ? words
             : "refused";
         ImmutableArray<PeerId> others = answer.TryGetMember("try", out RawJson list) && list.ToToken() is JArray ids
             ? [
-                .. ids.Take(TryAtMost)
+                .. ids.Take(MaxAlternatives)
                 .Select(id => id.Type == JTokenType.String && PeerId.TryParse((string?)id, out PeerId peer) ? peer : default)
                 .Where(peer => peer != default)]
             : [];
@@ -36,8 +36,8 @@ internal sealed record LinkRefusal(string Reason, ImmutableArray<PeerId> Try)
     {
         var answer = new JObject
         {
-            ["type"] = Member(offer, "type").Replace("offer", "answer", StringComparison.Ordinal),
-            ["attempt"] = Member(offer, "attempt"),
+            ["type"] = ReadField(offer, "type").Replace("offer", "answer", StringComparison.Ordinal),
+            ["attempt"] = ReadField(offer, "attempt"),
             ["accepted"] = false,
             ["reason"] = Reason,
         };
@@ -46,6 +46,6 @@ internal sealed record LinkRefusal(string Reason, ImmutableArray<PeerId> Try)
         return RawJson.From(answer);
     }
 
-    private static string Member(RawJson json, string name) =>
-        json.TryGetMember(name, out RawJson value) && value.TryGetString(out string? text) && text.Length <= ReasonAtMost ? text : "";
+    private static string ReadField(RawJson json, string name) =>
+        json.TryGetMember(name, out RawJson value) && value.TryGetString(out string? text) && text.Length <= MaxReasonLength ? text : "";
 }

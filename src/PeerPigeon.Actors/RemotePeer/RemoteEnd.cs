@@ -19,7 +19,7 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     public bool IsNative { get; private set; }
 
     /// <summary>Whether the peer supports transfers: resumable, acknowledged streams.</summary>
-    public bool TakesTransfers { get; private set; }
+    public bool SupportsTransfers { get; private set; }
 
     public ILink? Link { get; private set; }
 
@@ -32,7 +32,7 @@ internal sealed class RemoteEnd(PeerId id, NetworkName network)
     public void Learn(ImmutableArray<string> capabilities)
     {
         IsNative |= capabilities.Contains(Capabilities.Topology);
-        TakesTransfers = capabilities.Contains(Capabilities.Streams);
+        SupportsTransfers = capabilities.Contains(Capabilities.Streams);
     }
 
     public void Attach(int number, ILink link) => (LinkNumber, Link) = (number, link);

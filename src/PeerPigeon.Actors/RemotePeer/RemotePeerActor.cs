@@ -21,7 +21,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private readonly LinkHandshakes _handshakes;
     private readonly LinkOutput _output;
     private readonly LinkProbes _probes;
-    private readonly LinkPace _pace;
+    private readonly LinkLagDetector _lag;
     private readonly RoundTripMeter _roundTrip;
     private readonly LegacyReceipts _receipts;
     private readonly InboundGossip _gossip;
@@ -48,7 +48,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         _handshakes = new(mesh, _remote, Self, parent, _log);
         _output = new(mesh, _remote, router, clock, EndLink);
         _probes = new(mesh.Settings.Link.ProbeTimeout, _remote, _output, clock, EndLink);
-        _pace = new(_output.Say, clock, _output.OnBehind);
+        _lag = new(_output.SendControl, clock, _output.OnBehind);
         _roundTrip = new(_remote, _output, clock);
         _output.Sent += OnSent;
         _receipts = new(mesh, _remote, _output, router, clock);
@@ -88,17 +88,17 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case SendBinary m: OnSendBinary(m); break;
             case TransferProtocol.SendBlock m: _transfers.Send(m); break;
             case TransferProtocol.Finish m: _transfers.Finish(m.Frame); break;
-            case TransferProtocol.Reply m: _output.Say(m.Frame); break;
-            case OpenStream { Transfer: { } transfer } m when _remote.TakesTransfers || m.IsResumed: _transfers.Open(transfer, Sender); break;
+            case TransferProtocol.Reply m: _output.SendControl(m.Frame); break;
+            case OpenStream { Transfer: { } transfer } m when _remote.SupportsTransfers || m.IsResumed: _transfers.Open(transfer, Sender); break;
             case OpenStream m: _outgoing.Open(m, Sender); break;
             case SendChunk m: _outgoing.Send(m, Sender); break;
             case EndStream m: _outgoing.End(m, Sender); break;
             case AbortStream m: _outgoing.Abort(m); _transfers.Finish(new LinkControl.TransferAbort(m.StreamId, m.Reason)); break;
             case RefuseStream m: _incoming.Refuse(m); break;
             case MediaRenegotiation.Answered m: _media.OnAnswered(m); break;
-            case HandOver m: _output.Say(new LinkControl.Handover(m.Peers)); break;
+            case HandOver m: _output.SendControl(new LinkControl.Handover(m.Peers)); break;
             case TellLinks m: OnTellLinks(m); break;
-            case Say m: _output.Say(m.Control); break;
+            case Say m: _output.SendControl(m.Control); break;
             case Probe m: _probes.Probe(m.HasLeftHub); break;
             case ActorClock.Due m: m.Call(); break;
             default: Unhandled(message); break;
@@ -124,7 +124,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         string reason = HasFailed || _mesh.Fault.IsSet ? LinkReasons.InternalFault : LinkReasons.LeftNetwork;
         EndTraffic(new(reason));
         if (reason == LinkReasons.LeftNetwork)
-            _output.SayGoodbye(reason);
+            _output.SendGoodbye(reason);
         _remote.Link?.Close(reason);
     }
 
@@ -157,7 +157,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         if (command.Notify)
             link.TrySend(new(new EvictionNotice(_mesh.Self, command.Reason).Encode(), IsBinary: false));
         else
-            _output.SayGoodbye(command.Reason);
+            _output.SendGoodbye(command.Reason);
         EndLink(new(command.Reason, OnPurpose: true));
     }
 
@@ -173,7 +173,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         link.Close(end.Reason);
         _remote.Detach();
         _probes.Stop();
-        _pace.Stop();
+        _lag.Stop();
         _roundTrip.Stop();
         _binary.Clear();
         _output.OnLinkEnded(isReplaced);
@@ -198,7 +198,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             return;
         }
 
-        _probes.OnHeard();
+        _probes.OnReceived();
         if (inbound.IsBinary)
             _binary.Take(inbound);
         else if (!DataFrameCodec.TryDecode(inbound.Payload, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection))
@@ -217,13 +217,13 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     private void OnSent(int bytes)
     {
         if (_remote.IsNative)
-            _pace.OnSent(bytes);
+            _lag.OnSent(bytes);
     }
 
     private void OnPong(LinkControl.Pong pong)
     {
         _probes.OnPong(pong);
-        _pace.OnPong(pong);
+        _lag.OnPong(pong);
         _roundTrip.OnPong(pong);
     }
 
@@ -232,7 +232,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
         switch (frame.Kind)
         {
             case DataFrameKind.Control when frame.Control is LinkControl.TransferData data:
-                _binary.Announce(default, data);
+                _binary.OnHeader(default, data);
                 break;
             case DataFrameKind.Control when frame.Control is LinkControl.Transfer transfer:
                 _transferFrames.Take(transfer);
@@ -252,7 +252,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
             case DataFrameKind.BootstrapKeepalive:
                 break;
             case DataFrameKind.BinaryHeader or DataFrameKind.StreamChunk when frame.Binary is { } header:
-                _binary.Announce(header, frame.Stream as StreamFrame.Chunk);
+                _binary.OnHeader(header, frame.Stream as StreamFrame.Chunk);
                 break;
             case DataFrameKind.StreamAbort when _outgoing.TryRefuse((StreamFrame.Abort)frame.Stream!):
                 break;
@@ -287,9 +287,9 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     }
 
     // Sent only to native peers: a legacy peer gets no frames that it has not declared support for.
-    private void OnTellLinks(TellLinks told)
+    private void OnTellLinks(TellLinks command)
     {
         _remote.MarkNative();
-        _output.Say(new LinkControl.Hello(MeshContext.Agent, _mesh.Capabilities, told.Links, _mesh.Settings.Topology.MaxPeers));
+        _output.SendControl(new LinkControl.Hello(MeshContext.Agent, _mesh.Capabilities, command.Links, _mesh.Settings.Topology.MaxPeers));
     }
 }

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 /// <param name="clock">The time.</param>
 internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActorClock clock)
 {
-    // Above the nonces of probes, and below those of LinkPace, which takes a pong as the answer to all of its lower nonces.
+    // Above the nonces of probes, and below those of LinkLagDetector, which takes a pong as the answer to all of its lower nonces.
     private const long FirstNonce = 1L << 39;
     private const string Timer = "round-trip";
 
@@ -38,6 +38,6 @@ internal sealed class RoundTripMeter(RemoteEnd remote, LinkOutput output, IActor
     private void Ping()
     {
         _sentAt = clock.Now;
-        output.Say(new LinkControl.Ping(++_nonce));
+        output.SendControl(new LinkControl.Ping(++_nonce));
     }
 }

@@ -20,7 +20,7 @@ internal sealed class TransferFrames(RemoteEnd remote, OutgoingTransfers outgoin
         if (bytes is null && outgoing.TryTake(frame))
             return;
         _hasIncoming = true;
-        streams.Tell(new TransferProtocol.Heard(remote.Id, remote.Link is { IsProven: true }, frame, bytes), self);
+        streams.Tell(new TransferProtocol.FrameReceived(remote.Id, remote.Link is { IsProven: true }, frame, bytes), self);
     }
 
     public void OnLinkEnded(LinkEnding ending)

@@ -42,12 +42,12 @@ internal sealed class SettingsReader
             : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be more than 0 and at most 7 days");
     }
 
-    public TimeSpan Days(string path, int least, int most)
+    public TimeSpan Days(string path, int min, int max)
     {
         TimeSpan value = _settings.GetTimeSpan(Root + path);
-        return value >= TimeSpan.FromDays(least) && value <= TimeSpan.FromDays(most)
+        return value >= TimeSpan.FromDays(min) && value <= TimeSpan.FromDays(max)
             ? value
-            : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {least} to {most} days");
+            : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {min} to {max} days");
     }
 
     public TimeSpan TimeOrZero(string path)
@@ -58,28 +58,28 @@ internal sealed class SettingsReader
             : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from 0 to 7 days");
     }
 
-    public int Count(string path, int least, int most)
+    public int Count(string path, int min, int max)
     {
         int value = _settings.GetInt(Root + path);
-        return value >= least && value <= most
+        return value >= min && value <= max
             ? value
-            : throw new ConfigurationException($"{Root}{path} ({value}) must be from {least} to {most}");
+            : throw new ConfigurationException($"{Root}{path} ({value}) must be from {min} to {max}");
     }
 
-    public double Number(string path, double least, double most)
+    public double Number(string path, double min, double max)
     {
         double value = _settings.GetDouble(Root + path);
-        return value >= least && value <= most
+        return value >= min && value <= max
             ? value
-            : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {least} to {most}");
+            : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {min} to {max}");
     }
 
-    public long Size(string path, long least, long most)
+    public long Size(string path, long min, long max)
     {
         long value = _settings.GetByteSize(Root + path) ?? 0;
-        return value >= least && value <= most
+        return value >= min && value <= max
             ? value
-            : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {least} to {most} bytes");
+            : throw new ConfigurationException($"{Root}{path} ({_settings.GetString(Root + path)}) must be from {min} to {max} bytes");
     }
 
     public ImmutableArray<Uri> Urls(string path) =>

@@ -7,12 +7,12 @@ namespace PeerPigeon.Actors;
 /// </summary>
 internal sealed class HubChoice
 {
-    private const int MostInVain = 6;      // caps the probe delay at 64 times the interval
+    private const int MaxFailedMoves = 6;      // caps the probe delay at 64 times the interval
 
     private readonly ImmutableArray<Uri> _hubs;
     private int _current;
     private int _tried;
-    private int _inVain;      // consecutive moves to a better hub that did not last
+    private int _failedMoves;      // consecutive moves to a better hub that did not last
     private bool _isPreferred;
 
     /// <param name="wanted">The hub to begin with.</param>
@@ -31,7 +31,7 @@ internal sealed class HubChoice
     public ImmutableArray<Uri> Better => _hubs[.._current];
 
     /// <summary>The delay before probing for a better hub. It doubles each time such a hub accepts the connection and soon drops it.</summary>
-    public TimeSpan LookAfter(TimeSpan every) => every * (1 << _inVain);
+    public TimeSpan ProbeDelay(TimeSpan every) => every * (1 << _failedMoves);
 
     /// <summary>Selects the next hub after the current one was lost.</summary>
     /// <param name="wasSteady">Whether the lost connection had been stable.</param>
@@ -39,7 +39,7 @@ internal sealed class HubChoice
     public bool TryNext(bool wasSteady)
     {
         if (_isPreferred)
-            _inVain = wasSteady ? 0 : Math.Min(_inVain + 1, MostInVain);
+            _failedMoves = wasSteady ? 0 : Math.Min(_failedMoves + 1, MaxFailedMoves);
         _isPreferred = false;
         _tried = wasSteady ? 1 : _tried + 1;
         if (_tried < _hubs.Length)

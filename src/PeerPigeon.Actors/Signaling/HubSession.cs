@@ -13,7 +13,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
     private const string CloseReason = "Client disconnect";
 
     // Limits the distinct refusal reasons that are logged, because a hub can send any number.
-    private const int MostRefusals = 16;
+    private const int MaxRefusals = 16;
 
     private readonly HashSet<string> _refusals = [];
     private NetworkName? _announced;
@@ -25,7 +25,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
     public bool IsAnnounced => _announced is not null;
 
     /// <summary>Whether the hub has not refused anything for this reason before.</summary>
-    public bool IsNewRefusal(string reason) => _refusals.Count < MostRefusals && _refusals.Add(reason);
+    public bool IsNewRefusal(string reason) => _refusals.Count < MaxRefusals && _refusals.Add(reason);
 
     /// <summary>Announces this peer in a network. May be repeated.</summary>
     public void Announce(SignalingProtocol.Connect wanted)
@@ -69,7 +69,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
     }
 
     /// <summary>Sends a signal to a peer through the hub. Rejections are not sent to a 1.1.3 hub, which would only answer with an error.</summary>
-    public void Pass(SignalingProtocol.SendSignal signal)
+    public void Forward(SignalingProtocol.SendSignal signal)
     {
         if (signal.Kind != SignalKind.ConnectionRejected || Hub is not null)
             Send(SignalMessage.Create(signal.Kind, signal.Data) with { Network = signal.Network, Target = signal.To });
@@ -88,7 +88,7 @@ internal sealed class HubSession(MeshContext mesh, ISignalingConnection connecti
     }
 
     /// <summary>Closes without a goodbye, so that legacy peers keep their links while this peer reconnects or changes hubs.</summary>
-    public void Change() => connection.Close(CloseReason);
+    public void CloseWithoutGoodbye() => connection.Close(CloseReason);
 
     private Sighting NewSighting(NetworkName home)
     {

@@ -6,30 +6,30 @@ namespace PeerPigeon.Actors;
 /// <content>Moves to the earliest hub of the list that is up. Hubs do not know each other, so peers meet only if all choose the same one.</content>
 public sealed partial class SignalingActor
 {
-    private void LookForBetterLater()
+    private void ScheduleBetterHubProbe()
     {
         if (!_hubs!.Better.IsEmpty)
             Timers.StartSingleTimer(
-                "better", LookForBetter.Instance, _hubs.LookAfter(_mesh.Settings.Signaling.PreferEvery) * (0.5 + _random.NextDouble()));
+                "better", ProbeBetterHubs.Instance, _hubs.ProbeDelay(_mesh.Settings.Signaling.PreferEvery) * (0.5 + _random.NextDouble()));
     }
 
     private void ProbeBetter(int index)
     {
         if (index >= _hubs!.Better.Length)
         {
-            LookForBetterLater();
+            ScheduleBetterHubProbe();
             return;
         }
 
         int attempt = _attempt;
-        _looking?.Dispose();
-        _looking = new();
-        _mesh.Ports.Signaling.ConnectAsync(_hubs.Better[index], _mesh.Self, _looking.Token).PipeTo(
-            Self, useConfigureAwait: true, success: connection => new BetterFound(attempt, index, connection),
-            failure: _ => new BetterFound(attempt, index, null));
+        _probing?.Dispose();
+        _probing = new();
+        _mesh.Ports.Signaling.ConnectAsync(_hubs.Better[index], _mesh.Self, _probing.Token).PipeTo(
+            Self, useConfigureAwait: true, success: connection => new ProbeResult(attempt, index, connection),
+            failure: _ => new ProbeResult(attempt, index, null));
     }
 
-    private void OnProbed(BetterFound probe, HubSession session)
+    private void OnProbed(ProbeResult probe, HubSession session)
     {
         if (probe.Connection is not { } connection)
         {
@@ -37,21 +37,21 @@ public sealed partial class SignalingActor
             return;
         }
 
-        session.Change();
+        session.CloseWithoutGoodbye();
         EndSession();
         Timers.Cancel("announce");
         _hubs!.Prefer(probe.Index);
-        _pauses.Left();
+        _backoff.Left();
         _wanted.Value = _wanted.Value! with { Hub = _hubs.Current };
         _attempt = _memory.NextConnection();
         OnOpened(new(_attempt, connection));
     }
 
     /// <summary>The result of a probe; the connection is null if that hub is down.</summary>
-    private sealed record BetterFound(int Attempt, int Index, ISignalingConnection? Connection);
+    private sealed record ProbeResult(int Attempt, int Index, ISignalingConnection? Connection);
 
-    private sealed class LookForBetter
+    private sealed class ProbeBetterHubs
     {
-        public static readonly LookForBetter Instance = new();
+        public static readonly ProbeBetterHubs Instance = new();
     }
 }

@@ -53,7 +53,7 @@ public sealed partial class SignalingActor
 
     private void OnPongOverdue(HubSession session)
     {
-        session.Change();
+        session.CloseWithoutGoodbye();
         EndSession();
         Retry("no answer to a ping; this machine's address may have changed", TimeSpan.Zero, isRivalled: false);
     }

@@ -20,20 +20,20 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class SignalingActor : GuardedActor, IWithTimers
 {
-    private static readonly TimeSpan ClosePatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly MeshContext _mesh;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Random _random;
-    private readonly HubPauses _pauses;
+    private readonly HubBackoff _backoff;
     private readonly HubMemory _memory;
     private readonly StrongBox<Connect?> _wanted;
     private int _attempt;
-    private bool _isLossTold;
+    private bool _isLossLogged;
     private CancellationTokenSource? _connecting;
     private HubSession? _session;
     private HubChoice? _hubs;
-    private CancellationTokenSource? _looking;      // cancels the probe of a better hub
+    private CancellationTokenSource? _probing;      // cancels the probe of a better hub
     private bool _isMoving;
 
     /// <summary>Starts disconnected.</summary>
@@ -45,7 +45,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
     {
         (_mesh, _memory, _wanted) = (mesh, memory, wanted);
         _random = mesh.Ports.NewRandom();
-        _pauses = new(mesh.Settings.Signaling.Reconnect, _random);
+        _backoff = new(mesh.Settings.Signaling.Reconnect, _random);
     }
 
     /// <inheritdoc />
@@ -103,7 +103,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case Opened m when m.Attempt == _attempt: OnOpened(m); break;
-            case OpenFailed m when m.Attempt == _attempt: Lose(m.Reason); break;
+            case OpenFailed m when m.Attempt == _attempt: OnConnectionLost(m.Reason); break;
             case HubSuspected { HasNetworkChanged: true }: OnConnect(_wanted.Value!); break;
             case Disconnect: OnDisconnect(); break;
             default: OnOther(message); break;
@@ -115,12 +115,12 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         switch (message)
         {
             case HubCallbacks.Arrived m when m.Connection == _attempt: OnArrived(m, _session!); break;
-            case SendSignal m when _session!.IsAnnounced: _session.Pass(m); break;
+            case SendSignal m when _session!.IsAnnounced: _session.Forward(m); break;
             case HubCallbacks.Closed m when m.Connection == _attempt: OnClosed(m); break;
             case AnnounceNow: Announce(_session!); break;
             case Move m: OnMove(m, _session!); break;
-            case LookForBetter: ProbeBetter(0); break;
-            case BetterFound m when m.Attempt == _attempt: OnProbed(m, _session!); break;
+            case ProbeBetterHubs: ProbeBetter(0); break;
+            case ProbeResult m when m.Attempt == _attempt: OnProbed(m, _session!); break;
             case AnnounceAgain m: OnAnnounceAgain(m, _session!); break;
             case HubSuspected m: Verify(_session!, m.HasNetworkChanged); break;
             case PongOverdue: OnPongOverdue(_session!); break;
@@ -163,9 +163,9 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             case SendSignal when Sender.IsNobody(): _mesh.Counters.Drop(DropReason.SignalingUnavailable); break;
             case SendSignal m: Sender.Tell(new SignalUnsent(m)); break;
             case Opened late: late.Connection.Close("superseded"); break;
-            case BetterFound late: late.Connection?.Close("superseded"); break;
+            case ProbeResult late: late.Connection?.Close("superseded"); break;
             case HubCallbacks.Arrived late: late.Release?.Invoke(); break;
-            case Move or OpenFailed or HubCallbacks.Closed or AnnounceNow or AnnounceAgain or Settled or LookForBetter: break;
+            case Move or OpenFailed or HubCallbacks.Closed or AnnounceNow or AnnounceAgain or Settled or ProbeBetterHubs: break;
             case HubSuspected or PongOverdue or RefreshIceServers: break;
             default: Unhandled(message); break;
         }
@@ -176,8 +176,8 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         Leave();
         _wanted.Value = connect;
         _hubs = new(connect.Hub, _mesh.Hubs);
-        _pauses.Reset();
-        _isLossTold = false;
+        _backoff.Reset();
+        _isLossLogged = false;
         if (_memory.SettledAt <= Now)
         {
             Open(connect);
@@ -264,7 +264,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         if (session.IsAnnounced)
             return;
         Connect wanted = _wanted.Value!;
-        _pauses.Joined(Now);
+        _backoff.Joined(Now);
         Timers.Cancel("announce");
         session.Announce(wanted);
         UseHub(wanted.Hub, session);
@@ -272,13 +272,13 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
             Context.Parent.Tell(new HubMoved(wanted.Network));
         else
         {
-            _isLossTold = false;
+            _isLossLogged = false;
             MeshLog.HubJoined.To(_log, WebSocketSignalingConnector.Describe(wanted.Hub), _mesh.Self, wanted.Network);
             Context.Parent.Tell(new HubJoined(wanted.Hub, session.Hub, wanted.Network));
         }
 
         _isMoving = false;
-        LookForBetterLater();
+        ScheduleBetterHubProbe();
     }
 
     // A repeated announcement makes the hub introduce this peer again. If the first one is still pending, it has the same effect.
@@ -307,7 +307,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         EndSession();
         _isMoving = true;
         Become(Moving);
-        Timers.StartSingleTimer("close", CloseOverdue.Instance, ClosePatience);
+        Timers.StartSingleTimer("close", CloseOverdue.Instance, CloseTimeout);
     }
 
     private void AwaitSettled()
@@ -322,24 +322,24 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         EndSession();
         string reason = closed.Code is { } code ? $"{closed.Reason} ({code})" : closed.Reason;
         if (closed.Reason is CloseReasons.Replaced or CloseReasons.AlreadyConnected)
-            LoseToRival(reason);
+            OnIdConflict(reason);
         else
-            Lose(reason);
+            OnConnectionLost(reason);
     }
 
-    private void LoseToRival(string reason)
+    private void OnIdConflict(string reason)
     {
-        TimeSpan pause = _pauses.AfterRival(Now);
-        if (_pauses.Rivals == 2)
+        TimeSpan pause = _backoff.AfterIdConflict(Now);
+        if (_backoff.IdConflicts == 2)
             MeshLog.IdInUse.To(_log, _mesh.Self, WebSocketSignalingConnector.Describe(_wanted.Value!.Hub));
-        Retry(reason, pause, isRivalled: _pauses.Rivals > 1);
+        Retry(reason, pause, isRivalled: _backoff.IdConflicts > 1);
     }
 
-    private void Lose(string reason)
+    private void OnConnectionLost(string reason)
     {
         Uri lost = _wanted.Value!.Hub;
-        TimeSpan pause = _pauses.AfterLoss(Now);
-        bool isNextTried = _hubs!.TryNext(_pauses.WasSteady);
+        TimeSpan pause = _backoff.AfterLoss(Now);
+        bool isNextTried = _hubs!.TryNext(_backoff.WasSteady);
         _wanted.Value = _wanted.Value with { Hub = _hubs.Current };
         Retry(reason, isNextTried ? TimeSpan.Zero : pause, isRivalled: false, lost);
     }
@@ -363,11 +363,11 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         Become(Backoff);
         Timers.StartSingleTimer("again", TryAgain.Instance, pause);
         bool isOwnAddress = reason.EndsWith(CloseReasons.OwnAddress, StringComparison.Ordinal);
-        if (!_isLossTold && isOwnAddress)
+        if (!_isLossLogged && isOwnAddress)
             MeshLog.WaitingForOthers.To(_log, WebSocketSignalingConnector.Describe(hub));
-        else if (!_isLossTold)
+        else if (!_isLossLogged)
             MeshLog.HubLost.To(_log, WebSocketSignalingConnector.Describe(hub), reason);
-        _isLossTold = true;
+        _isLossLogged = true;
         Uri next = _wanted.Value!.Hub;
         Context.Parent.Tell(
             new HubLost(hub, reason, pause) { IsRivalled = isRivalled, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
@@ -396,9 +396,9 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _attempt = 0;
         _connecting?.Cancel();
         _connecting?.Dispose();
-        _looking?.Cancel();
-        _looking?.Dispose();
-        _connecting = _looking = null;
+        _probing?.Cancel();
+        _probing?.Dispose();
+        _connecting = _probing = null;
         if (_session is null)
             return;
         _session.Leave(Now);

@@ -13,13 +13,13 @@ internal static class EncryptionKeyFile
 {
     public const string FileName = "encryption.json";
 
-    private const int Version = 1, MostKeys = 16;
+    private const int Version = 1, MaxKeys = 16;
 
     /// <summary>Loads the keys into a cipher that also saves new keys to the directory.</summary>
     /// <param name="directory">The state directory.</param>
-    /// <param name="notWritten">Called when a new key cannot be saved. The key is still used, but is lost when the process exits.</param>
+    /// <param name="onWriteFailed">Called when a new key cannot be saved. The key is still used, but is lost when the process exits.</param>
     /// <param name="warning">A warning if a damaged file was set aside; otherwise null.</param>
-    public static MessageCipher Open(string directory, Action<Exception> notWritten, out string? warning)
+    public static MessageCipher Open(string directory, Action<Exception> onWriteFailed, out string? warning)
     {
         string file = Path.Combine(directory, FileName);
         warning = null;
@@ -44,7 +44,7 @@ internal static class EncryptionKeyFile
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                notWritten(error);
+                onWriteFailed(error);
             }
         });
     }
@@ -52,7 +52,7 @@ internal static class EncryptionKeyFile
     private static byte[] Encode(IReadOnlyList<EncryptionKey> keys) => Encoding.UTF8.GetBytes(new JObject
     {
         ["version"] = Version,
-        ["keys"] = new JArray(keys.TakeLast(MostKeys).Select(key => new JObject
+        ["keys"] = new JArray(keys.TakeLast(MaxKeys).Select(key => new JObject
         {
             ["created"] = key.Created.ToUnixTimeMilliseconds(), ["key"] = Convert.ToBase64String(key.Export()),
         })),
@@ -64,9 +64,9 @@ internal static class EncryptionKeyFile
             throw new FormatException(rejection.Detail);
         if (json.ToToken() is not JObject file || file["version"] is not JValue { Value: long and Version })
             throw new FormatException($"this build reads version {Version}");
-        return file["keys"] is JArray { Count: <= MostKeys } keys
+        return file["keys"] is JArray { Count: <= MaxKeys } keys
             ? [.. keys.Select(Read)]
-            : throw new FormatException($"keys must be a list of at most {MostKeys}");
+            : throw new FormatException($"keys must be a list of at most {MaxKeys}");
     }
 
     private static EncryptionKey Read(JToken item) =>

@@ -123,17 +123,17 @@ public sealed record PeerPreferences
     internal static bool IsHub(Uri url) => url.IsAbsoluteUri && url.Scheme is "ws" or "wss" or "http" or "https" && url.UserInfo.Length == 0;
 
     /// <summary>Explains why a URL is not a valid hub URL, without revealing a password in it.</summary>
-    internal static string NoHub(Uri url) => url.IsAbsoluteUri && url.UserInfo.Length > 0
+    internal static string DescribeInvalidHub(Uri url) => url.IsAbsoluteUri && url.UserInfo.Length > 0
         ? $"the URL of {url.Host} holds a user and password, which hubs do not take; leave them out"
-        : $"'{Transport.HubAddress.Shown(url)}' must begin with ws, wss, http or https";
+        : $"'{Transport.HubAddress.Redact(url)}' must begin with ws, wss, http or https";
 
-    private static ImmutableArray<T> List<T>(JObject file, string name, int most, Func<JToken, T> read) =>
-        file[name] is JArray items && items.Count <= most
+    private static ImmutableArray<T> List<T>(JObject file, string name, int maxCount, Func<JToken, T> read) =>
+        file[name] is JArray items && items.Count <= maxCount
         ? [.. items.Select(read)]
-        : throw new FormatException($"{name} must be a list of at most {most}");
+        : throw new FormatException($"{name} must be a list of at most {maxCount}");
 
     private static string Text(JToken? token, string name) =>
         token is JValue { Value: string text } ? text : throw new FormatException($"{name} must hold text");
 
-    private static ImmutableArray<T> Newest<T>(T first, IEnumerable<T> older, int most) => [first, .. older.Take(most - 1)];
+    private static ImmutableArray<T> Newest<T>(T first, IEnumerable<T> older, int maxCount) => [first, .. older.Take(maxCount - 1)];
 }

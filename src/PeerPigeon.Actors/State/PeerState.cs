@@ -48,19 +48,19 @@ public sealed class PeerState : IDisposable
     {
         string full = Path.GetFullPath(directory);
         PrivateFiles.CreateDirectory(full);
-        FileStream taken = Take(full);
+        FileStream lockFile = AcquireLock(full);
         EcdsaPeerKey? key = null;
         try
         {
             key = LoadOrCreate(Path.Combine(full, "peer.json"));
-            var state = new PeerState(taken, key, full);
+            var state = new PeerState(lockFile, key, full);
             state.LoadPreferences();
             return state;
         }
         catch
         {
             key?.Dispose();
-            taken.Dispose();
+            lockFile.Dispose();
             throw;
         }
     }
@@ -85,7 +85,7 @@ public sealed class PeerState : IDisposable
         _lock.Dispose();
     }
 
-    private static FileStream Take(string directory)
+    private static FileStream AcquireLock(string directory)
     {
         try
         {

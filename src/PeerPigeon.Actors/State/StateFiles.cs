@@ -8,9 +8,9 @@ namespace PeerPigeon.Actors;
 internal static class StateFiles
 {
     /// <summary>The maximum size of a state file; a larger file was not written by this library.</summary>
-    public const int MostBytes = 262_144;
+    public const int MaxBytes = 262_144;
 
-    private const int MostSetAside = 1000;
+    private const int MaxSetAside = 1000;
 
     /// <summary>Writes and flushes a temporary file, then renames it, so that readers see either the old or the new content.</summary>
     /// <param name="file">The file.</param>
@@ -18,30 +18,30 @@ internal static class StateFiles
     /// <param name="replace">Whether there may be one already.</param>
     public static void Write(string file, ReadOnlySpan<byte> content, bool replace)
     {
-        string draft = file + ".new";
+        string tempFile = file + ".new";
         // A temporary file left by a crash may have another owner or other permissions.
-        File.Delete(draft);
-        using (FileStream stream = PrivateFiles.Create(draft, FileMode.CreateNew))
+        File.Delete(tempFile);
+        using (FileStream stream = PrivateFiles.Create(tempFile, FileMode.CreateNew))
         {
             stream.Write(content);
             stream.Flush(flushToDisk: true);
         }
 
-        PrivateFiles.Move(draft, file, replace);
+        PrivateFiles.Move(tempFile, file, replace);
         FlushDirectory(Path.GetDirectoryName(file)!);
     }
 
     /// <summary>Reads a whole state file.</summary>
     /// <exception cref="FormatException">It is too large to be one.</exception>
-    public static byte[] Read(string file) => new FileInfo(file).Length <= MostBytes
+    public static byte[] Read(string file) => new FileInfo(file).Length <= MaxBytes
         ? File.ReadAllBytes(file)
-        : throw new FormatException($"it has more than {MostBytes} bytes");
+        : throw new FormatException($"it has more than {MaxBytes} bytes");
 
     /// <summary>Renames a damaged file to an unused name, to make room for a new one.</summary>
     /// <returns>The new name.</returns>
     public static string SetAside(string file)
     {
-        for (var n = 1; n <= MostSetAside; n++)
+        for (var n = 1; n <= MaxSetAside; n++)
         {
             string aside = $"{file}.damaged-{n}";
             if (Path.Exists(aside))
@@ -51,7 +51,7 @@ internal static class StateFiles
             return aside;
         }
 
-        throw new IOException($"'{file}' is damaged, and {MostSetAside} damaged ones lie beside it; move them away");
+        throw new IOException($"'{file}' is damaged, and {MaxSetAside} damaged ones lie beside it; move them away");
     }
 
     // A rename is durable only once the directory is flushed, and .NET cannot open directories.

@@ -95,7 +95,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         _open[init.StreamId] = new(stream);
         // Do not restart the timer: a new stream must not postpone the check of the others.
         if (!clock.IsRunning("streams"))
-            clock.Every("streams", _settings.Patience, GiveUpNeglected);
+            clock.Every("streams", _settings.Patience, AbortUnread);
         network.Tell(new StreamHeard(remote.Id, stream));
     }
 
@@ -132,23 +132,23 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     }
 
     // Unread bytes block the whole link, so streams that are not being read are aborted.
-    private void GiveUpNeglected()
+    private void AbortUnread()
     {
         string reason = $"nothing was read for {_settings.Patience.TotalSeconds} s (stream.patience)";
         foreach ((string id, Incoming incoming) in _open.ToArray())
         {
-            if (!incoming.IsNeglected())
+            if (!incoming.IsReaderStalled())
                 continue;
             mesh.Counters.Drop(DropReason.StreamRefused);
             Refuse(id, reason);
         }
 
-        _unread.RemoveAll(static whole => whole.Stream.BytesRead == whole.Stream.BytesReceived);
-        foreach (Incoming whole in _unread.Where(static whole => whole.IsNeglected()).ToArray())
+        _unread.RemoveAll(static completed => completed.Stream.BytesRead == completed.Stream.BytesReceived);
+        foreach (Incoming completed in _unread.Where(static completed => completed.IsReaderStalled()).ToArray())
         {
             mesh.Counters.Drop(DropReason.StreamRefused);
-            whole.Stream.Abandon(reason);
-            _unread.Remove(whole);
+            completed.Stream.Abandon(reason);
+            _unread.Remove(completed);
         }
 
         if (_open.Count + _unread.Count == 0)
@@ -164,7 +164,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         public long Chunks { get; set; }
 
         /// <summary>Whether it has unread bytes and none were read since the last check.</summary>
-        public bool IsNeglected()
+        public bool IsReaderStalled()
         {
             long read = stream.BytesRead, before = _readBefore;
             _readBefore = read;

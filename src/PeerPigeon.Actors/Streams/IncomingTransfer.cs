@@ -28,19 +28,19 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     public long? Received { get; private set; }
 
     /// <summary>Whether all of it has arrived.</summary>
-    public bool IsWhole { get; private set; }
+    public bool IsComplete { get; private set; }
 
     /// <summary>The confirmation, or the refusal.</summary>
     public LinkControl.Transfer? Result { get; private set; }
 
-    public bool IsArriving => !IsWhole && Result is null;
+    public bool IsArriving => !IsComplete && Result is null;
 
     /// <summary>Binds the transfer to a link and sends its current state to the sender.</summary>
     public void Attach(IActorRef link)
     {
         (Link, _acknowledged) = (link, 0);
         if ((Result ?? (Received is { } offset ? new LinkControl.TransferAccept(stream.Id, offset, Sha256: null) : Accept)) is { } state)
-            Say(state);
+            Send(state);
     }
 
     public void Detach(DateTimeOffset at) => (Link, ChangedAt) = (null, at);
@@ -66,7 +66,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
                 break;
         }
 
-        Say(frame);
+        Send(frame);
     }
 
     /// <summary>Advances the expected offset past the received bytes.</summary>
@@ -82,7 +82,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
 
     public void Complete(string? sha256, DateTimeOffset at)
     {
-        (IsWhole, ChangedAt, reader.Sha256) = (true, at, sha256);
+        (IsComplete, ChangedAt, reader.Sha256) = (true, at, sha256);
         stream.Complete();
     }
 
@@ -94,7 +94,7 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
         (Result, ChangedAt) = (new LinkControl.TransferAbort(stream.Id, reason), at);
         stream.Break(reason);
         stream.Abandon(reason);
-        Say(Result);
+        Send(Result);
     }
 
     /// <summary>Acknowledges what a slow reader has taken since the last time.</summary>
@@ -103,12 +103,12 @@ internal sealed class IncomingTransfer(MeshStream stream, TransferReader reader,
     {
         long read = stream.BytesRead;
         if (read > 0 && reader.Start + read > _acknowledged)
-            Say(new LinkControl.TransferAck(stream.Id, _acknowledged = reader.Start + read));
+            Send(new LinkControl.TransferAck(stream.Id, _acknowledged = reader.Start + read));
         bool isWaiting = Accept is null || stream.BytesReceived > read;
         if (!isWaiting || read + reader.Activity != _activity)
             (_activity, _activeAt) = (read + reader.Activity, at);
         return at - _activeAt;
     }
 
-    private void Say(LinkControl.Transfer frame) => Link?.Tell(new TransferProtocol.Reply(frame));
+    private void Send(LinkControl.Transfer frame) => Link?.Tell(new TransferProtocol.Reply(frame));
 }

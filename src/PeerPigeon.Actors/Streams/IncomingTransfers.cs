@@ -26,28 +26,28 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
     /// <summary>Whether a transfer still needs this link.</summary>
     public bool Uses(IActorRef link) => _transfers.Values.Any(transfer => transfer.Result is null && link.Equals(transfer.Link));
 
-    public void Take(TransferProtocol.Heard heard, IActorRef link)
+    public void Take(TransferProtocol.FrameReceived received, IActorRef link)
     {
-        IncomingTransfer? transfer = _transfers.GetValueOrDefault((heard.Peer, heard.Frame.Id));
-        if (heard.Frame is LinkControl.TransferOpen open)
+        IncomingTransfer? transfer = _transfers.GetValueOrDefault((received.Peer, received.Frame.Id));
+        if (received.Frame is LinkControl.TransferOpen open)
         {
             if (transfer is null)
-                Begin(heard, open, link);
-            else if (heard.IsProven || !transfer.Stream.IsProven)
+                Begin(received, open, link);
+            else if (received.IsProven || !transfer.Stream.IsProven)
                 transfer.Attach(link);
             return;
         }
 
         if (transfer is not { IsArriving: true } || !link.Equals(transfer.Link))
         {
-            heard.Bytes?.Release();
+            received.Bytes?.Release();
             return;
         }
 
-        switch (heard.Frame)
+        switch (received.Frame)
         {
             case LinkControl.TransferData data:
-                Add(transfer, data.Offset, heard.Bytes!);
+                Add(transfer, data.Offset, received.Bytes!);
                 break;
             case LinkControl.TransferEnd end when transfer.TryAdvance(end.Size, 0):
                 transfer.Complete(end.Sha256, clock.Now);
@@ -61,8 +61,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         }
     }
 
-    public void OnReader(TransferProtocol.FromReader said) =>
-        _transfers.GetValueOrDefault((said.Peer, said.Frame.Id))?.OnReader(said.Frame, clock.Now);
+    public void OnReader(TransferProtocol.FromReader message) =>
+        _transfers.GetValueOrDefault((message.Peer, message.Frame.Id))?.OnReader(message.Frame, clock.Now);
 
     public void OnLinkEnded(IActorRef link, LinkEnding ending)
     {
@@ -86,26 +86,26 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
 
     void IFrameOwner.OnReleased(InboundFrame frame) => Interlocked.Add(ref _bufferedBytes, -LinkCost.Of(frame.Payload.Length));
 
-    private void Begin(TransferProtocol.Heard heard, LinkControl.TransferOpen open, IActorRef link)
+    private void Begin(TransferProtocol.FrameReceived received, LinkControl.TransferOpen open, IActorRef link)
     {
-        if (FaultOf(heard.Peer, open) is { } fault)
+        if (FaultOf(received.Peer, open) is { } fault)
         {
             mesh.Counters.Drop(DropReason.StreamRefused);
             link.Tell(new TransferProtocol.Reply(new LinkControl.TransferAbort(open.Id, fault)));
             return;
         }
 
-        void Tell(LinkControl.Transfer frame) => self.Tell(new TransferProtocol.FromReader(heard.Peer, frame), ActorRefs.NoSender);
+        void Tell(LinkControl.Transfer frame) => self.Tell(new TransferProtocol.FromReader(received.Peer, frame), ActorRefs.NoSender);
         var reader = new TransferReader(open, Tell);
         var init = new StreamFrame.Init(open.Id, open.Name is null ? "binary" : "file", 0)
         {
             FileName = open.Name, MimeType = open.MimeType, TotalSize = open.Size,
         };
-        var stream = new MeshStream(heard.Peer, network, init, reason => Tell(new LinkControl.TransferAbort(open.Id, reason)), reader)
+        var stream = new MeshStream(received.Peer, network, init, reason => Tell(new LinkControl.TransferAbort(open.Id, reason)), reader)
         {
-            IsProven = heard.IsProven,
+            IsProven = received.IsProven,
         };
-        IncomingTransfer transfer = _transfers[(heard.Peer, open.Id)] = new(stream, reader, clock.Now);
+        IncomingTransfer transfer = _transfers[(received.Peer, open.Id)] = new(stream, reader, clock.Now);
         transfer.Attach(link);
         if (!open.IsRestartable)
             transfer.OnReader(new LinkControl.TransferAccept(open.Id, 0, Sha256: null), clock.Now);

@@ -22,7 +22,7 @@ public sealed class MeshStream
     private int _reading;
     private string? _abandoned;
     private volatile bool _isRead;
-    private volatile bool _isCut;
+    private volatile bool _isInterrupted;
 
     internal MeshStream(PeerId from, NetworkName network, StreamFrame.Init init, Action<string> abort, TransferReader? transfer = null)
     {
@@ -76,7 +76,7 @@ public sealed class MeshStream
     public long BytesRead => Interlocked.Read(ref _read);
 
     /// <summary>Cancelled when the mesh shuts down, which ends pending reads.</summary>
-    internal CancellationToken Waits { get; set; }
+    internal CancellationToken ShutdownToken { get; set; }
 
     /// <summary>Reads the chunks in order, until the sender has sent the whole stream.</summary>
     /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: either side aborted the stream, or the link ended.</exception>
@@ -85,7 +85,7 @@ public sealed class MeshStream
     {
         if (Interlocked.Exchange(ref _reading, 1) != 0)
             throw new InvalidOperationException($"stream {Id} is read already; a stream has one reader");
-        CancellationTokenRegistration ending = CutAtEnding();
+        CancellationTokenRegistration ending = InterruptOnShutdown();
         try
         {
             _transfer?.Accept();
@@ -138,7 +138,7 @@ public sealed class MeshStream
         ArgumentNullException.ThrowIfNull(partial);
         if (Volatile.Read(ref _reading) != 0)
             throw new InvalidOperationException($"stream {Id} is read already; resume it before reading");
-        await using CancellationTokenRegistration ending = CutAtEnding();
+        await using CancellationTokenRegistration ending = InterruptOnShutdown();
         await using CancellationTokenRegistration cancelled = cancellationToken.UnsafeRegister(_ => Abort("the reader stopped"), null);
         if ((_transfer is null ? 0 : await _transfer.OfferAsync(partial, cancellationToken)) is not { } kept)
         {
@@ -172,7 +172,7 @@ public sealed class MeshStream
     public void Abort(string reason)
     {
         ArgumentNullException.ThrowIfNull(reason);
-        if (!_isCut)
+        if (!_isInterrupted)
             _abort(reason);
         if (_transfer is not null)
             Break(reason);      // its actor may be gone
@@ -180,13 +180,13 @@ public sealed class MeshStream
     }
 
     // Abort on shutdown even while no data arrives, because the host may be waiting for the reader.
-    private CancellationTokenRegistration CutAtEnding() => Waits.UnsafeRegister(static stream => ((MeshStream)stream!).Cut("the mesh ends"), this);
+    private CancellationTokenRegistration InterruptOnShutdown() => ShutdownToken.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh ends"), this);
 
     // A sender that can restart is not notified, so that it resumes when this process is back.
-    private void Cut(string reason)
+    private void Interrupt(string reason)
     {
-        _isCut = _transfer is { IsRestartable: true };
-        if (!_isCut)
+        _isInterrupted = _transfer is { IsRestartable: true };
+        if (!_isInterrupted)
             _abort(reason);
         Break(reason);
     }

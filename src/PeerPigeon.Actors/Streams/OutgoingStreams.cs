@@ -17,7 +17,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
 {
     private readonly SortedDictionary<string, TaskCompletionSource<string>> _open = new(StringComparer.Ordinal);
     private readonly Queue<(SendChunk Chunk, IActorRef Asker)> _parked = [];
-    private long _made;
+    private long _lastNumber;
 
     public static MeshProtocol.Refused Busy(StreamSettings settings, PeerId to) =>
         new(MeshErrors.Busy, $"{settings.Outgoing} streams (stream.outgoing) go to peer {to} already; await one of them first");
@@ -37,7 +37,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
         }
 
         long now = mesh.Stamp(clock.Now);
-        var id = string.Create(CultureInfo.InvariantCulture, $"stream-{now}-{remote.LinkNumber}x{++_made}");
+        var id = string.Create(CultureInfo.InvariantCulture, $"stream-{now}-{remote.LinkNumber}x{++_lastNumber}");
         TaskCompletionSource<string> broken = _open[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
         output.Send(open.Init(id, now).Encode(), isControl: true);
         asker.Tell(new StreamTaken(id, self, broken.Task));

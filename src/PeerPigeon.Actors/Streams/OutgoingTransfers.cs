@@ -21,7 +21,7 @@ internal sealed class OutgoingTransfers(
     private const int MaxTransfers = 1024;
 
     private readonly Dictionary<string, Outgoing> _open = new(StringComparer.Ordinal);
-    private readonly Queue<Outgoing> _turns = [];
+    private readonly Queue<Outgoing> _ready = [];
 
     public void Open(LinkControl.TransferOpen open, IActorRef asker)
     {
@@ -34,9 +34,9 @@ internal sealed class OutgoingTransfers(
 
         var transfer = new Outgoing(open.Id) { ChangedAt = clock.Now };
         _open[open.Id] = transfer;
-        output.Say(open);
+        output.SendControl(open);
         if (!clock.IsRunning("transfers"))
-            clock.Every("transfers", settings.ResumeTimeout / 10, GiveUpStalled);
+            clock.Every("transfers", settings.ResumeTimeout / 10, AbortStalled);
         asker.Tell(new StreamTaken(open.Id, self, Task.FromResult("")) { Status = transfer.Updates.Reader, Network = remote.Network });
     }
 
@@ -60,7 +60,7 @@ internal sealed class OutgoingTransfers(
             return;
         }
 
-        output.Say(frame);
+        output.SendControl(frame);
         Update(transfer, transfer.Status with { Failure = "aborted" });
     }
 
@@ -88,25 +88,25 @@ internal sealed class OutgoingTransfers(
     {
         foreach (Outgoing transfer in _open.Values.ToArray())
             Update(transfer, transfer.Status with { Lost = ending });
-        _turns.Clear();
+        _ready.Clear();
     }
 
     /// <summary>Sends what waits, as far as the link has room.</summary>
     public void Pump()
     {
-        if (_turns.Count == 0 || _open.Values.Where(open => open.Status.IsFlushed).Sum(open => open.UnreadBytes) > MaxUnreadBytes)
+        if (_ready.Count == 0 || _open.Values.Where(open => open.Status.IsFlushed).Sum(open => open.UnreadBytes) > MaxUnreadBytes)
             return;
-        while (_turns.TryPeek(out Outgoing? transfer) && (transfer.Status.IsOver || TrySendNext(transfer)))
+        while (_ready.TryPeek(out Outgoing? transfer) && (transfer.Status.IsOver || TrySendNext(transfer)))
         {
-            _turns.Dequeue();
+            _ready.Dequeue();
             transfer.IsScheduled = !transfer.Status.IsOver && (transfer.Chunks.Count > 0 || transfer.End is not null);
             if (transfer.IsScheduled)
-                _turns.Enqueue(transfer);
+                _ready.Enqueue(transfer);
         }
     }
 
     private MeshProtocol.Refused? Refusal() =>
-        remote.Link is null || !remote.TakesTransfers ? NetworkActor.NoLinkTo(remote.Id)
+        remote.Link is null || !remote.SupportsTransfers ? NetworkActor.NoLinkTo(remote.Id)
         : _open.Values.Count(open => !open.Status.IsFlushed) >= settings.Outgoing ? OutgoingStreams.Busy(settings, remote.Id)
         : _open.Count >= MaxTransfers ? new(MeshErrors.Busy, $"peer {remote.Id} has not read the last {MaxTransfers} streams yet; send more slowly")
         : null;
@@ -114,7 +114,7 @@ internal sealed class OutgoingTransfers(
     private void Schedule(Outgoing transfer)
     {
         if (!transfer.IsScheduled)
-            _turns.Enqueue(transfer);
+            _ready.Enqueue(transfer);
         transfer.IsScheduled = true;
         Pump();
     }
@@ -131,7 +131,7 @@ internal sealed class OutgoingTransfers(
         }
         else if (transfer.End is { } end)
         {
-            output.Say(end);
+            output.SendControl(end);
             transfer.End = null;
             Update(transfer, transfer.Status with { Taken = end.Size, IsFlushed = true });
         }
@@ -155,13 +155,13 @@ internal sealed class OutgoingTransfers(
     }
 
     // A transfer that waits for its own source is not stalled.
-    private void GiveUpStalled()
+    private void AbortStalled()
     {
         string reason = $"the receiver acknowledged nothing for {settings.ResumeTimeout.TotalSeconds} s (stream.resume-timeout)";
         DateTimeOffset limit = clock.Now - settings.ResumeTimeout;
         foreach (Outgoing transfer in _open.Values.Where(open => open.AwaitsReceiver && open.ChangedAt <= limit).ToArray())
         {
-            output.Say(new LinkControl.TransferAbort(transfer.Id, reason));
+            output.SendControl(new LinkControl.TransferAbort(transfer.Id, reason));
             Update(transfer, transfer.Status with { Failure = reason });
         }
 

@@ -9,16 +9,16 @@ namespace PeerPigeon.Actors;
 /// <remarks>Two peers may each open one to the other, so a signal says which side it comes from.</remarks>
 internal static class StreamLinkSignals
 {
-    private const string Member = "streamLink", Opener = "opener", Acceptor = "acceptor";
+    private const string Field = "streamLink", Opener = "opener", Acceptor = "acceptor";
 
-    public static bool IsWrapped(RawJson data) => data.TryGetMember(Member, out _);
+    public static bool IsWrapped(RawJson data) => data.TryGetMember(Field, out _);
 
     public static RawJson Wrap(RawJson data, bool byOpener) =>
-        RawJson.From(new JObject { [Member] = byOpener ? Opener : Acceptor, ["data"] = data.ToToken() });
+        RawJson.From(new JObject { [Field] = byOpener ? Opener : Acceptor, ["data"] = data.ToToken() });
 
     public static bool TryUnwrap(RawJson wrapped, out RawJson data, out bool byOpener)
     {
-        byOpener = wrapped.TryGetMember(Member, out RawJson side) && side.IsText(Opener);
+        byOpener = wrapped.TryGetMember(Field, out RawJson side) && side.IsText(Opener);
         return wrapped.TryGetMember("data", out data);
     }
 }

@@ -21,14 +21,14 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
 
     private readonly StreamSettings _settings = mesh.Settings.Stream;
     private readonly List<StreamLink> _links = [];
-    private int _made;
+    private int _lastNumber;
 
     /// <summary>The members of the network.</summary>
     public ImmutableArray<MemberFact> Members { get; set; } = [];
 
     public void Open(TransferProtocol.OpenToMember open, IActorRef asker)
     {
-        StreamLink? link = Find(open.To, isOurs: true);
+        StreamLink? link = Find(open.To, isOutgoing: true);
         if (Refusal(open, link) is { } refused)
         {
             asker.Tell(refused);
@@ -36,10 +36,10 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         }
 
         if (link is null)
-            Offer(link = Add(FindMember(open.To)!, isOurs: true), failedKind: null);
+            Offer(link = Add(FindMember(open.To)!, isOutgoing: true), failedKind: null);
         link.Waiting.Add((open.Stream, asker));
         if (link.IsOpen)
-            Hand(link);
+            DispatchWaiting(link);
     }
 
     public void OnSignal(TransferProtocol.Signal signal)
@@ -48,7 +48,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             mesh.Counters.Drop(DropReason.MalformedSignal);
         else if (signal.Kind == SignalKind.Offer && byOpener)
             OnOffer(signal.Peer, data);
-        else if (Find(signal.Peer, isOurs: !byOpener) is { } link)
+        else if (Find(signal.Peer, isOutgoing: !byOpener) is { } link)
             link.Actor.Tell(new TakeSignal(signal.Kind, data));
         else
             mesh.Counters.Drop(DropReason.StaleSignal);
@@ -62,16 +62,16 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         switch (message)
         {
             case SignalReady m:
-                Signal(link.Member.Id, m.Kind, StreamLinkSignals.Wrap(m.Data, link.IsOurs), link.SignalsThroughMesh);
+                Signal(link.Member.Id, m.Kind, StreamLinkSignals.Wrap(m.Data, link.IsOutgoing), link.SignalsThroughMesh);
                 break;
-            case LinkOpened { Link.IsProven: false } when !link.IsOurs:
+            case LinkOpened { Link.IsProven: false } when !link.IsOutgoing:
                 Close(link, MeshErrors.KeyMissing);
                 break;
             case LinkOpened:
                 (link.IsOpen, link.UsedAt) = (true, clock.Now);
-                Hand(link);
+                DispatchWaiting(link);
                 break;
-            case HandshakeFailed { Diagnosis: { } diagnosis } m when link is { IsOurs: true, Attempts: < MaxAttempts }:
+            case HandshakeFailed { Diagnosis: { } diagnosis } m when link is { IsOutgoing: true, Attempts: < MaxAttempts }:
                 // No answer: the member may be at another hub, or at none.
                 link.SignalsThroughMesh |= diagnosis == LinkDiagnosis.NoAnswer;
                 Offer(link, diagnosis == LinkDiagnosis.NoAnswer ? null : m.Kind);
@@ -98,7 +98,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             Refuse(link, LinkReasons.LeftNetwork);
     }
 
-    private static void Hand(StreamLink link)
+    private static void DispatchWaiting(StreamLink link)
     {
         foreach ((OpenStream stream, IActorRef asker) in link.Waiting)
             link.Actor.Tell(stream, asker);
@@ -124,20 +124,20 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             : null;
         if (obstacle is not null)
             return new(MeshErrors.UnknownPeer, $"no open link to peer {open.To}, and {obstacle}");
-        return HasRoom(isOurs: true)
+        return HasRoom(isOutgoing: true)
             ? null
             : new(MeshErrors.Busy, $"{_settings.Links} links (stream.links) carry streams to other members already; await one of them first");
     }
 
     private void OnOffer(PeerId from, RawJson offer)
     {
-        StreamLink? link = Find(from, isOurs: false);
+        StreamLink? link = Find(from, isOutgoing: false);
         MemberFact? member = FindMember(from);
         ILinkTransport? transport = mesh.Ports.Links.FirstOrDefault(kind => kind.Handles(offer));
         string? refusal = mesh.IsFallbackNetwork || member is not { IsProven: true } || !member.Capabilities.Contains(Capabilities.Streams)
                 ? "it does not know this peer as a proven member of its home network"
             : transport is null ? "no kind of link in common"
-            : link is null && !HasRoom(isOurs: false) ? $"it has {_settings.Links} links for streams already (stream.links)"
+            : link is null && !HasRoom(isOutgoing: false) ? $"it has {_settings.Links} links for streams already (stream.links)"
             : null;
         if (refusal is not null)
         {
@@ -148,7 +148,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         }
 
         // An open link is replaced only after the new one has opened and proved the peer's id.
-        link ??= Add(member!, isOurs: false);
+        link ??= Add(member!, isOutgoing: false);
         link.UsedAt = clock.Now;
         link.Actor.Tell(new TakeOffer(transport!, offer, mesh.Self, member!.Capabilities));
     }
@@ -160,9 +160,9 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
     }
 
     // An idle link makes way for a new one.
-    private bool HasRoom(bool isOurs)
+    private bool HasRoom(bool isOutgoing)
     {
-        StreamLink[] links = [.. _links.Where(link => link.IsOurs == isOurs)];
+        StreamLink[] links = [.. _links.Where(link => link.IsOutgoing == isOutgoing)];
         if (links.Length < _settings.Links)
             return true;
         if (links.Where(link => link.IsOpen && IsIdle(link)).MinBy(link => link.UsedAt) is not { } idle)
@@ -171,10 +171,10 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         return true;
     }
 
-    private StreamLink Add(MemberFact member, bool isOurs)
+    private StreamLink Add(MemberFact member, bool isOutgoing)
     {
         Props props = RemotePeerActor.Props(mesh, network, member.Id, router: context.Self, streams: context.Self);
-        var link = new StreamLink(member, isOurs, context.Watch(context.ActorOf(props, $"{member.Id}.{++_made}")));
+        var link = new StreamLink(member, isOutgoing, context.Watch(context.ActorOf(props, $"{member.Id}.{++_lastNumber}")));
         _links.Add(link);
         if (!clock.IsRunning("links"))
             clock.Every("links", _settings.LinkIdle / 4, CloseIdle);
@@ -196,7 +196,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         {
             if (!IsIdle(link))
                 link.UsedAt = clock.Now;
-            else if (clock.Now - link.UsedAt >= _settings.LinkIdle * (link.IsOurs ? 1 : 2))
+            else if (clock.Now - link.UsedAt >= _settings.LinkIdle * (link.IsOutgoing ? 1 : 2))
                 Close(link, "idle");
         }
 
@@ -209,16 +209,16 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
     private void Signal(PeerId to, SignalKind kind, RawJson data, bool throughMesh) =>
         context.Parent.Tell(new TransferProtocol.Signal(to, kind, data, throughMesh));
 
-    private StreamLink? Find(PeerId peer, bool isOurs) => _links.Find(link => link.IsOurs == isOurs && link.Member.Id.SameBytes(peer));
+    private StreamLink? Find(PeerId peer, bool isOutgoing) => _links.Find(link => link.IsOutgoing == isOutgoing && link.Member.Id.SameBytes(peer));
 
     private MemberFact? FindMember(PeerId peer) => Members.FirstOrDefault(member => member.Id.SameBytes(peer));
 
-    private sealed class StreamLink(MemberFact member, bool isOurs, IActorRef actor)
+    private sealed class StreamLink(MemberFact member, bool isOutgoing, IActorRef actor)
     {
         public MemberFact Member => member;
 
         /// <summary>Whether this peer opened it.</summary>
-        public bool IsOurs => isOurs;
+        public bool IsOutgoing => isOutgoing;
 
         public IActorRef Actor => actor;
 

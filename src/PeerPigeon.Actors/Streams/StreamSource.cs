@@ -32,15 +32,15 @@ internal sealed class StreamSource
 
     /// <summary>Reads at least a chunk, unless the content ends.</summary>
     /// <returns>Nothing at the end.</returns>
-    public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(int most, CancellationToken stop)
+    public async ValueTask<ReadOnlyMemory<byte>> ReadAsync(int maxBytes, CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
-        byte[] block = GC.AllocateUninitializedArray<byte>(most);
+        byte[] block = GC.AllocateUninitializedArray<byte>(maxBytes);
         int read = await _content.ReadAtLeastAsync(block, ChunkBytes, throwOnEndOfStream: false, stop);
         if (_throttles.Length > 0)
             await _context.DelayAsync(_throttles.Max(throttle => throttle.Take(read, _context.Now)), stop);
         // The block is kept until the receiver has read it, and only its content counts against the window.
-        return read < most / 2 ? block.AsSpan(0, read).ToArray() : block.AsMemory(0, read);
+        return read < maxBytes / 2 ? block.AsSpan(0, read).ToArray() : block.AsMemory(0, read);
     }
 
     /// <summary>Goes back to the beginning.</summary>

@@ -29,14 +29,14 @@ internal sealed class StreamsActor : GuardedActor, IWithTimers
     {
         switch (message)
         {
-            case TransferProtocol.Heard m: _incoming.Take(m, Sender); break;
+            case TransferProtocol.FrameReceived m: _incoming.Take(m, Sender); break;
             case TransferProtocol.FromReader m: _incoming.OnReader(m); break;
             case TransferProtocol.LinkEnded m: _incoming.OnLinkEnded(Sender, m.Ending); break;
             case TransferProtocol.OpenToMember m: _links.Open(m, Sender); break;
             case TransferProtocol.Signal m: _links.OnSignal(m); break;
             case MembersProtocol.MembersChanged m: _links.Members = m.Members; break;
             case NetworkRouterProtocol.RouteFrame m: Drop(m.Inbound); break;
-            case NetworkRouterProtocol.HeardOnLink m: Drop(m.Inbound); break;
+            case NetworkRouterProtocol.LinkRecordsReceived m: Drop(m.Inbound); break;
             case RemotePeerProtocol.BinaryHeard m: Drop(m.Frame); break;
             case RemotePeerProtocol.StreamHeard m: m.Stream.Abort("this link carries only transfers"); break;
             case ActorClock.Due m: m.Call(); break;

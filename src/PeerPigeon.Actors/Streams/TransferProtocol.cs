@@ -21,7 +21,7 @@ internal static class TransferProtocol
     /// <param name="IsProven">Whether it proved its id on that link.</param>
     /// <param name="Frame">The frame.</param>
     /// <param name="Bytes">The binary frame of <see cref="LinkControl.TransferData"/>.</param>
-    public sealed record Heard(PeerId Peer, bool IsProven, LinkControl.Transfer Frame, InboundFrame? Bytes) : IDeadLetterSuppression;
+    public sealed record FrameReceived(PeerId Peer, bool IsProven, LinkControl.Transfer Frame, InboundFrame? Bytes) : IDeadLetterSuppression;
 
     /// <summary>From the actor of a link that brought such frames: the link ended.</summary>
     public sealed record LinkEnded(LinkEnding Ending) : IDeadLetterSuppression;

@@ -9,8 +9,8 @@ namespace PeerPigeon.Actors;
 /// </summary>
 /// <remarks>Used on the reader's thread, except for <see cref="Begin"/>, <see cref="Fail"/> and <see cref="Sha256"/>.</remarks>
 /// <param name="open">Describes the transfer.</param>
-/// <param name="tell">Passes a frame on to the sender.</param>
-internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkControl.Transfer> tell)
+/// <param name="send">Passes a frame on to the sender.</param>
+internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkControl.Transfer> send)
 {
     private const int AckBytes = LinkControl.Transfer.WindowBytes / 16;
 
@@ -48,7 +48,7 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
         _hash = Checksums.Create();
         partial.Position = 0;
         long length = await Checksums.AppendAsync(_hash, partial, partial.Length, () => Interlocked.Increment(ref _activity), stop);
-        tell(new LinkControl.TransferAccept(open.Id, length, Checksums.Of(_hash)));
+        send(new LinkControl.TransferAccept(open.Id, length, Checksums.Of(_hash)));
         long? start = await _start.Task;      // cancelling aborts the stream, which ends this wait
         stop.ThrowIfCancellationRequested();
         if (start != length)
@@ -60,7 +60,7 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
     public void Accept()
     {
         if (!_hasAccepted)
-            tell(new LinkControl.TransferAccept(open.Id, 0, Sha256: null));
+            send(new LinkControl.TransferAccept(open.Id, 0, Sha256: null));
         _hasAccepted = true;
         if (open.HasChecksum)
             _hash ??= Checksums.Create();
@@ -76,13 +76,13 @@ internal sealed class TransferReader(LinkControl.TransferOpen open, Action<LinkC
         if (bytesRead - _acknowledged < AckBytes)
             return;
         _acknowledged = bytesRead;
-        tell(new LinkControl.TransferAck(open.Id, Start + bytesRead));
+        send(new LinkControl.TransferAck(open.Id, Start + bytesRead));
     }
 
     /// <summary>Whether all that was read has the sender's checksum, if there is one.</summary>
     public bool IsIntact() => !open.HasChecksum || Checksums.Of(_hash!) == Sha256;
 
-    public void Confirm() => tell(new LinkControl.TransferDone(open.Id, open.HasChecksum ? Sha256 : null));
+    public void Confirm() => send(new LinkControl.TransferDone(open.Id, open.HasChecksum ? Sha256 : null));
 
     /// <summary>The application reads no more.</summary>
     public void Close() => _hash?.Dispose();

@@ -49,7 +49,7 @@ internal sealed class TransferSender(
     public async Task RunAsync(StreamTaken link, CancellationToken ending, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ending);
-        await using CancellationTokenRegistration callers = cancellationToken.UnsafeRegister(_ => CancelUnlessCompleted(stop), null);
+        await using CancellationTokenRegistration callerRegistration = cancellationToken.UnsafeRegister(_ => CancelUnlessCompleted(stop), null);
         using IncrementalHash hash = Checksums.Create();
         try
         {
@@ -70,7 +70,7 @@ internal sealed class TransferSender(
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             if (_result.TrySetCanceled(cancellationToken.IsCancellationRequested ? cancellationToken : ending))
-                Abort(link, StreamSender.Cancelled);
+                Abort(link, LegacyStreamSender.Cancelled);
         }
         catch (Exception error)
         {

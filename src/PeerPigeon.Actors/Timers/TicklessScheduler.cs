@@ -137,7 +137,7 @@ public sealed class TicklessScheduler : SchedulerBase, IDateTimeOffsetNowTimePro
 
             // After the machine was suspended, repeating work runs once and skips the intervals that it missed.
             if (first.Interval > 0)
-                _timers.PutOffFirst(first.Due + first.Interval > now ? first.Due + first.Interval : now + first.Interval);
+                _timers.PostponeFirst(first.Due + first.Interval > now ? first.Due + first.Interval : now + first.Interval);
             else
                 _timers.RemoveFirst();
             return first;

@@ -51,7 +51,7 @@ internal sealed class TimerHeap
     }
 
     /// <summary>Postpones the first work item. The effect is the same as removing it and adding it again.</summary>
-    public void PutOffFirst(long due)
+    public void PostponeFirst(long due)
     {
         ScheduledWork work = _entries[0].Work;
         work.Due = due;

@@ -72,14 +72,14 @@ internal sealed class CommandFields
     public bool OptionalFlag(string name) => TryGet(name, out _) && Flag(name);
 
     /// <summary>A whole number within bounds, or null when the field is absent or null.</summary>
-    public long? OptionalNumber(string name, long least, long most)
+    public long? OptionalNumber(string name, long min, long max)
     {
         if (!TryGet(name, out JToken? value))
             return null;
         return value.Type == JTokenType.Integer && long.TryParse(JsonText.Of(value), System.Globalization.NumberStyles.AllowLeadingSign,
-            System.Globalization.CultureInfo.InvariantCulture, out long number) && number >= least && number <= most
+            System.Globalization.CultureInfo.InvariantCulture, out long number) && number >= min && number <= max
             ? number
-            : throw Wrong(name, value, $"a whole number from {least} to {most}");
+            : throw Wrong(name, value, $"a whole number from {min} to {max}");
     }
 
     /// <summary>An array of strings, or one comma-separated string; null when the field is absent or null.</summary>

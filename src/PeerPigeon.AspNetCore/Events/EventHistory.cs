@@ -48,19 +48,19 @@ internal sealed class EventHistory : IDisposable
 
     private long Oldest => _last - _held.Count + 1;
 
-    /// <summary>Passes every later event to <paramref name="take"/>, which must not block.</summary>
+    /// <summary>Passes every later event to <paramref name="subscriber"/>, which must not block.</summary>
     /// <param name="lastEventId">The last event that the client received; null for a new client.</param>
-    /// <param name="take">Takes one event.</param>
+    /// <param name="subscriber">Takes one event.</param>
     /// <returns>The events to send first: the status for a new client; the missed events; or, if some are lost, a <c>gap</c>, the rest and the
     /// status.</returns>
-    public IReadOnlyList<NumberedLine> Subscribe(string? lastEventId, Action<NumberedLine> take)
+    public IReadOnlyList<NumberedLine> Subscribe(string? lastEventId, Action<NumberedLine> subscriber)
     {
         lock (_gate)
         {
             _idle.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             if (_run is null)
                 Start();
-            _readers.Add(take);
+            _readers.Add(subscriber);
             if (lastEventId is null)
                 return [Status()];
             if (NumberOf(lastEventId) is not { } number || number > _last)
@@ -72,11 +72,11 @@ internal sealed class EventHistory : IDisposable
     }
 
     /// <summary>Removes a subscriber.</summary>
-    public void Unsubscribe(Action<NumberedLine> take)
+    public void Unsubscribe(Action<NumberedLine> subscriber)
     {
         lock (_gate)
         {
-            _readers.Remove(take);
+            _readers.Remove(subscriber);
             if (_readers.Count == 0 && !_disposed)
                 _idle.Change(Linger, Timeout.InfiniteTimeSpan);
         }
@@ -135,8 +135,8 @@ internal sealed class EventHistory : IDisposable
             _chars += line.Length;
             while (_held.Count > MaxEvents || (_chars > MaxChars && _held.Count > 1))
                 _chars -= _held.Dequeue().Line.Length;
-            foreach (Action<NumberedLine> take in _readers)
-                take(numbered);
+            foreach (Action<NumberedLine> subscriber in _readers)
+                subscriber(numbered);
         }
     }
 

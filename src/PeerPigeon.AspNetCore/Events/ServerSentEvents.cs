@@ -16,10 +16,10 @@ internal sealed class ServerSentEvents
     private const string MediaType = "text/event-stream";
 
     // A browser's delay before it reconnects, in milliseconds.
-    private const int ComeBackAfter = 2000;
+    private const int RetryMilliseconds = 2000;
 
     // The delay after it was refused because too many streams were open.
-    private const int ComeBackAfterBusy = 10_000;
+    private const int BusyRetryMilliseconds = 10_000;
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
 
     private readonly TimeProvider _time;
@@ -37,9 +37,9 @@ internal sealed class ServerSentEvents
 
     /// <summary>Serves one stream until its events end, the client disconnects or the host stops.</summary>
     /// <param name="http">The request.</param>
-    /// <param name="tellAsync">Writes the events, using <see cref="WriteAsync"/>.</param>
+    /// <param name="writeAsync">Writes the events, using <see cref="WriteAsync"/>.</param>
     /// <exception cref="MeshException"><see cref="MeshErrors.Busy"/>: too many streams are open.</exception>
-    public async Task ServeAsync(HttpContext http, Func<CancellationToken, Task> tellAsync)
+    public async Task ServeAsync(HttpContext http, Func<CancellationToken, Task> writeAsync)
     {
         if (Interlocked.Increment(ref _open) > MaxStreams)
         {
@@ -47,7 +47,7 @@ internal sealed class ServerSentEvents
             MeshException busy = new(MeshErrors.Busy, $"{MaxStreams} event streams are open; close one");
             if (!IsEventSource(http.Request))
                 throw busy;
-            await PutOffAsync(http, busy);
+            await WriteBusyAsync(http, busy);
             return;
         }
 
@@ -55,7 +55,7 @@ internal sealed class ServerSentEvents
         {
             using CancellationTokenSource ends = CancellationTokenSource.CreateLinkedTokenSource(
                 http.RequestAborted, http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
-            await tellAsync(ends.Token);
+            await writeAsync(ends.Token);
         }
         catch (Exception gone) when (gone is OperationCanceledException or IOException)
         {
@@ -80,22 +80,22 @@ internal sealed class ServerSentEvents
         http.Response.ContentType = MediaType;
         http.Response.Headers.CacheControl = "no-store";
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        await http.Response.WriteAsync($"retry: {ComeBackAfter}\n\n", stop);
+        await http.Response.WriteAsync($"retry: {RetryMilliseconds}\n\n", stop);
         foreach (NumberedLine line in first)
             await WriteLineAsync(http, line, stop);
         await http.Response.Body.FlushAsync(stop);
 
         // One timer at a time, however many events come.
-        Task silence = Task.Delay(KeepAlive, _time, stop);
+        Task keepAlive = Task.Delay(KeepAlive, _time, stop);
         while (true)
         {
             Task<bool> more = waiting.WaitToReadAsync(stop).AsTask();
-            while (await Task.WhenAny(more, silence) != more)
+            while (await Task.WhenAny(more, keepAlive) != more)
             {
                 stop.ThrowIfCancellationRequested();
                 await http.Response.WriteAsync(": still here\n\n", stop);
                 await http.Response.Body.FlushAsync(stop);
-                silence = Task.Delay(KeepAlive, _time, stop);
+                keepAlive = Task.Delay(KeepAlive, _time, stop);
             }
 
             if (!await more)
@@ -118,10 +118,10 @@ internal sealed class ServerSentEvents
 
     // A browser's EventSource reconnects when a stream ends, but never after a status other than 200. The event has no id, so the client's last event
     // id is unchanged.
-    private async Task PutOffAsync(HttpContext http, MeshException why)
+    private async Task WriteBusyAsync(HttpContext http, MeshException why)
     {
         http.Response.ContentType = MediaType;
         http.Response.Headers.CacheControl = "no-store";
-        await http.Response.WriteAsync($"retry: {ComeBackAfterBusy}\ndata: {_lineOf(why)}\n\n", http.RequestAborted);
+        await http.Response.WriteAsync($"retry: {BusyRetryMilliseconds}\ndata: {_lineOf(why)}\n\n", http.RequestAborted);
     }
 }

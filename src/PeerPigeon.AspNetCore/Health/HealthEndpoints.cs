@@ -37,6 +37,6 @@ internal sealed class HealthEndpoints(MeshHealth health, NodeAccess access)
         return AnswerAsync(http, ready.IsReady, body);
     }
 
-    private static Task AnswerAsync(HttpContext http, bool isWell, JObject body) =>
-        Problems.WriteJsonAsync(http, isWell ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, body);
+    private static Task AnswerAsync(HttpContext http, bool isHealthy, JObject body) =>
+        Problems.WriteJsonAsync(http, isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, body);
 }

@@ -19,7 +19,7 @@ internal sealed record MeshReadiness(bool IsReady, string Detail, bool HasHub, i
 internal sealed class MeshHealth
 {
     /// <summary>How long an actor may take to answer a probe, 5 s. A higher value tolerates longer pauses, but detects a stuck actor later.</summary>
-    public static readonly TimeSpan LiveBound = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan LiveTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a mesh stays ready after losing its hub and links, 30 s, which is enough for a hub to restart.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(30);
@@ -50,7 +50,7 @@ internal sealed class MeshHealth
     public Task<MeshVitality> LiveAsync()
     {
         lock (_gate)
-            return _probe is { IsCompleted: false } ? _probe : _probe = MeshProbe.AskAsync(_mesh, LiveBound);
+            return _probe is { IsCompleted: false } ? _probe : _probe = MeshProbe.AskAsync(_mesh, LiveTimeout);
     }
 
     /// <summary>Whether a hub or a peer can be reached, and the documents have caught up.</summary>

@@ -11,7 +11,7 @@ internal sealed class MeshEventLines : IDisposable
     private readonly IPeerPigeonMesh _mesh;
     private readonly TimeProvider _time;
     private readonly StatusThrottle _status;
-    private ImmutableArray<Action<string>> _takers = [];
+    private ImmutableArray<Action<string>> _subscribers = [];
 
     /// <param name="mesh">The source of the events.</param>
     /// <param name="time">The clock.</param>
@@ -35,12 +35,12 @@ internal sealed class MeshEventLines : IDisposable
     }
 
     /// <summary>
-    /// Passes every later line, without a line break, to <paramref name="take"/>. It may block, which slows down the mesh's reading.
+    /// Passes every later line, without a line break, to <paramref name="subscriber"/>. It may block, which slows down the mesh's reading.
     /// </summary>
-    public void Add(Action<string> take) => ImmutableInterlocked.Update(ref _takers, static (takers, one) => takers.Add(one), take);
+    public void Add(Action<string> subscriber) => ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Add(one), subscriber);
 
     /// <summary>Removes a subscriber.</summary>
-    public void Remove(Action<string> take) => ImmutableInterlocked.Update(ref _takers, static (takers, one) => takers.Remove(one), take);
+    public void Remove(Action<string> subscriber) => ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Remove(one), subscriber);
 
     /// <summary>The line of an event about this mesh that the mesh itself does not raise.</summary>
     public string Of(string name, params ReadOnlySpan<(string Name, JToken? Value)> fields) => EventLine.Of(_time, name, _mesh.PeerId, fields);
@@ -48,11 +48,11 @@ internal sealed class MeshEventLines : IDisposable
     /// <summary>Emits such a line.</summary>
     public void Emit(string name, params ReadOnlySpan<(string Name, JToken? Value)> fields)
     {
-        if (_takers.IsEmpty)
+        if (_subscribers.IsEmpty)
             return;
         string line = Of(name, fields);
-        foreach (Action<string> take in _takers)
-            take(line);
+        foreach (Action<string> subscriber in _subscribers)
+            subscriber(line);
     }
 
     public void Dispose()

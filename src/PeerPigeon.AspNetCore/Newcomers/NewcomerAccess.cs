@@ -14,7 +14,7 @@ internal sealed class NewcomerAccess(bool isOpen, NodeAccess? newcomers, NodeAcc
         "this peer wants a token from newcomers; send the header Authorization: Bearer TOKEN, or in a browser access_token=TOKEN in the URL");
 
     /// <summary>Decides whether the sender of a request may join.</summary>
-    public HubVerdict Judge(HttpContext http)
+    public HubVerdict Authorize(HttpContext http)
     {
         if (isOpen || newcomers?.HasToken(http.Request) == true)
             return HubVerdict.Admitted;

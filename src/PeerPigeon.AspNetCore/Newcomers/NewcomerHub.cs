@@ -15,11 +15,11 @@ namespace PeerPigeon.AspNetCore;
 internal sealed class NewcomerHub : IHubAdmission
 {
     // Newcomers stay connected, so limit the load on the member. A newcomer that has links no longer needs the connection.
-    private const int MostConnections = 256;
+    private const int MaxConnections = 256;
 
-    private static readonly HubVerdict NotThere = HubVerdict.Forbidden("this peer is in no network at the moment; ask another member");
-    private static readonly HubVerdict Itself = HubVerdict.Forbidden(CloseReasons.OwnAddress);
-    private static readonly HubVerdict Elsewhere = HubVerdict.Forbidden("this peer is not in that network; ask one of its members");
+    private static readonly HubVerdict NotConnected = HubVerdict.Forbidden("this peer is in no network at the moment; ask another member");
+    private static readonly HubVerdict OwnAddress = HubVerdict.Forbidden(CloseReasons.OwnAddress);
+    private static readonly HubVerdict OtherNetwork = HubVerdict.Forbidden("this peer is not in that network; ask one of its members");
 
     private readonly IPeerPigeonMesh _mesh;
     private readonly ActorSystem _system;
@@ -27,8 +27,8 @@ internal sealed class NewcomerHub : IHubAdmission
     private readonly HubSettings _settings;
     private readonly Lock _changing = new();
     private HubGate? _hub;
-    private MemberLine? _member;
-    private Task _meeting = Task.CompletedTask;
+    private MemberConnection? _member;
+    private Task _memberConnected = Task.CompletedTask;
     private int _starts;
 
     /// <param name="mesh">The member.</param>
@@ -48,7 +48,7 @@ internal sealed class NewcomerHub : IHubAdmission
             Stun = null,
             Relay = null,
             IceServers = null,
-            Limits = settings.Limits with { Connections = Math.Min(settings.Limits.Connections, MostConnections) },
+            Limits = settings.Limits with { Connections = Math.Min(settings.Limits.Connections, MaxConnections) },
         };
     }
 
@@ -66,28 +66,28 @@ internal sealed class NewcomerHub : IHubAdmission
     /// <inheritdoc />
     public async ValueTask<HubVerdict> AdmitAsync(HttpContext http, HubVisitor visitor, CancellationToken stop)
     {
-        HubVerdict verdict = _access.Judge(http);
+        HubVerdict verdict = _access.Authorize(http);
         if (!verdict.IsAdmitted)
             return verdict;
         if (visitor.PeerId?.SameBytes(_mesh.PeerId) == true)
-            return Itself;      // all peers of a network may have the same list of addresses
+            return OwnAddress;      // all peers of a network may have the same list of addresses
         if (!_mesh.GetStatus().IsActive)
-            return NotThere;
+            return NotConnected;
         try
         {
-            await MeetAsync().WaitAsync(stop);
+            await ConnectMemberAsync().WaitAsync(stop);
             return verdict;
         }
         catch (MeshException)
         {
-            return NotThere;      // it has just left
+            return NotConnected;      // it has just left
         }
     }
 
     /// <inheritdoc />
     /// <remarks>A peer in fallback is admitted to "global", and returns home when it learns of the member.</remarks>
     public ValueTask<HubVerdict> AdmitToNetworkAsync(HubVisitor visitor, NetworkName network, CancellationToken stop) =>
-        new(network == _mesh.OriginalNetworkName || network.IsGlobal ? HubVerdict.Admitted : Elsewhere);
+        new(network == _mesh.OriginalNetworkName || network.IsGlobal ? HubVerdict.Admitted : OtherNetwork);
 
     /// <summary>Stops the hub, which disconnects the newcomers from it. Their peer links stay open.</summary>
     public Task StopAsync()
@@ -99,22 +99,22 @@ internal sealed class NewcomerHub : IHubAdmission
     }
 
     // The member connects to the hub when the first newcomer arrives, and all newcomers wait for that.
-    private Task MeetAsync()
+    private Task ConnectMemberAsync()
     {
         lock (_changing)
         {
             if (_member is null)
             {
                 _member = new(Hub, _mesh.PeerId, OnMemberGone);
-                _meeting = MeshNewcomers.MeetAsync(_mesh, _member);
+                _memberConnected = MeshNewcomers.MeetAsync(_mesh, _member);
             }
 
-            return _meeting;
+            return _memberConnected;
         }
     }
 
     // Without the member, newcomers cannot reach the network through this hub.
-    private void OnMemberGone(MemberLine member)
+    private void OnMemberGone(MemberConnection member)
     {
         lock (_changing)
         {

@@ -30,7 +30,7 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Requ
     public bool IsOpen { get; init; }
 
     /// <summary>Whether a request gets a streaming response, which ends only with the connection.</summary>
-    public Func<HttpRequest, bool> IsEndless { get; init; } = static _ => false;
+    public Func<HttpRequest, bool> IsStreaming { get; init; } = static _ => false;
 
     /// <summary>Whether the body may be left out.</summary>
     public bool IsBodyOptional { get; init; }

@@ -70,12 +70,12 @@ internal sealed class NodeAccess
     {
         foreach (string? origin in request.Headers.Origin)
         {
-            bool ours = Uri.TryCreate(origin, UriKind.Absolute, out Uri? uri)
+            bool isSameOrigin = Uri.TryCreate(origin, UriKind.Absolute, out Uri? uri)
                 && uri.Scheme == request.Scheme
                 && uri.Port == (request.Host.Port ?? (request.Scheme == "https" ? 443 : 80))
                 && (uri.Host.Equals(request.Host.Host, StringComparison.OrdinalIgnoreCase)
                     || (Callers.IsLoopback(uri.Host) && Callers.IsLoopback(request.Host.Host)));
-            if (!ours)
+            if (!isSameOrigin)
                 throw Foreign($"origin '{Printable.Brief(origin ?? "")}' may not use this peer; open the page from the peer itself");
         }
 

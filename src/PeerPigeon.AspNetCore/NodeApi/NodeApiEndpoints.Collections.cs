@@ -95,7 +95,7 @@ internal sealed partial class NodeApiEndpoints
                 await _documents.ServeAsync(http, shared.WatchAsync, changed => ValueOf(shared.Name, toJson(changed)));
         })
         {
-            IsEndless = IsWatch,
+            IsStreaming = IsWatch,
             Description = "With `watch` the answer is text/event-stream: one event with the value now, and one after each change.",
             Query = [("watch", "boolean", "Tell of changes too."), .. FieldOf(what, "Read only this field, and its conflicts.")],
             Answers = [(200, typeof(CollectionBody), Json)],

@@ -64,7 +64,7 @@ internal sealed partial class NodeApiEndpoints
         },
         new("GET", "/api/storage", "List the documents of the home network, or watch them", ListDocumentsAsync)
         {
-            IsEndless = IsWatch,
+            IsStreaming = IsWatch,
             Description = "In pages, by name. With `watch` the answer is text/event-stream instead: one event for each change from now on, "
                 + "with `name`, "
                 + "`document` (as GET answers it; null: it was deleted, or is for others) and `isDeleted`. "
@@ -154,7 +154,7 @@ internal sealed partial class NodeApiEndpoints
         },
         new("GET", "/api/events", "What happens, as Server-Sent Events", _events.ServeAsync)
         {
-            IsEndless = static _ => true,
+            IsStreaming = static _ => true,
             Description = "Each event is one JSON object, as in `join --json`: status, network, peer-connected, peer-disconnected, message, binary, stream, "
                 + "member-joined, member-left, messages-missed, error. A stream begins with the status. "
                 + "With Last-Event-ID it goes on behind that event; where that is not "
@@ -169,7 +169,7 @@ internal sealed partial class NodeApiEndpoints
         new("GET", "/health/live", "Whether the peer's actors turn", _health.LiveAsync)
         {
             IsOpen = true,
-            Description = $"503 when one of them has not answered within {MeshHealth.LiveBound.TotalSeconds:0} s.",
+            Description = $"503 when one of them has not answered within {MeshHealth.LiveTimeout.TotalSeconds:0} s.",
             Answers = [(200, typeof(LiveBody), Json), (503, typeof(LiveBody), Json)],
         },
         new("GET", "/health/ready", "Whether a hub or a peer can be reached", _health.ReadyAsync)

@@ -44,7 +44,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
         foreach (IGrouping<string, ApiRoute> path in Routes().GroupBy(route => route.Path))
         {
             foreach (ApiRoute route in path)
-                route.Map(host, route.IsOpen ? route.Serve : http => _guard.RunAsync(http, route.Serve, isPage: !route.IsEndless(http.Request)));
+                route.Map(host, route.IsOpen ? route.Serve : http => _guard.RunAsync(http, route.Serve, isPage: !route.IsStreaming(http.Request)));
             ApiRoute[] routes = [.. path];
             bool isOpen = routes.All(route => route.IsOpen);
             host.Map(path.Key, http => isOpen ? ServeOtherAsync(http, routes) : _guard.RunAsync(http, other => ServeOtherAsync(other, routes)))
@@ -72,7 +72,7 @@ internal sealed partial class NodeApiEndpoints : IDisposable
     // Handles methods without a route: HEAD like GET, OPTIONS with the allowed methods, and all others with 405.
     private static async Task ServeOtherAsync(HttpContext http, ApiRoute[] routes)
     {
-        ApiRoute? get = Array.Find(routes, route => route.Method == HttpMethods.Get && !route.IsEndless(http.Request));
+        ApiRoute? get = Array.Find(routes, route => route.Method == HttpMethods.Get && !route.IsStreaming(http.Request));
         if (get is not null && HttpMethods.IsHead(http.Request.Method))
         {
             await get.Serve(http);

@@ -11,7 +11,7 @@ namespace PeerPigeon.AspNetCore;
 internal sealed class RequestGuard(NodeAccess access)
 {
     // Up to 16 MiB of an oversized body are read and discarded, because a client that is disconnected while writing never sees the error.
-    private const int MaxThrownAwayBytes = 16 << 20;
+    private const int MaxDiscardedBytes = 16 << 20;
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -27,7 +27,7 @@ internal sealed class RequestGuard(NodeAccess access)
         {
             access.Check(http, isPage);
             if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
-                body.MaxRequestBodySize = MostBytes(http) + MaxThrownAwayBytes;
+                body.MaxRequestBodySize = MaxBytesFor(http) + MaxDiscardedBytes;
             await serve(http);
         }
         catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
@@ -51,11 +51,11 @@ internal sealed class RequestGuard(NodeAccess access)
     /// <exception cref="MeshException"><see cref="MeshErrors.TooLarge"/>, whatever the server allows.</exception>
     public static async Task<byte[]> ReadBodyAsync(HttpContext http)
     {
-        int most = MostBytes(http);
+        int most = MaxBytesFor(http);
         using MemoryStream body = new();
         var buffer = new byte[16_384];
         long length = 0;
-        while (length <= most + MaxThrownAwayBytes
+        while (length <= most + MaxDiscardedBytes
             && await http.Request.Body.ReadAsync(buffer, http.RequestAborted) is > 0 and var read)
         {
             length += read;
@@ -85,8 +85,8 @@ internal sealed class RequestGuard(NodeAccess access)
     }
 
     // Bytes that the body may have.
-    private static int MostBytes(HttpContext http) =>
+    private static int MaxBytesFor(HttpContext http) =>
         http.Request.Path.StartsWithSegments("/api/storage", StringComparison.OrdinalIgnoreCase) ? DocumentEntry.MaxDocumentBytes : NodeApiEndpoints.MaxBodyBytes;
 
-    private static string TooLarge(HttpContext http) => $"the body exceeds {MostBytes(http)} bytes; split it";
+    private static string TooLarge(HttpContext http) => $"the body exceeds {MaxBytesFor(http)} bytes; split it";
 }

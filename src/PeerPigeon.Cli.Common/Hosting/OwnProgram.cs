@@ -27,7 +27,7 @@ internal static class OwnProgram
             UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
 
             // The default on Windows is the console's code page.
-            StandardInputEncoding = Surroundings.Utf8, StandardOutputEncoding = Surroundings.Utf8,
+            StandardInputEncoding = CliEnvironment.Utf8, StandardOutputEncoding = CliEnvironment.Utf8,
         };
     }
 
@@ -37,7 +37,7 @@ internal static class OwnProgram
     {
         ProcessStartInfo start = With(program, [.. arguments, "--json"]);
         start.RedirectStandardError = true;
-        start.StandardErrorEncoding = Surroundings.Utf8;
+        start.StandardErrorEncoding = CliEnvironment.Utf8;
         start.Environment[Parent] = Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
         return start;
     }

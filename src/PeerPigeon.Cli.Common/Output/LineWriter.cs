@@ -18,10 +18,10 @@ internal sealed class LineWriter : IAsyncDisposable
     private const int BytesWithoutBlocking = 4096;
 
     // Lines that arrive faster than this go to the writer thread, which batches them.
-    private static readonly TimeSpan Alone = TimeSpan.FromMilliseconds(0.2);
+    private static readonly TimeSpan BatchWindow = TimeSpan.FromMilliseconds(0.2);
 
     // How long the end of the program waits for a reader that has stopped reading.
-    private static readonly TimeSpan LastFlush = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TextWriter _output;
     private readonly int _maxPendingChars;
@@ -84,7 +84,7 @@ internal sealed class LineWriter : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Close();
-        await Task.WhenAny(Ended, Task.Delay(LastFlush));
+        await Task.WhenAny(Ended, Task.Delay(FlushTimeout));
     }
 
     private void Close()
@@ -97,7 +97,7 @@ internal sealed class LineWriter : IAsyncDisposable
     }
 
     private bool CanWriteNow(string line) =>
-        _hasRoom is not null && !_isWriting && _queue.Count == 0 && Stopwatch.GetElapsedTime(_lastWritten) > Alone
+        _hasRoom is not null && !_isWriting && _queue.Count == 0 && Stopwatch.GetElapsedTime(_lastWritten) > BatchWindow
         && Encoding.UTF8.GetByteCount(line) < BytesWithoutBlocking && _hasRoom();
 
     private void WriteNow(string line)

@@ -9,5 +9,5 @@ internal sealed class CliException : Exception
     public int ExitCode { get; }
 
     /// <summary>The error code with which a peer refused a request; null if anything else went wrong.</summary>
-    public string? Refusal { get; init; }
+    public string? ErrorCode { get; init; }
 }

@@ -21,30 +21,30 @@ internal static class StandardStreams
 
     /// <summary>False if the descriptor was closed at startup. The runtime has then reused its number, so it must not be written to.</summary>
     /// <remarks>An inherited descriptor never has the close-on-exec flag, while descriptors that the runtime opens always do.</remarks>
-    public static bool IsGiven(int stream) =>
-        OperatingSystem.IsWindows() || (Control(stream, GetFlags) is >= 0 and var flags && (flags & ClosedOnExec) == 0);
+    public static bool IsInherited(int stream) =>
+        OperatingSystem.IsWindows() || (Fcntl(stream, GetFlags) is >= 0 and var flags && (flags & ClosedOnExec) == 0);
 
     /// <summary>Whether a pipe or socket accepts 4 KiB without blocking. Always false outside Linux, where the guarantee is weaker.</summary>
     public static bool HasRoom(int stream)
     {
-        var question = new Question { File = stream, Wanted = Writable };
-        return Platform.UsesLinuxFeatures && Poll(ref question, 1, 0) == 1 && question.Got == Writable;
+        var pollFd = new PollFd { File = stream, Events = Writable };
+        return Platform.UsesLinuxFeatures && Poll(ref pollFd, 1, 0) == 1 && pollFd.ReturnedEvents == Writable;
     }
 
     [DllImport("libc", EntryPoint = "poll")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Poll(ref Question question, nuint count, int milliseconds);
+    private static extern int Poll(ref PollFd pollFd, nuint count, int milliseconds);
 
     [DllImport("libc", EntryPoint = "fcntl")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Control(int file, int command);
+    private static extern int Fcntl(int file, int command);
 
     // struct pollfd
     [StructLayout(LayoutKind.Sequential)]
-    private struct Question
+    private struct PollFd
     {
         public int File;
-        public short Wanted;
-        public short Got;
+        public short Events;
+        public short ReturnedEvents;
     }
 }

@@ -13,15 +13,15 @@ internal sealed class StopSignals : IDisposable
     private readonly PosixSignalRegistration _terminate;
     private readonly ITimer _deadline;
     private readonly Action<int> _exit;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _timeout;
     private int _exitCode = -1;
 
     /// <param name="time">The clock.</param>
     /// <param name="exit">Ends the process; null for <c>Environment.Exit</c>.</param>
-    /// <param name="patience">How long a clean stop may take; null: <see cref="Deadline"/>.</param>
-    public StopSignals(TimeProvider time, Action<int>? exit = null, TimeSpan? patience = null)
+    /// <param name="timeout">How long a clean stop may take; null: <see cref="Deadline"/>.</param>
+    public StopSignals(TimeProvider time, Action<int>? exit = null, TimeSpan? timeout = null)
     {
-        _patience = patience ?? Deadline;
+        _timeout = timeout ?? Deadline;
         _exit = exit ?? Environment.Exit;
         _deadline = time.CreateTimer(_ => _exit(ExitCode ?? ExitCodes.Failed), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, context => OnSignal(context, ExitCodes.Interrupted));
@@ -64,7 +64,7 @@ internal sealed class StopSignals : IDisposable
             return;
         }
 
-        _deadline.Change(_patience, Timeout.InfiniteTimeSpan);
+        _deadline.Change(_timeout, Timeout.InfiniteTimeSpan);
         _stopping.Cancel();
     }
 

@@ -24,7 +24,7 @@ internal static class BenchCommand
     };
 
     private static readonly Option<bool> List = new("--list") { Description = "Name the benchmarks" };
-    private static readonly Option<int?> Seconds = Values.Number(
+    private static readonly Option<int?> Seconds = CliOptions.Number(
         Benchmark.SecondsOption, 1, 600, "seconds", $"How long each figure is measured, 1 to 600 seconds [default: {DefaultSeconds}]");
     private static readonly Option<bool> Quick = new("--quick")
     {
@@ -38,11 +38,11 @@ internal static class BenchCommand
     {
         Description = "Of webrtc: leave Chromium out; it is measured where it is found on the PATH"
     };
-    private static readonly Option<int?> Processes = Values.Number(
+    private static readonly Option<int?> Processes = CliOptions.Number(
         Benchmark.ProcessesOption, 1, 9, "processes", "Of hub: how many processes one hub is, 1 to 9 [default: 1]");
     private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines: a line per figure, then a result with all of them" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("bench", "How fast it is on this machine: several processes that talk over loopback.")
         {
@@ -61,7 +61,7 @@ internal static class BenchCommand
             ]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction((parsed, _) => parsed.GetValue(List) ? ShowListAsync(around) : RunAsync(parsed, around));
+        verb.SetAction((parsed, _) => parsed.GetValue(List) ? ShowListAsync(env) : RunAsync(parsed, env));
         return verb;
     }
 
@@ -88,7 +88,7 @@ internal static class BenchCommand
         if (name is null)
             throw Unusable($"no benchmark given; there are {Benchmark.Names}");
         return Benchmark.All.FirstOrDefault(known => known.Name == name) ?? throw Unusable(
-            $"no benchmark '{Values.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } local ? $"; did you mean {local}?" : "")}; there are {Benchmark.Names}");
+            $"no benchmark '{CliOptions.Shown(name)}'{(NearName.Of(name, Benchmark.All.Select(known => known.Name)) is { } local ? $"; did you mean {local}?" : "")}; there are {Benchmark.Names}");
     }
 
     private static DatagramSocketKind? ReadSockets(string? text) => text switch
@@ -97,23 +97,23 @@ internal static class BenchCommand
         "plain" => DatagramSocketKind.Plain,
         "batched" => DatagramSocketKind.Batched,
         "segmented" => DatagramSocketKind.Segmented,
-        _ => throw Unusable($"--sockets '{Values.Shown(text)}' is no kind of sockets; use plain, batched or segmented"),
+        _ => throw Unusable($"--sockets '{CliOptions.Shown(text)}' is no kind of sockets; use plain, batched or segmented"),
     };
 
-    private static Task<int> RunAsync(ParseResult parsed, Surroundings around)
+    private static Task<int> RunAsync(ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(Name) == RemoteAgentVerb.Name)
-            return RemoteAgentVerb.RunAsync(around);
+            return RemoteAgentVerb.RunAsync(env);
         (Benchmark benchmark, BenchArguments arguments) = Read(parsed);
-        return BenchVerb.RunAsync(benchmark, arguments, around);
+        return BenchVerb.RunAsync(benchmark, arguments, env);
     }
 
-    private static Task<int> ShowListAsync(Surroundings around)
+    private static Task<int> ShowListAsync(CliEnvironment env)
     {
         foreach (Benchmark benchmark in Benchmark.All)
-            around.Out.WriteLine($"{benchmark.Name,-12}  {benchmark.Summary}");
-        return Task.FromResult(ExitCodes.Done);
+            env.Out.WriteLine($"{benchmark.Name,-12}  {benchmark.Summary}");
+        return Task.FromResult(ExitCodes.Success);
     }
 
-    private static CliException Unusable(string what) => new(ExitCodes.Unusable, $"pigeon bench: {what} (see pigeon bench --help)");
+    private static CliException Unusable(string what) => new(ExitCodes.UsageError, $"pigeon bench: {what} (see pigeon bench --help)");
 }

@@ -8,9 +8,9 @@ namespace PeerPigeon.Cli.Bridge;
 /// <summary>Defines and parses the command line of <c>pigeon bridge</c>.</summary>
 internal static class BridgeCommand
 {
-    private static readonly Argument<NetworkName> A = Values.NetworkArgument("NETWORK-A", "The one network");
-    private static readonly Argument<NetworkName> B = Values.NetworkArgument("NETWORK-B", "The other network");
-    private static readonly Option<FileInfo?> Config = Values.File(
+    private static readonly Argument<NetworkName> A = CliOptions.NetworkArgument("NETWORK-A", "The one network");
+    private static readonly Argument<NetworkName> B = CliOptions.NetworkArgument("NETWORK-B", "The other network");
+    private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "Hub, directions, limits, secrets or grants (HOCON); see hocon/bridge.conf");
     private static readonly Option<Uri?> Hub = new("--hub")
     {
@@ -25,13 +25,13 @@ internal static class BridgeCommand
     };
 
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
-    private static readonly Option<string?> State = Values.Directory(
+    private static readonly Option<string?> State = CliOptions.Directory(
         "--state", "Directory in which the bridge's two keys, and so its ids, live across starts; ready-made grants need it");
     private static readonly Option<bool> Unlisted = new("--unlisted") { Description = "Ask hubs to leave both networks out of their lists" };
     private static readonly Option<bool> Json = new("--json") { Description = "Events as JSON Lines on standard output" };
     private static readonly Option<bool> Verbose = new("--verbose") { Description = "Log more than warnings, on standard error" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Config.Required = true;
         Verb verb = new("bridge", "Carries messages between two networks that both granted it.") { A, B, Config, Hub, HubToken, State, Unlisted, Json, Verbose };
@@ -67,7 +67,7 @@ internal static class BridgeCommand
             ]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(parsed => BridgeVerb.RunAsync(Read(parsed), around));
+        verb.SetAction(parsed => BridgeVerb.RunAsync(Read(parsed), env));
         return verb;
     }
 

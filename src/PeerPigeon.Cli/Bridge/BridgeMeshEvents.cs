@@ -9,7 +9,7 @@ internal sealed class BridgeMeshEvents : IDisposable
     private readonly IPeerPigeonMesh _mesh;
     private readonly IBridgeView _view;
     private readonly StatusThrottle _status;
-    private readonly HubOutages _outages;
+    private readonly HubOutageReporter _outages;
 
     public BridgeMeshEvents(IPeerPigeonMesh mesh, IBridgeView view, TimeProvider time)
     {

@@ -16,17 +16,17 @@ internal static class BridgeVerb
     // File systems allow 255 bytes.
     private const int LongestDirectoryName = 100;
 
-    public static async Task<int> RunAsync(BridgeArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(BridgeArguments arguments, CliEnvironment env)
     {
         if (arguments.A == arguments.B)
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 Printable.Of(
                     $"pigeon bridge: NETWORK-A and NETWORK-B are both '{arguments.A}'; a bridge joins two networks (see pigeon bridge --help)"));
-        using StopSignals signals = new(around.Time);
-        using StderrLog log = new(around.Error, arguments.Verbose);
-        await using LineWriter output = new(around.Out);
-        Config overlay = Overlay.Read("bridge", arguments.Config, arguments.Verbose, around.Error);
+        using StopSignals signals = new(env.Time);
+        using StderrLog log = new(env.Error, arguments.Verbose);
+        await using LineWriter output = new(env.Out);
+        Config overlay = ConfigOverlay.Read("bridge", arguments.Config, arguments.Verbose, env.Error);
         Uri hub = arguments.Hub ?? HubOf(overlay, arguments.Config);
         await using PeerHost host = await PeerHost.StartAsync(
             "bridge",
@@ -37,16 +37,16 @@ internal static class BridgeVerb
             mesh => Configure(mesh, arguments.A, arguments),
             mesh => Configure(mesh, arguments.B, arguments));
 
-        IBridgeView view = arguments.Json ? new BridgeJsonView(output, around.Time) : new BridgeTextView(output);
+        IBridgeView view = arguments.Json ? new BridgeJsonView(output, env.Time) : new BridgeTextView(output);
         view.Ready(host.Meshes, hub);
         IActorRef watcher = host.System.ActorOf(BridgeWatcher.Props(view), "bridge-watcher");
         host.System.EventStream.Subscribe(watcher, typeof(BridgeEvent));
-        using BridgeMeshEvents a = new(host.Meshes[0], view, around.Time), b = new(host.Meshes[1], view, around.Time);
+        using BridgeMeshEvents a = new(host.Meshes[0], view, env.Time), b = new(host.Meshes[1], view, env.Time);
         foreach (IPeerPigeonMesh mesh in host.Meshes)
             await mesh.ConnectAsync(hub, CancellationToken.None);
 
-        await Endings.FirstAsync(output, Endings.Never, signals.Stopping);
-        await host.GoodbyeAsync();
+        await VerbLifetime.FirstAsync(output, VerbLifetime.Never, signals.Stopping);
+        await host.DisconnectAllAsync();
         return signals.ExitCode ?? ExitCodes.Failed;
     }
 
@@ -74,12 +74,12 @@ internal static class BridgeVerb
         if (string.IsNullOrEmpty(text))
         {
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 Printable.Of($"pigeon bridge: no hub; set peerpigeon.bridge.hub in '{file.Name}' or give --hub URL (see pigeon bridge --help)"));
         }
 
         return HubUrl.TryParse(text, out Uri? hub, out string? error)
             ? hub
-            : throw new CliException(ExitCodes.Unusable, Printable.Of($"pigeon bridge: --config '{file.Name}': peerpigeon.bridge.hub: {error}"));
+            : throw new CliException(ExitCodes.UsageError, Printable.Of($"pigeon bridge: --config '{file.Name}': peerpigeon.bridge.hub: {error}"));
     }
 }

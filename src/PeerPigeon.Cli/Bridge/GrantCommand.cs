@@ -11,21 +11,21 @@ internal static class GrantCommand
 {
     private const int DefaultDays = 30;
 
-    private static readonly Argument<NetworkName> From = Values.NetworkArgument("FROM", "Where messages may be taken");
-    private static readonly Argument<NetworkName> To = Values.NetworkArgument("TO", "Where they may be told");
+    private static readonly Argument<NetworkName> From = CliOptions.NetworkArgument("FROM", "Where messages may be taken");
+    private static readonly Argument<NetworkName> To = CliOptions.NetworkArgument("TO", "Where they may be told");
     private static readonly Option<string?> By = new("--by")
     {
         Description = "The network that grants: FROM or TO", HelpName = "NETWORK", Required = true
     };
-    private static readonly Option<string?> Reader = Values.Peer("--reader", "The bridge's id in FROM");
-    private static readonly Option<string?> Writer = Values.Peer("--writer", "The bridge's id in TO");
-    private static readonly Option<FileInfo?> Secret = Values.File(
+    private static readonly Option<string?> Reader = CliOptions.Peer("--reader", "The bridge's id in FROM");
+    private static readonly Option<string?> Writer = CliOptions.Peer("--writer", "The bridge's id in TO");
+    private static readonly Option<FileInfo?> Secret = CliOptions.File(
         "--secret-file", "File that holds the bridge secret of the granting network and nothing else");
-    private static readonly Option<int?> Days = Values.Number(
+    private static readonly Option<int?> Days = CliOptions.Number(
         "--days", 1, 3650, "days", $"How long it lasts, 1 to 3650 days [default: {DefaultDays}]");
     private static readonly Option<bool> Json = new("--json") { Description = "As one line of JSON" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Reader.Required = Writer.Required = Secret.Required = true;
         Verb verb = new("grant", "Makes a grant for a bridge, as the owner of a network.") { From, To, By, Reader, Writer, Secret, Days, Json };
@@ -41,22 +41,22 @@ internal static class GrantCommand
             ("With --json", ["One grant line: by, from, to, reader, writer, expires (ms since 1970), grant."]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(parsed => Run(parsed, around));
+        verb.SetAction(parsed => Run(parsed, env));
         return verb;
     }
 
-    private static int Run(ParseResult parsed, Surroundings around)
+    private static int Run(ParseResult parsed, CliEnvironment env)
     {
         NetworkName from = parsed.GetValue(From), to = parsed.GetValue(To);
         string by = parsed.GetValue(By)!;
         if (from == to)
-            throw Unusable($"FROM and TO are both '{from}'; a bridge joins two networks");
+            throw UsageError($"FROM and TO are both '{from}'; a bridge joins two networks");
         if (by != from.Value && by != to.Value)
-            throw Unusable($"--by '{Values.Shown(by)}' must be '{from}' or '{to}'");
+            throw UsageError($"--by '{CliOptions.Shown(by)}' must be '{from}' or '{to}'");
         FileInfo file = parsed.GetValue(Secret)!;
         string secret = SecretFile.Read("grant", "--secret-file", file);
         if (secret.Length < BridgeGrant.MinSecretLength)
-            throw Unusable($"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; a bridge secret has {BridgeGrant.MinSecretLength} at least");
+            throw UsageError($"--secret-file '{file.Name}' holds {Counted.Of(secret.Length, "character")}; a bridge secret has {BridgeGrant.MinSecretLength} at least");
 
         BridgeGrant grant = new BridgeGrant(
             NetworkName.Parse(by),
@@ -64,9 +64,9 @@ internal static class GrantCommand
             to,
             PeerId.Parse(parsed.GetValue(Reader)!),
             PeerId.Parse(parsed.GetValue(Writer)!),
-            around.Time.GetUtcNow().AddDays(parsed.GetValue(Days) ?? DefaultDays)).Sign(secret);
-        around.Out.Write((parsed.GetValue(Json) ? Line(grant, around.Time) : grant.ToString()) + "\n");
-        return ExitCodes.Done;
+            env.Time.GetUtcNow().AddDays(parsed.GetValue(Days) ?? DefaultDays)).Sign(secret);
+        env.Out.Write((parsed.GetValue(Json) ? Line(grant, env.Time) : grant.ToString()) + "\n");
+        return ExitCodes.Success;
     }
 
     private static string Line(BridgeGrant grant, TimeProvider time) => EventLine.Of(
@@ -81,5 +81,5 @@ internal static class GrantCommand
         ("expires", grant.Expires.ToUnixTimeMilliseconds()),
         ("grant", grant.ToString()));
 
-    private static CliException Unusable(string what) => new(ExitCodes.Unusable, Printable.Of($"pigeon grant: {what} (see pigeon grant --help)"));
+    private static CliException UsageError(string what) => new(ExitCodes.UsageError, Printable.Of($"pigeon grant: {what} (see pigeon grant --help)"));
 }

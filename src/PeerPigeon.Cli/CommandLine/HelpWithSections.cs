@@ -12,10 +12,10 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
     public static readonly (string Title, IReadOnlyList<string> Lines) Exits = (
         "Exit codes",
         [
-            $"{ExitCodes.Done}    done",
+            $"{ExitCodes.Success}    done",
             $"{ExitCodes.Failed}    failed while running",
-            $"{ExitCodes.Unusable}    unusable arguments",
-            $"{ExitCodes.DidNotHold}    a check or a scenario did not hold",
+            $"{ExitCodes.UsageError}    unusable arguments",
+            $"{ExitCodes.CheckFailed}    a check or a scenario did not hold",
             $"{ExitCodes.Interrupted}  stopped by SIGINT",
             $"{ExitCodes.Terminated}  stopped by SIGTERM",
         ]);
@@ -25,13 +25,13 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
         "OTEL_EXPORTER_OTLP_ENDPOINT  a collector for metrics, traces and logs; the other OTEL_* variables hold too (docs/telemetry.md)",
     ];
 
-    private readonly HelpAction _usual;
+    private readonly HelpAction _standard;
     private readonly IReadOnlyList<(string Title, IReadOnlyList<string> Lines)> _rootSections;
 
-    public HelpWithSections(HelpAction usual, IReadOnlyList<(string Title, IReadOnlyList<string> Lines)> rootSections)
+    public HelpWithSections(HelpAction standard, IReadOnlyList<(string Title, IReadOnlyList<string> Lines)> rootSections)
     {
-        _usual = usual;
-        _usual.MaxWidth = 100;
+        _standard = standard;
+        _standard.MaxWidth = 100;
         _rootSections = rootSections;
     }
 
@@ -44,7 +44,7 @@ internal sealed class HelpWithSections : SynchronousCommandLineAction
     public override int Invoke(ParseResult parseResult)
     {
         TextWriter output = parseResult.InvocationConfiguration.Output;
-        int code = _usual.Invoke(parseResult);
+        int code = _standard.Invoke(parseResult);
         foreach ((string title, IReadOnlyList<string> lines) in (parseResult.CommandResult.Command as Verb)?.Sections ?? _rootSections)
         {
             output.WriteLine($"{title}:");

@@ -12,12 +12,12 @@ internal static class HubTokenFile
     private const string OfHub = "--token-file", OfClient = "--hub-token-file";
 
     /// <summary><c>--token-file FILE</c> of a hub.</summary>
-    public static Option<FileInfo?> HubOption() => Values.File(
+    public static Option<FileInfo?> HubOption() => CliOptions.File(
         OfHub,
         $"File with the token, {HubAdmissionExtensions.MinTokenLength} characters or more, that peers must have to use the hub; several, one a line, while peers change it [default: the hub is open]");
 
     /// <summary><c>--hub-token-file FILE</c> of a client.</summary>
-    public static Option<FileInfo?> ClientOption() => Values.File(
+    public static Option<FileInfo?> ClientOption() => CliOptions.File(
         OfClient, "File with the token that the hub requires, in its last line; read for each connection, so it may change");
 
     /// <summary>Reads the tokens that a hub accepts; null if there is no file.</summary>
@@ -33,7 +33,7 @@ internal static class HubTokenFile
             : Array.Exists(tokens, static token => token.Any(static c => c is <= ' ' or >= '\x7f'))
                 ? "has a token with blanks or characters beyond ASCII, which fits in no header; use letters and digits"
             : null;
-        return error is null ? tokens : throw new CliException(ExitCodes.Unusable, $"pigeon hub: {OfHub} '{Values.Shown(file.Name)}' {error}");
+        return error is null ? tokens : throw new CliException(ExitCodes.UsageError, $"pigeon hub: {OfHub} '{CliOptions.Shown(file.Name)}' {error}");
     }
 
     /// <summary>Returns a provider that reads the client's token from the file on every call.</summary>

@@ -12,20 +12,20 @@ internal static class ParseErrors
     {
         Command command = parsed.CommandResult.Command;
         string path = PathOf(command);
-        return $"{path}: {Printable.Of(What(parsed, command))} (see {path} --help)";
+        return $"{path}: {Printable.Of(DescribeError(parsed, command))} (see {path} --help)";
     }
 
     /// <summary>Whether the verb is unknown. This also applies with <c>--help</c>, which suppresses all other errors.</summary>
-    public static bool NamesNoVerb(ParseResult parsed) =>
+    public static bool HasUnknownVerb(ParseResult parsed) =>
         parsed.CommandResult.Command.Subcommands.Count > 0 && parsed.UnmatchedTokens.Any(token => !token.StartsWith('-'));
 
-    private static string What(ParseResult parsed, Command command)
+    private static string DescribeError(ParseResult parsed, Command command)
     {
         if (parsed.UnmatchedTokens.Count > 0)
         {
             string unknown = parsed.UnmatchedTokens.FirstOrDefault(token => token.Length > 1 && token[0] == '-') ?? parsed.UnmatchedTokens[0];
             bool option = unknown.StartsWith('-');
-            string shown = Values.Shown(unknown);
+            string shown = CliOptions.Shown(unknown);
             IEnumerable<string> known = option ? Options(command) : command.Subcommands.Select(verb => verb.Name);
             string near = NearName.Of(unknown.Split('=')[0], known) is { } name ? $"; did you mean {name}?" : "";
             if (option)

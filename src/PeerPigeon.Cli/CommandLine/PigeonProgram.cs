@@ -20,7 +20,7 @@ namespace PeerPigeon.Cli.CommandLine;
 /// <summary>Parses the command line, runs the verb and maps errors to an exit code.</summary>
 internal static class PigeonProgram
 {
-    private static readonly (string Name, Func<Surroundings, Command> Create)[] Verbs =
+    private static readonly (string Name, Func<CliEnvironment, Command> Create)[] Verbs =
     [
         ("demo", DemoCommand.Create), ("hub", HubCommand.Create), ("join", JoinCommand.Create), ("networks", NetworksCommand.Create),
         ("status", StatusCommand.Create), ("peers", PeersCommand.Create), ("send", SendCommand.Create), ("dm", DirectCommand.Create),
@@ -29,21 +29,21 @@ internal static class PigeonProgram
         ("bench", BenchCommand.Create), ("doctor", DoctorCommand.Create),
     ];
 
-    public static async Task<int> RunAsync(string[] arguments, Surroundings around)
+    public static async Task<int> RunAsync(string[] arguments, CliEnvironment env)
     {
         try
         {
             // No response files: an argument that begins with @ is that argument.
-            arguments = Spelled(arguments);
-            ParseResult parsed = Create(around, arguments.FirstOrDefault())
+            arguments = ExpandAliases(arguments);
+            ParseResult parsed = Create(env, arguments.FirstOrDefault())
                 .Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
-            if (parsed.Errors.Count > 0 || ParseErrors.NamesNoVerb(parsed))
-                throw new CliException(ExitCodes.Unusable, ParseErrors.Describe(parsed));
+            if (parsed.Errors.Count > 0 || ParseErrors.HasUnknownVerb(parsed))
+                throw new CliException(ExitCodes.UsageError, ParseErrors.Describe(parsed));
 
             return await parsed.InvokeAsync(new InvocationConfiguration
             {
-                Output = around.Out,
-                Error = around.Error,
+                Output = env.Out,
+                Error = env.Error,
                 EnableDefaultExceptionHandler = false,
                 ProcessTerminationTimeout = null,
             });
@@ -51,42 +51,42 @@ internal static class PigeonProgram
         catch (CliException known)
         {
             if (known.Message.Length > 0)
-                around.Error.WriteLine(known.Message);
+                env.Error.WriteLine(known.Message);
             return known.ExitCode;
         }
         catch (IOException gone) when (gone.HResult == StandardStreams.BrokenPipe)
         {
-            return Endings.OutputClosed.ExitCode;
+            return VerbLifetime.OutputClosed.ExitCode;
         }
         catch (Exception unknown)
         {
-            around.Error.WriteLine(Printable.Of($"pigeon: internal fault, please report it: {unknown.GetType().Name}: {unknown.Message}"));
+            env.Error.WriteLine(Printable.Of($"pigeon: internal fault, please report it: {unknown.GetType().Name}: {unknown.Message}"));
             return ExitCodes.Failed;
         }
         finally
         {
-            Flush(around.Out);
+            Flush(env.Out);
         }
     }
 
     // Accept "help" and "version" as verbs, as other programs do.
-    private static string[] Spelled(string[] arguments) => arguments switch
+    private static string[] ExpandAliases(string[] arguments) => arguments switch
     {
         ["help", .. var verb] => [.. verb, "--help"],
         ["version"] => ["--version"],
         _ => arguments,
     };
 
-    /// <param name="around">The process environment.</param>
+    /// <param name="env">The process environment.</param>
     /// <param name="only">The verb that is about to run. If it is a known verb, the others are not built.</param>
-    internal static RootCommand Create(Surroundings around, string? only = null)
+    internal static RootCommand Create(CliEnvironment env, string? only = null)
     {
         RootCommand root = new("PeerPigeon: named networks of peers. Start with `pigeon demo`.");
         root.Directives.Clear();
         bool isNamed = Array.Exists(Verbs, known => known.Name == only);
-        foreach ((_, Func<Surroundings, Command> create) in Verbs.Where(known => !isNamed || known.Name == only))
-            root.Subcommands.Add(create(around));
-        root.Subcommands.Add(CompletionCommand.Create(around, () => root));
+        foreach ((_, Func<CliEnvironment, Command> create) in Verbs.Where(known => !isNamed || known.Name == only))
+            root.Subcommands.Add(create(env));
+        root.Subcommands.Add(CompletionCommand.Create(env, () => root));
 
         HelpOption help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithSections(

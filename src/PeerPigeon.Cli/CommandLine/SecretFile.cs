@@ -16,12 +16,12 @@ internal static class SecretFile
         }
         catch (HoconParserException foreign)
         {
-            throw new CliException(ExitCodes.Unusable, $"pigeon {verb}: {option} '{Values.Shown(file.Name)}': {foreign.Message}", foreign);
+            throw new CliException(ExitCodes.UsageError, $"pigeon {verb}: {option} '{CliOptions.Shown(file.Name)}': {foreign.Message}", foreign);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                ExitCodes.Unusable, Printable.Of($"pigeon {verb}: {option} '{Values.Shown(file.Name)}' cannot be read: {refused.Message.TrimEnd('.')}; let this user read it"), refused);
+                ExitCodes.UsageError, Printable.Of($"pigeon {verb}: {option} '{CliOptions.Shown(file.Name)}' cannot be read: {refused.Message.TrimEnd('.')}; let this user read it"), refused);
         }
     }
 }

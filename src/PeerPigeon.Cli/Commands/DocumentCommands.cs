@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Commands;
 /// <param name="events">Receives the change events that follow <c>storeWatch</c>.</param>
 internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events) : IDisposable
 {
-    private readonly CancellationTokenSource _ending = new();
+    private readonly CancellationTokenSource _stopping = new();
 
     /// <summary>The command names, in the order in which help lists them.</summary>
     public static IReadOnlyList<string> Names { get; } =
@@ -33,24 +33,24 @@ internal sealed class DocumentCommands(MeshCommands mesh, MeshEventLines events)
     /// <summary>Stops all watches.</summary>
     public void Dispose()
     {
-        _ending.Cancel();
-        _ending.Dispose();
+        _stopping.Cancel();
+        _stopping.Dispose();
     }
 
     private JObject Watch(string prefix)
     {
-        _ = TellAsync(mesh.Storage.SubscribeAsync(prefix, _ending.Token));
+        _ = EmitChangesAsync(mesh.Storage.SubscribeAsync(prefix, _stopping.Token));
         return new() { ["networkName"] = mesh.Storage.NetworkName.Value };
     }
 
-    private async Task TellAsync(IAsyncEnumerable<DocumentChange> changes)
+    private async Task EmitChangesAsync(IAsyncEnumerable<DocumentChange> changes)
     {
         try
         {
             await foreach (DocumentChange change in changes)
             {
-                JObject told = MeshJson.Of(change);
-                events.Emit("document-changed", [.. told.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
+                JObject json = MeshJson.Of(change);
+                events.Emit("document-changed", [.. json.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
             }
         }
         catch (OperationCanceledException)

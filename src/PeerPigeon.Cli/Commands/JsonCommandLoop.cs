@@ -19,10 +19,10 @@ internal sealed class JsonCommandLoop : IDisposable
     /// How long a command waits for a free slot before it is refused. A <c>send</c> completes at the pace of the slowest neighbour, so a client that
     /// does not wait for replies can briefly use all slots.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SlotTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long <c>quit</c> waits for running commands, so that earlier piped input still gets its replies.</summary>
-    public static readonly TimeSpan LastCommands = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private readonly LineReader _input;
     private readonly MeshCommands _mesh;
@@ -30,8 +30,8 @@ internal sealed class JsonCommandLoop : IDisposable
     private readonly DocumentCommands _documents;
     private readonly TimeProvider _time;
     private readonly HashSet<Task> _running = [];
-    private readonly CancellationTokenSource _givingUp = new();
-    private bool _isStuck;
+    private readonly CancellationTokenSource _cancellation = new();
+    private bool _isSaturated;
 
     public JsonCommandLoop(LineReader input, MeshCommands mesh, MeshEventLines events, TimeProvider time)
     {
@@ -50,7 +50,7 @@ internal sealed class JsonCommandLoop : IDisposable
             InputLine line = await _input.ReadAsync(stop);
             if (line.Kind == LineKind.End)
                 return false;
-            await MakeRoomAsync(stop);
+            await WaitForSlotAsync(stop);
             if (line.Kind == LineKind.TooLong)
                 Refuse("null", MeshErrors.TooLarge, $"the line exceeds {_input.MaxBytes} bytes; split it");
             else if (!line.Utf8.AsSpan().Trim(" \t"u8).IsEmpty && TryStart(line.Utf8, out string? id))
@@ -61,21 +61,21 @@ internal sealed class JsonCommandLoop : IDisposable
     public void Dispose()
     {
         _documents.Dispose();
-        _givingUp.Dispose();
+        _cancellation.Dispose();
     }
 
     // Reading pauses while waiting. If no command completes in time, they are long-running, so later commands are refused without waiting.
-    private async Task MakeRoomAsync(CancellationToken stop)
+    private async Task WaitForSlotAsync(CancellationToken stop)
     {
         _running.RemoveWhere(task => task.IsCompleted);
-        if (_running.Count >= MaxRunning && !_isStuck)
+        if (_running.Count >= MaxRunning && !_isSaturated)
         {
-            await Task.WhenAny(Task.WhenAny(_running), Task.Delay(Patience, _time, stop));
+            await Task.WhenAny(Task.WhenAny(_running), Task.Delay(SlotTimeout, _time, stop));
             await Task.Yield();     // a send may complete on a socket thread, and the next command may block
             _running.RemoveWhere(task => task.IsCompleted);
         }
 
-        _isStuck = _running.Count >= MaxRunning;
+        _isSaturated = _running.Count >= MaxRunning;
     }
 
     /// <summary>Starts one command; true when it is <c>quit</c>.</summary>
@@ -119,7 +119,7 @@ internal sealed class JsonCommandLoop : IDisposable
     {
         try
         {
-            JToken result = await RunAsync(name, fields, _givingUp.Token);
+            JToken result = await RunAsync(name, fields, _cancellation.Token);
             _events.Emit("reply", ("id", new JRaw(id)), ("ok", true), ("result", result));
         }
         catch (Exception fault)
@@ -168,9 +168,9 @@ internal sealed class JsonCommandLoop : IDisposable
     private async Task<bool> QuitAsync(string id)
     {
         Task all = Task.WhenAll(_running);
-        await Task.WhenAny(all, Task.Delay(LastCommands, _time));
-        await _givingUp.CancelAsync();
-        await Task.WhenAny(all, Task.Delay(LastCommands, _time));
+        await Task.WhenAny(all, Task.Delay(DrainTimeout, _time));
+        await _cancellation.CancelAsync();
+        await Task.WhenAny(all, Task.Delay(DrainTimeout, _time));
         _events.Emit("reply", ("id", new JRaw(id)), ("ok", true), ("result", null));
         return true;
     }

@@ -12,22 +12,22 @@ internal static class DemoCommand
 {
     private const int MaxSeconds = 86_400;
 
-    private static readonly Option<int?> Seconds = Values.Number(
+    private static readonly Option<int?> Seconds = CliOptions.Number(
         "--seconds", 1, MaxSeconds, "seconds", "End after so many seconds, 1 to 86400, but not before the end of the story [default: on a terminal, when you stop it; else after the story]");
 
-    private static readonly Option<int?> Http = Values.Port(
+    private static readonly Option<int?> Http = CliOptions.Port(
         "--http",
         "Serve the first gaming peer's HTTP API, and the hub, on 127.0.0.1 at this port; 0 picks one [default: the hub alone, on a free port]");
 
-    private static readonly Option<string?> Npm = Values.Directory(
+    private static readonly Option<string?> Npm = CliOptions.Directory(
         "--npm", "Directory in which `npm install peerpigeon@1.1.3` was run, for the page /peer; the peers then take WebRTC links too. Needs --http [default: direct links alone]");
 
-    private static readonly Option<FileInfo?> Config = Values.File(
+    private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "Settings (HOCON) over the built-in reference.conf; see hocon/demo.conf");
     private static readonly Option<bool> Json = new("--json") { Description = "Events of every peer as JSON Lines on standard output" };
     private static readonly Option<bool> Verbose = new("--verbose") { Description = "Log more than warnings, on standard error" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("demo", "A hub and eleven peers in four networks, chatting over real links on this machine.") { Seconds, Http, Npm, Config, Json, Verbose };
         verb.Sections =
@@ -51,7 +51,7 @@ internal static class DemoCommand
             HelpWithSections.Environment("NO_COLOR  no colours"),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(parsed => DemoVerb.RunAsync(Read(parsed), around));
+        verb.SetAction(parsed => DemoVerb.RunAsync(Read(parsed), env));
         return verb;
     }
 
@@ -62,7 +62,7 @@ internal static class DemoCommand
             parsed.GetValue(Verbose));
         return arguments is { NpmDirectory: not null, HttpPort: null }
             ? throw new CliException(
-                ExitCodes.Unusable, "pigeon demo: --npm is for the page /peer, which --http PORT serves; give both (see pigeon demo --help)")
+                ExitCodes.UsageError, "pigeon demo: --npm is for the page /peer, which --http PORT serves; give both (see pigeon demo --help)")
             : arguments;
     }
 }

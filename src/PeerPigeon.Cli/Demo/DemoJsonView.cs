@@ -9,26 +9,26 @@ internal sealed class DemoJsonView(LineWriter output, TimeProvider time) : IDemo
     private readonly List<MeshEventLines> _events = [];
     private int _steps;
 
-    public void Ready(string hub, IReadOnlyList<DemoPeer> cast, bool served)
+    public void Ready(string hub, IReadOnlyList<DemoPeer> peers, bool served)
     {
         output.Write(EventLine.Of(time, "ready", peer: null, ("listen", new JArray(hub))));
-        foreach (DemoPeer peer in cast)
+        foreach (DemoPeer peer in peers)
         {
             MeshEventLines events = new(peer.Mesh, time);
             events.Add(output.Write);
-            events.Emit("ready", ("http", served && peer == cast[0] ? hub : null), ("name", peer.Name), ("networkName", peer.Home.Value));
+            events.Emit("ready", ("http", served && peer == peers[0] ? hub : null), ("name", peer.Name), ("networkName", peer.Home.Value));
             _events.Add(events);
         }
     }
 
-    public void Told(DemoStep step)
+    public void OnStep(DemoStep step)
     {
         _steps++;
         output.Write(EventLine.Of(
-            time, "step", peer: null, ("name", step.Name), ("held", step.Held), ("claim", step.Claim), ("faults", new JArray(step.Faults))));
+            time, "step", peer: null, ("name", step.Name), ("held", step.Passed), ("claim", step.Claim), ("faults", new JArray(step.Faults))));
     }
 
-    public void Over(bool held, bool stays) => output.Write(EventLine.Of(time, "result", peer: null, ("held", held), ("steps", _steps)));
+    public void OnFinished(bool passed, bool stays) => output.Write(EventLine.Of(time, "result", peer: null, ("held", passed), ("steps", _steps)));
 
     public ValueTask DisposeAsync()
     {

@@ -14,18 +14,18 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
     private readonly Lock _gate = new();
     private string _hub = "";
     private bool _served;
-    private IReadOnlyList<DemoPeer> _cast = [];
+    private IReadOnlyList<DemoPeer> _peers = [];
 
-    public void Ready(string hub, IReadOnlyList<DemoPeer> cast, bool served)
+    public void Ready(string hub, IReadOnlyList<DemoPeer> peers, bool served)
     {
         (_hub, _served) = (hub, served);
-        _cast = cast;
-        output.Write($"hub on {hub}{(served ? $", with the HTTP API of {cast[0].Name}" : "")}");
-        foreach (IGrouping<string, DemoPeer> network in cast.GroupBy(peer => peer.Home.Value, StringComparer.Ordinal))
+        _peers = peers;
+        output.Write($"hub on {hub}{(served ? $", with the HTTP API of {peers[0].Name}" : "")}");
+        foreach (IGrouping<string, DemoPeer> network in peers.GroupBy(peer => peer.Home.Value, StringComparer.Ordinal))
             output.Write($"  {network.Key,-8}{string.Join("  ", network.Select(peer => $"{peer.Name,-4} {peer.Mesh.PeerId.ToShortString()}"))}");
-        foreach (DemoPeer peer in cast)
+        foreach (DemoPeer peer in peers)
         {
-            peer.Mesh.MessageReceived += (_, message) => Hear(peer, message);
+            peer.Mesh.MessageReceived += (_, message) => OnReceived(peer, message);
             peer.Mesh.StatusChanged += (_, change) =>
             {
                 if (change.Change == MeshStatusChange.Network)
@@ -34,7 +34,7 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
         }
     }
 
-    public void Told(DemoStep step)
+    public void OnStep(DemoStep step)
     {
         lock (_gate)
         {
@@ -43,14 +43,14 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
             _lines.Clear();
         }
 
-        output.Write($"{(step.Held ? "ok  " : "FAIL")}  {step.Claim}");
+        output.Write($"{(step.Passed ? "ok  " : "FAIL")}  {step.Claim}");
         foreach (string fault in step.Faults)
             output.Write($"      {Printable.Of(fault)}");
     }
 
-    public void Over(bool held, bool stays)
+    public void OnFinished(bool passed, bool stays)
     {
-        if (held && stays)
+        if (passed && stays)
         {
             output.Write("the peers stay");
             foreach (string hint in Hints(_hub, _served))
@@ -63,15 +63,15 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
     /// <summary>Hints for joining the demo, as commands that work in the directory where it was started.</summary>
     internal static IReadOnlyList<string> Hints(string hub, bool served) =>
     [
-        $"join them:   {OwnWords.Program} join {HubTextView.WebSocket(hub)} --network gaming",
-        served ? $"their page:  {hub}/" : $"with a page: {OwnWords.Program} demo --http 8080",
+        $"join them:   {ShellCommand.Program} join {HubTextView.WebSocket(hub)} --network gaming",
+        served ? $"their page:  {hub}/" : $"with a page: {ShellCommand.Program} demo --http 8080",
     ];
 
     /// <summary>The name of a demo peer, or the short id of an external peer.</summary>
-    internal static string NameOf(IReadOnlyList<DemoPeer> cast, PeerId id) =>
-        cast.FirstOrDefault(peer => peer.Mesh.PeerId == id)?.Name ?? id.ToShortString();
+    internal static string NameOf(IReadOnlyList<DemoPeer> peers, PeerId id) =>
+        peers.FirstOrDefault(peer => peer.Mesh.PeerId == id)?.Name ?? id.ToShortString();
 
-    private void Hear(DemoPeer by, MeshMessage message)
+    private void OnReceived(DemoPeer by, MeshMessage message)
     {
         lock (_gate)
         {
@@ -81,7 +81,7 @@ internal sealed class DemoPlainView(LineWriter output) : IDemoView
                 if (_lines.Count >= MaxLines)
                     return;
                 string whom = message.Direct ? $" to {by.Name}" : "";
-                line = ($"{message.NetworkName.Value,-8}{NameOf(_cast, message.From)}{whom}: {TextView.Content(message.Content)}", []);
+                line = ($"{message.NetworkName.Value,-8}{NameOf(_peers, message.From)}{whom}: {TextView.Content(message.Content)}", []);
                 _lines[message.MessageId] = line;
             }
 

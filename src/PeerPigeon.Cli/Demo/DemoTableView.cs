@@ -28,37 +28,37 @@ internal sealed class DemoTableView : IDemoView
         _time = time;
     }
 
-    public void Ready(string hub, IReadOnlyList<DemoPeer> cast, bool served)
+    public void Ready(string hub, IReadOnlyList<DemoPeer> peers, bool served)
     {
-        _title = $"hub on {hub}{(served ? $", with the HTTP API of {cast[0].Name}" : "")}";
+        _title = $"hub on {hub}{(served ? $", with the HTTP API of {peers[0].Name}" : "")}";
         _hints = [.. DemoPlainView.Hints(hub, served), "stop:        Ctrl+C"];
-        _rows = [.. cast.Select(peer => new Row(peer))];
+        _rows = [.. peers.Select(peer => new Row(peer))];
         foreach (Row row in _rows)
         {
             row.Peer.Mesh.MessageReceived += (_, message) =>
             {
-                row.Heard++;
-                row.Last = $"{DemoPlainView.NameOf(cast, message.From)}{(message.Direct ? " →" : ":")} {TextView.Content(message.Content)}";
+                row.Received++;
+                row.Last = $"{DemoPlainView.NameOf(peers, message.From)}{(message.Direct ? " →" : ":")} {TextView.Content(message.Content)}";
             };
         }
 
         _drawing = DrawAsync();
     }
 
-    public void Told(DemoStep step)
+    public void OnStep(DemoStep step)
     {
         lock (_gate)
         {
-            _steps.Add($"{(step.Held ? "[green]✓[/]" : "[red]✗[/]")} {Markup.Escape(step.Claim)}");
+            _steps.Add($"{(step.Passed ? "[green]✓[/]" : "[red]✗[/]")} {Markup.Escape(step.Claim)}");
             _steps.AddRange(step.Faults.Select(fault => $"  [red]{Markup.Escape(Printable.Of(fault))}[/]"));
         }
     }
 
-    public void Over(bool held, bool stays)
+    public void OnFinished(bool passed, bool stays)
     {
         lock (_gate)
         {
-            if (held && stays)
+            if (passed && stays)
                 _steps.AddRange(_hints.Select(hint => $"[grey]{Markup.Escape(hint)}[/]"));
         }
     }
@@ -70,18 +70,18 @@ internal sealed class DemoTableView : IDemoView
         _closing.Dispose();
     }
 
-    private Task DrawAsync() => _console.Live(Picture()).AutoClear(false).Overflow(VerticalOverflow.Crop).StartAsync(async live =>
+    private Task DrawAsync() => _console.Live(Render()).AutoClear(false).Overflow(VerticalOverflow.Crop).StartAsync(async live =>
     {
         while (!_closing.IsCancellationRequested)
         {
-            live.UpdateTarget(Picture());
+            live.UpdateTarget(Render());
             await Task.WhenAny(Task.Delay(Refresh, _time, _closing.Token));
         }
 
-        live.UpdateTarget(Picture());
+        live.UpdateTarget(Render());
     });
 
-    private Rows Picture()
+    private Rows Render()
     {
         Table table = new Table().Border(TableBorder.None);
         foreach (string name in (string[])["network", "peer", "id", "in", "links", "heard", "last"])
@@ -99,9 +99,9 @@ internal sealed class DemoTableView : IDemoView
                 home == network ? "" : $"[bold]{Markup.Escape(home)}[/]",
                 Markup.Escape(row.Peer.Name),
                 $"[grey]{row.Peer.Mesh.PeerId.ToShortString()}[/]",
-                Whereabouts(status),
+                FormatLocation(status),
                 status.Connected ? $"{status.ConnectedCount}" : "[yellow]-[/]",
-                $"{row.Heard}",
+                $"{row.Received}",
                 Markup.Escape(Clip(row.Last)));
             network = home;
         }
@@ -113,7 +113,7 @@ internal sealed class DemoTableView : IDemoView
     }
 
     // The normal state is grey, so that the fallback and the return stand out.
-    private static string Whereabouts(MeshStatus status) =>
+    private static string FormatLocation(MeshStatus status) =>
         !status.IsActive ? "[red]gone[/]"
         : status.IsInFallbackMode ? $"[black on yellow]{Markup.Escape(status.NetworkName.Value)}[/]"
         : status.Fallback.State == FallbackPhase.Thin ? "[yellow]alone[/]"
@@ -125,7 +125,7 @@ internal sealed class DemoTableView : IDemoView
     {
         public DemoPeer Peer { get; } = peer;
 
-        public int Heard { get; set; }
+        public int Received { get; set; }
 
         public string Last { get; set; } = "";
     }

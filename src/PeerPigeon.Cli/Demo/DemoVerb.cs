@@ -14,32 +14,32 @@ namespace PeerPigeon.Cli.Demo;
 internal static class DemoVerb
 {
     // Shorten the fallback delays, because the default ten seconds is too long to watch. Peers in one process need no WebRTC.
-    private static readonly Config Impatience = HoconConfig.Parse(
+    private static readonly Config FastFallback = HoconConfig.Parse(
         "peerpigeon { fallback { delay = 2 s, return-dwell = 1500 ms }, links = [direct] }");
 
     // Browsers support only WebRTC.
-    private static readonly Config WithBrowsers = HoconConfig.Parse("peerpigeon.links = [direct, webrtc]").WithFallback(Impatience);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
+    private static readonly Config WithBrowsers = HoconConfig.Parse("peerpigeon.links = [direct, webrtc]").WithFallback(FastFallback);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
-    public static async Task<int> RunAsync(DemoArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(DemoArguments arguments, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time);
-        return await signals.RunAsync(() => RunAsync(arguments, around, signals));
+        using StopSignals signals = new(env.Time);
+        return await signals.RunAsync(() => RunAsync(arguments, env, signals));
     }
 
-    private static async Task<int> RunAsync(DemoArguments arguments, Surroundings around, StopSignals signals)
+    private static async Task<int> RunAsync(DemoArguments arguments, CliEnvironment env, StopSignals signals)
     {
-        using StderrLog log = new(around.Error, arguments.Verbose);
+        using StderrLog log = new(env.Error, arguments.Verbose);
         using var telemetry = Telemetry.Start(Environment.GetEnvironmentVariable);
-        Config overlay = Overlay.Read("demo", arguments.Config, arguments.Verbose, around.Error)
-            .WithFallback(arguments.NpmDirectory is null ? Impatience : WithBrowsers);
-        await using LineWriter output = new(around.Out);
-        await using PeerHost host = await PeerHost.StartAsync("demo", arguments.Config, overlay, log, [.. DemoCast.Roles.Select(Options)]);
-        DemoPeer[] cast = [.. DemoCast.Roles.Zip(host.Meshes, (role, mesh) => new DemoPeer(role.Name, role.Home, mesh))];
+        Config overlay = ConfigOverlay.Read("demo", arguments.Config, arguments.Verbose, env.Error)
+            .WithFallback(arguments.NpmDirectory is null ? FastFallback : WithBrowsers);
+        await using LineWriter output = new(env.Out);
+        await using PeerHost host = await PeerHost.StartAsync("demo", arguments.Config, overlay, log, [.. DemoScript.Roles.Select(Options)]);
+        DemoPeer[] peers = [.. DemoScript.Roles.Zip(host.Meshes, (role, mesh) => new DemoPeer(role.Name, role.Home, mesh))];
 
-        using MeshCommands commands = new(cast[0].Mesh, around.Time);
-        using MeshEventLines events = new(cast[0].Mesh, around.Time);
-        using NodeApiEndpoints api = new(cast[0].Mesh, commands, events, around.Time);
+        using MeshCommands commands = new(peers[0].Mesh, env.Time);
+        using MeshEventLines events = new(peers[0].Mesh, env.Time);
+        using NodeApiEndpoints api = new(peers[0].Mesh, commands, events, env.Time);
         HubServer hub = await HubVerb.StartAsync(
             "demo",
             "--http",
@@ -50,9 +50,9 @@ internal static class DemoVerb
                 Config = overlay,
                 Logging = log.Configure,
                 Services = services => services.AddPeerPigeonApiDescription().AddPeerPigeonHub()
-                    .AddPage(page =>
+                    .AddDashboard(page =>
                     {
-                        (page.Mesh, page.Neighbourhood) = (cast[0].Mesh, cast.ToDictionary(peer => peer.Name, peer => peer.Mesh));
+                        (page.Mesh, page.Neighbourhood) = (peers[0].Mesh, peers.ToDictionary(peer => peer.Name, peer => peer.Mesh));
                         page.PeerPackageDirectory = arguments.NpmDirectory ?? page.PeerPackageDirectory;
                     }),
                 Endpoints = host =>
@@ -66,52 +66,52 @@ internal static class DemoVerb
             signals.Stopping);
 
         Task<bool> play;
-        await using (IDemoView view = View(arguments, around, output))
+        await using (IDemoView view = View(arguments, env, output))
         {
-            play = PlayAsync(arguments, around, cast, hub.Urls[0], view, signals.Stopping);
-            await Endings.FirstAsync(output, play, signals.Stopping);
+            play = PlayAsync(arguments, env, peers, hub.Urls[0], view, signals.Stopping);
+            await VerbLifetime.FirstAsync(output, play, signals.Stopping);
         }
 
-        await host.GoodbyeAsync();
-        await Endings.WithinAsync(StopPatience, hub.StopAsync());
-        return signals.ExitCode ?? (await play ? ExitCodes.Done : ExitCodes.DidNotHold);
+        await host.DisconnectAllAsync();
+        await VerbLifetime.WithinAsync(StopTimeout, hub.StopAsync());
+        return signals.ExitCode ?? (await play ? ExitCodes.Success : ExitCodes.CheckFailed);
     }
 
     private static async Task<bool> PlayAsync(
-        DemoArguments arguments, Surroundings around, DemoPeer[] cast, string hub, IDemoView view, CancellationToken stop)
+        DemoArguments arguments, CliEnvironment env, DemoPeer[] peers, string hub, IDemoView view, CancellationToken stop)
     {
-        long start = around.Time.GetTimestamp();
-        bool stays = arguments.Seconds is not null || IsForPeople(arguments, around);
-        DemoStory story = new(cast, new DemoLedger(cast), IsForPeople(arguments, around) ? DemoPace.ForPeople : DemoPace.ForPipes, around.Time);
-        view.Ready(hub, cast, arguments.HttpPort is not null);
-        foreach (DemoPeer peer in cast)
+        long start = env.Time.GetTimestamp();
+        bool stays = arguments.Seconds is not null || IsInteractive(arguments, env);
+        DemoScenario scenario = new(peers, new DemoDeliveryChecker(peers), IsInteractive(arguments, env) ? DemoPace.Interactive : DemoPace.ForPipes, env.Time);
+        view.Ready(hub, peers, arguments.HttpPort is not null);
+        foreach (DemoPeer peer in peers)
             await peer.Mesh.ConnectAsync(new(HubTextView.WebSocket(hub)), stop);
 
-        var held = true;
-        await foreach (DemoStep step in story.TellAsync(stop))
+        var passed = true;
+        await foreach (DemoStep step in scenario.RunAsync(stop))
         {
-            view.Told(step);
-            held &= step.Held;
+            view.OnStep(step);
+            passed &= step.Passed;
         }
 
-        view.Over(held, stays);
-        if (held && stays)
+        view.OnFinished(passed, stays);
+        if (passed && stays)
         {
             TimeSpan left = arguments.Seconds is { } seconds
-                ? TimeSpan.FromSeconds(seconds) - around.Time.GetElapsedTime(start)
+                ? TimeSpan.FromSeconds(seconds) - env.Time.GetElapsedTime(start)
                 : Timeout.InfiniteTimeSpan;
             if (left == Timeout.InfiniteTimeSpan || left > TimeSpan.Zero)
-                await Task.Delay(left, around.Time, stop);
+                await Task.Delay(left, env.Time, stop);
         }
 
-        return held;
+        return passed;
     }
 
-    private static bool IsForPeople(DemoArguments arguments, Surroundings around) => around.OutIsTerminal && !arguments.Json;
+    private static bool IsInteractive(DemoArguments arguments, CliEnvironment env) => env.OutIsTerminal && !arguments.Json;
 
-    private static IDemoView View(DemoArguments arguments, Surroundings around, LineWriter output) =>
-        arguments.Json ? new DemoJsonView(output, around.Time)
-        : around.OutIsTerminal ? new DemoTableView(around.Out, around.Time)
+    private static IDemoView View(DemoArguments arguments, CliEnvironment env, LineWriter output) =>
+        arguments.Json ? new DemoJsonView(output, env.Time)
+        : env.OutIsTerminal ? new DemoTableView(env.Out, env.Time)
         : new DemoPlainView(output);
 
     private static Action<MeshOptions> Options((string Name, Protocol.NetworkName Home) role) => mesh => mesh.NetworkName = role.Home.Value;

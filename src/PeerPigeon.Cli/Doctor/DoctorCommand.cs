@@ -29,17 +29,17 @@ internal static class DoctorCommand
 
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
 
-    private static readonly Option<NetworkName?> Network = Values.OptionalNetwork(
+    private static readonly Option<NetworkName?> Network = CliOptions.OptionalNetwork(
         "The network in which to test the relay, for a hub that admits clients to some networks only [default: doctor]");
 
-    private static readonly Option<IPEndPoint?> Udp = Values.Udp();
-    private static readonly Option<string[]> IceServer = Values.IceServers();
-    private static readonly Option<FileInfo?> IceServerFile = Values.IceServerFile();
+    private static readonly Option<IPEndPoint?> Udp = CliOptions.Udp();
+    private static readonly Option<string[]> IceServer = CliOptions.IceServers();
+    private static readonly Option<FileInfo?> IceServerFile = CliOptions.IceServerFile();
     private static readonly Option<IPEndPoint?> Http = HttpAddress.Option("Whether the HTTP API could listen there");
-    private static readonly Option<string?> State = Values.Directory("--state", "Whether this directory could hold a peer's state");
+    private static readonly Option<string?> State = CliOptions.Directory("--state", "Whether this directory could hold a peer's state");
     private static readonly Option<bool> Json = new("--json") { Description = "One line of JSON for each finding" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("doctor", "What may keep a peer or a hub from running well on this machine, and what to do about it.") { Hub, HubToken, Network, Udp, IceServer, IceServerFile, Http, State, NodeUrl.Option, Json };
         verb.Sections =
@@ -70,30 +70,30 @@ internal static class DoctorCommand
                 "Errors end it with exit code 3, warnings do not."]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(parsed => RunAsync(parsed, around));
+        verb.SetAction(parsed => RunAsync(parsed, env));
         return verb;
     }
 
-    private static async Task<int> RunAsync(ParseResult parsed, Surroundings around)
+    private static async Task<int> RunAsync(ParseResult parsed, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time);
+        using StopSignals signals = new(env.Time);
         try
         {
             var errors = 0;
             var warnings = 0;
             bool json = parsed.GetValue(Json);
-            await foreach (Finding finding in FindAsync(parsed, around, signals.Stopping))
+            await foreach (Finding finding in FindAsync(parsed, env, signals.Stopping))
             {
                 errors += finding.Severity == Severity.Error ? 1 : 0;
                 warnings += finding.Severity == Severity.Warning ? 1 : 0;
-                Show(finding, json, around);
+                Show(finding, json, env);
             }
 
             if (json)
-                around.Out.Write(EventLine.Of(around.Time, "result", peer: null, ("errors", errors), ("warnings", warnings)) + "\n");
+                env.Out.Write(EventLine.Of(env.Time, "result", peer: null, ("errors", errors), ("warnings", warnings)) + "\n");
             else
-                around.Out.Write(errors + warnings == 0 ? "all is well\n" : $"{Counted.Of(errors, "error")}, {Counted.Of(warnings, "warning")}\n");
-            return signals.ExitCode ?? (errors > 0 ? ExitCodes.DidNotHold : ExitCodes.Done);
+                env.Out.Write(errors + warnings == 0 ? "all is well\n" : $"{Counted.Of(errors, "error")}, {Counted.Of(warnings, "warning")}\n");
+            return signals.ExitCode ?? (errors > 0 ? ExitCodes.CheckFailed : ExitCodes.Success);
         }
         catch (OperationCanceledException) when (signals.ExitCode is not null)
         {
@@ -102,9 +102,9 @@ internal static class DoctorCommand
     }
 
     private static async IAsyncEnumerable<Finding> FindAsync(
-        ParseResult parsed, Surroundings around, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
+        ParseResult parsed, CliEnvironment env, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
     {
-        string[] servers = Values.IceServersOf("doctor", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile));
+        string[] servers = CliOptions.IceServersOf("doctor", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile));
         foreach (Finding finding in await MachineChecks.WebRtcAsync(parsed.GetValue(Udp) ?? new(IPAddress.IPv6Any, 0)))
             yield return finding;
         yield return MachineChecks.IPv6();
@@ -118,11 +118,11 @@ internal static class DoctorCommand
 
         if (MachineChecks.Files() is { } files)
             yield return files;
-        if (NodeChecks.IsWanted(parsed, around))
-            yield return await NodeChecks.RunAsync(parsed, around, stop);
+        if (NodeChecks.IsWanted(parsed, env))
+            yield return await NodeChecks.RunAsync(parsed, env, stop);
         Uri? hub = parsed.GetValue(Hub);
         Func<CancellationToken, ValueTask<string?>>? token = hub is null ? null : HubTokenFile.ReaderOf("doctor", parsed.GetValue(HubToken));
-        HubChecks? hubChecks = hub is null ? null : new(hub, around.Time, token);
+        HubChecks? hubChecks = hub is null ? null : new(hub, env.Time, token);
         foreach (Finding finding in hubChecks is null ? [] : await hubChecks.RunAsync(stop))
             yield return finding;
 
@@ -132,7 +132,7 @@ internal static class DoctorCommand
             RtcIceServer server = RtcIceServer.TryParse(text, out RtcIceServer? read, out string? error)
                 ? read
                 : throw new UnreachableException(error);
-            given.Add((server, await IceChecks.RunAsync(server, isFromHub: false, around.Time, stop)));
+            given.Add((server, await IceChecks.RunAsync(server, isFromHub: false, env.Time, stop)));
             yield return given[^1].Finding;
         }
 
@@ -141,16 +141,16 @@ internal static class DoctorCommand
         if (hubChecks?.Offer is not { } offer)
             yield break;
         NetworkName network = parsed.GetValue(Network) ?? NetworkName.Parse("doctor");
-        foreach (Finding finding in await new ReachChecks(hub!, offer, network, token, around.Time).RunAsync(given, stop))
+        foreach (Finding finding in await new ReachChecks(hub!, offer, network, token, env.Time).RunAsync(given, stop))
             yield return finding;
     }
 
-    private static void Show(Finding finding, bool json, Surroundings around)
+    private static void Show(Finding finding, bool json, CliEnvironment env)
     {
         if (json)
         {
-            around.Out.Write(EventLine.Of(
-                around.Time,
+            env.Out.Write(EventLine.Of(
+                env.Time,
                 "finding",
                 peer: null,
                 ("check", finding.Check),
@@ -160,11 +160,11 @@ internal static class DoctorCommand
         }
         else
         {
-            around.Out.Write($"{finding.Severity.ToString().ToLowerInvariant(),-8}{finding.Check,-9}{Printable.Of(finding.Message)}\n");
+            env.Out.Write($"{finding.Severity.ToString().ToLowerInvariant(),-8}{finding.Check,-9}{Printable.Of(finding.Message)}\n");
             if (finding.Remedy is { } remedy)
-                around.Out.Write($"{"",-17}→ {remedy}\n");
+                env.Out.Write($"{"",-17}→ {remedy}\n");
         }
 
-        around.Out.Flush();
+        env.Out.Flush();
     }
 }

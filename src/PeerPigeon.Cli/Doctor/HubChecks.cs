@@ -14,7 +14,7 @@ namespace PeerPigeon.Cli.Doctor;
 internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationToken, ValueTask<string?>>? token = null)
 {
     // Peers reject records with a timestamp more than five minutes in the future.
-    private static readonly TimeSpan WorstSkew = TimeSpan.FromMinutes(5), LittleSkew = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ErrorSkew = TimeSpan.FromMinutes(5), WarningSkew = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan SlowHub = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(10);
 
     private const string SetClock = "set the clock that is wrong, here or at the hub: timedatectl set-ntp true";
@@ -23,20 +23,20 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     private const int MaxHealthBytes = 1 << 20;
 
     /// <summary>The hub's NAT traversal services; null before <see cref="RunAsync"/>, or if no session opened.</summary>
-    public HubOffer? Offer { get; private set; }
+    public HubTraversalInfo? Offer { get; private set; }
 
     public async Task<IReadOnlyList<Finding>> RunAsync(CancellationToken stop) => [.. await HttpAsync(stop), await SocketAsync(stop)];
 
     private async Task<IReadOnlyList<Finding>> HttpAsync(CancellationToken stop)
     {
-        using HubPages pages = new(MaxHealthBytes, proxy: null, time);
+        using HubHttpClient pages = new(MaxHealthBytes, proxy: null, time);
         try
         {
             DateTimeOffset before = time.GetUtcNow();
             using HttpResponseMessage answer = await pages.GetAsync(hub, "health", Timeout, stop);
             DateTimeOffset after = time.GetUtcNow();
             string body = await answer.Content.ReadAsStringAsync(stop);
-            return [Health(pages.Describe(answer), answer, body), Clock(Told(answer, body), before, after)];
+            return [Health(pages.Describe(answer), answer, body), Clock(ReadHubTime(answer, body), before, after)];
         }
         catch (SignalingException refused)
         {
@@ -50,9 +50,9 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
     {
         try
         {
-            JObject told = JObject.Parse(body);
+            JObject reported = JObject.Parse(body);
             return answer.IsSuccessStatusCode
-                ? Finding.Ok("hub", $"{url}: {Printable.Brief($"{told["status"]}")}, {Counted.Of(Number(told["connections"]), "session")}, {Counted.Of(Number(told["networks"]), "network")}")
+                ? Finding.Ok("hub", $"{url}: {Printable.Brief($"{reported["status"]}")}, {Counted.Of(Number(reported["connections"]), "session")}, {Counted.Of(Number(reported["networks"]), "network")}")
                 : Finding.Warning("hub", $"{url} answers {(int)answer.StatusCode}{Printable.Of(HttpFault.Hint(answer))}", "look at the hub's log");
         }
         catch (Newtonsoft.Json.JsonException)
@@ -63,17 +63,17 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         }
     }
 
-    private static long Number(JToken? told) => NodeAnswer.Number(told) ?? 0;
+    private static long Number(JToken? reported) => NodeJson.Number(reported) ?? 0;
 
     // The /health body has millisecond precision; the Date header has only seconds.
-    private static DateTimeOffset? Told(HttpResponseMessage answer, string body)
+    private static DateTimeOffset? ReadHubTime(HttpResponseMessage answer, string body)
     {
         try
         {
             using Newtonsoft.Json.JsonTextReader reader = new(new StringReader(body)) { DateParseHandling = Newtonsoft.Json.DateParseHandling.None };
             if (DateTimeOffset.TryParse((string?)JObject.Load(reader)["timestamp"],
-                System.Globalization.CultureInfo.InvariantCulture, out DateTimeOffset told))
-                return told;
+                System.Globalization.CultureInfo.InvariantCulture, out DateTimeOffset reported))
+                return reported;
         }
         catch (Newtonsoft.Json.JsonException)
         {
@@ -83,16 +83,16 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         return answer.Headers.Date;
     }
 
-    private static Finding Clock(DateTimeOffset? told, DateTimeOffset before, DateTimeOffset after)
+    private static Finding Clock(DateTimeOffset? reported, DateTimeOffset before, DateTimeOffset after)
     {
-        if (told is not { } theirs)
+        if (reported is not { } theirs)
             return Finding.Warning("clock", "the hub does not say what time it is", "compare this machine's clock with another's");
         TimeSpan skew = theirs - (before + ((after - before) / 2));
         string text = $"this clock and the hub's differ by {Math.Abs(skew.TotalSeconds):0.0} s";
-        return skew.Duration() >= WorstSkew ? Finding.Error(
-            "clock", $"{text}; records of peers more than {WorstSkew.TotalMinutes:0} min ahead are refused",
+        return skew.Duration() >= ErrorSkew ? Finding.Error(
+            "clock", $"{text}; records of peers more than {ErrorSkew.TotalMinutes:0} min ahead are refused",
             SetClock)
-            : skew.Duration() >= LittleSkew ? Finding.Warning("clock", text, SetClock)
+            : skew.Duration() >= WarningSkew ? Finding.Warning("clock", text, SetClock)
             : Finding.Ok("clock", text);
     }
 
@@ -104,23 +104,23 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
             long start = time.GetTimestamp();
             ISignalingConnection connection = await connector.With(hub, token).ConnectAsync(
                 hub, PeerId.FromBytes(RandomNumberGenerator.GetBytes(20)), stop);
-            Greeting greeting = new();
-            connection.Start(greeting);
-            SignalMessage? said = await greeting.Said.WaitAsync(Timeout, time, stop);
+            HandshakeReceiver receiver = new();
+            connection.Start(receiver);
+            SignalMessage? first = await receiver.FirstMessage.WaitAsync(Timeout, time, stop);
             TimeSpan took = time.GetElapsedTime(start);
-            if (said is not null)
-                Offer = await AskOfferAsync(connection, greeting, said, stop);
+            if (first is not null)
+                Offer = await AskOfferAsync(connection, receiver, first, stop);
             connection.Close("Client disconnect");
-            string text = $"{HubAddress.Shown(hub)} opens a session in {took.TotalMilliseconds:0} ms";
-            return said is null ? Finding.Error(
-                "session", $"{HubAddress.Shown(hub)} takes the socket and closes it without a word", "check that this is a hub, and its log")
+            string text = $"{HubAddress.Redact(hub)} opens a session in {took.TotalMilliseconds:0} ms";
+            return first is null ? Finding.Error(
+                "session", $"{HubAddress.Redact(hub)} takes the socket and closes it without a word", "check that this is a hub, and its log")
                 : took > SlowHub ? Finding.Warning("session", text, "choose a hub that is nearer")
                 : Finding.Ok("session", text);
         }
         catch (Exception refused) when (refused is SignalingException or TimeoutException)
         {
             return Finding.Error(
-                "session", Printable.Of(refused is TimeoutException ? $"{HubAddress.Shown(hub)} says nothing for {Timeout.TotalSeconds:0} s" : refused.Message),
+                "session", Printable.Of(refused is TimeoutException ? $"{HubAddress.Redact(hub)} says nothing for {Timeout.TotalSeconds:0} s" : refused.Message),
                 RemedyFor(HttpFault.StatusOf(refused)));
         }
     }
@@ -135,22 +135,22 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         _ => "start the hub (pigeon hub), check its address, and that proxies let WebSockets through",
     };
 
-    private async Task<HubOffer> AskOfferAsync(ISignalingConnection connection, Greeting greeting, SignalMessage said, CancellationToken stop)
+    private async Task<HubTraversalInfo> AskOfferAsync(ISignalingConnection connection, HandshakeReceiver receiver, SignalMessage first, CancellationToken stop)
     {
-        ImmutableArray<string> capabilities = ConnectedData.TryRead(said.Data, out ConnectedData? data, out _) ? data.Hub?.Capabilities ?? [] : [];
+        ImmutableArray<string> capabilities = ConnectedData.TryRead(first.Data, out ConnectedData? data, out _) ? data.Hub?.Capabilities ?? [] : [];
         if (!capabilities.Contains(Capabilities.IceServers))
             return new(capabilities.Contains(Capabilities.Relay), new());
         connection.TrySend(SignalCodec.Encode(SignalMessage.Create(SignalKind.IceServers)));
-        return new(capabilities.Contains(Capabilities.Relay), await greeting.IceServers.WaitAsync(Timeout, time, stop));
+        return new(capabilities.Contains(Capabilities.Relay), await receiver.IceServers.WaitAsync(Timeout, time, stop));
     }
 
-    private sealed class Greeting : ISignalingReceiver
+    private sealed class HandshakeReceiver : ISignalingReceiver
     {
-        private readonly TaskCompletionSource<SignalMessage?> _said = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<SignalMessage?> _firstMessage = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource<IceServersData> _iceServers = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>The first message; null if the connection closed without one.</summary>
-        public Task<SignalMessage?> Said => _said.Task;
+        public Task<SignalMessage?> FirstMessage => _firstMessage.Task;
 
         public Task<IceServersData> IceServers => _iceServers.Task;
 
@@ -158,7 +158,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         {
             if (SignalCodec.TryDecode(utf8, ProtocolLimits.Default, out SignalMessage? message, out _))
             {
-                _said.TrySetResult(message);
+                _firstMessage.TrySetResult(message);
                 if (message.Kind == SignalKind.IceServers && IceServersData.TryRead(message.Data, out IceServersData? servers, out _))
                     _iceServers.TrySetResult(servers);
             }
@@ -168,7 +168,7 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
 
         public void OnClosed(int? code, string reason)
         {
-            _said.TrySetResult(null);
+            _firstMessage.TrySetResult(null);
             _iceServers.TrySetResult(new());
         }
     }
@@ -177,4 +177,4 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
 /// <summary>The NAT traversal services that a hub offers.</summary>
 /// <param name="HasRelay">Whether the hub has a relay.</param>
 /// <param name="IceServers">Its STUN ports and the other ICE servers that it advertises.</param>
-internal sealed record HubOffer(bool HasRelay, IceServersData IceServers);
+internal sealed record HubTraversalInfo(bool HasRelay, IceServersData IceServers);

@@ -7,7 +7,7 @@ namespace PeerPigeon.Cli.Doctor;
 /// <summary>Tests an ICE server with the WebRTC stack that links use: STUN must return an address, and TURN must allocate a relay.</summary>
 internal static class IceChecks
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Tests one server.</summary>
     public static async Task<Finding> RunAsync(RtcIceServer server, bool isFromHub, TimeProvider time, CancellationToken stop)
@@ -24,7 +24,7 @@ internal static class IceChecks
                 }, time);
             using IRtcConnection connection = stack.Create(gathering, One(1), One(2));
             connection.Offer("doctor");
-            string found = await gathering.Found.WaitAsync(Patience, time, stop);
+            string found = await gathering.Found.WaitAsync(Timeout, time, stop);
             return found.Length > 0
                 ? Finding.Ok("ice", server.IsTurn ? $"{server} relays for us at {found}" : $"{server} sees us as {found}")
                 : Finding.Error("ice", Printable.Of(gathering.Trouble ?? $"{server} gave no address"), Remedy(server, isFromHub));
@@ -32,7 +32,7 @@ internal static class IceChecks
         catch (TimeoutException)
         {
             return Finding.Error(
-                "ice", Printable.Of(gathering.Trouble ?? $"{server} does not answer within {Patience.TotalSeconds:0} s"),
+                "ice", Printable.Of(gathering.Trouble ?? $"{server} does not answer within {Timeout.TotalSeconds:0} s"),
                 Remedy(server, isFromHub));
         }
         catch (IOException refused)
@@ -66,10 +66,10 @@ internal static class IceChecks
         public void OnDescription(bool isOffer, string sdp)
         {
             foreach (string line in sdp.Split('\n').Where(line => line.StartsWith("a=candidate:", StringComparison.Ordinal)))
-                Look(line.Trim()["a=".Length..]);
+                CheckCandidate(line.Trim()["a=".Length..]);
         }
 
-        public void OnCandidate(RtcCandidate candidate) => Look(candidate.Candidate);
+        public void OnCandidate(RtcCandidate candidate) => CheckCandidate(candidate.Candidate);
 
         public void OnOpen(string label, int maxMessageBytes)
         {
@@ -82,7 +82,7 @@ internal static class IceChecks
         public void OnClosed(string reason) => _found.TrySetResult("");
 
         // candidate:FOUNDATION COMPONENT PROTOCOL PRIORITY ADDRESS PORT typ TYPE …
-        private void Look(string candidate)
+        private void CheckCandidate(string candidate)
         {
             if (candidate.Split(' ') is [_, _, _, _, var address, var port, "typ", var type, ..] && type == wanted)
                 _found.TrySetResult($"{address}:{port}");

@@ -11,18 +11,18 @@ internal static class NodeChecks
     private const string Check = "node";
 
     /// <summary>Whether a peer's URL was given, by option or environment variable.</summary>
-    public static bool IsWanted(ParseResult parsed, Surroundings around) =>
-        parsed.GetValue(NodeUrl.Option) is not null || !string.IsNullOrEmpty(around.Variable(NodeUrl.Variable));
+    public static bool IsWanted(ParseResult parsed, CliEnvironment env) =>
+        parsed.GetValue(NodeUrl.Option) is not null || !string.IsNullOrEmpty(env.Variable(NodeUrl.Variable));
 
-    public static async Task<Finding> RunAsync(ParseResult parsed, Surroundings around, CancellationToken stop)
+    public static async Task<Finding> RunAsync(ParseResult parsed, CliEnvironment env, CancellationToken stop)
     {
         try
         {
-            using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, around), around.Variable(NodeUrl.TokenVariable), stop);
+            using NodeClient node = new("doctor", NodeUrl.Of("doctor", parsed, env), env.Variable(NodeUrl.TokenVariable), stop);
             JObject status = await node.GetAsync("api/status", ("networkName", JTokenType.String), ("originalNetworkName", JTokenType.String));
-            string home = NodeAnswer.Text(status["originalNetworkName"]);
+            string home = NodeJson.Text(status["originalNetworkName"]);
             return status["privacy"] is { } privacy
-                ? Finding.Ok(Check, $"the network {home} is {NodeAnswer.Text(privacy)}")
+                ? Finding.Ok(Check, $"the network {home} is {NodeJson.Text(privacy)}")
                 : Finding.Warning(Check, $"the peer in {home} does not say who can read it: it is of version 0.1.0", "update it");
         }
         catch (CliException refused)

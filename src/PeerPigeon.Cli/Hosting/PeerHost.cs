@@ -14,8 +14,8 @@ namespace PeerPigeon.Cli.Hosting;
 internal sealed class PeerHost : IAsyncDisposable
 {
     // Leave notices normally go out within milliseconds. The rest of the five-second shutdown budget is for the host.
-    private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan DisconnectTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1.5);
 
     private readonly IHost _host;
 
@@ -73,13 +73,13 @@ internal sealed class PeerHost : IAsyncDisposable
     }
 
     /// <summary>Disconnects all peers gracefully. Repeated calls have no effect.</summary>
-    public Task GoodbyeAsync() => Endings.WithinAsync(GoodbyePatience, Task.WhenAll(Meshes.Select(mesh => mesh.DisconnectAsync())));
+    public Task DisconnectAllAsync() => VerbLifetime.WithinAsync(DisconnectTimeout, Task.WhenAll(Meshes.Select(mesh => mesh.DisconnectAsync())));
 
     public async ValueTask DisposeAsync()
     {
-        await GoodbyeAsync();
-        using (CancellationTokenSource patience = new(StopPatience))
-            await Endings.WithinAsync(StopPatience, _host.StopAsync(patience.Token));
+        await DisconnectAllAsync();
+        using (CancellationTokenSource timeout = new(StopTimeout))
+            await VerbLifetime.WithinAsync(StopTimeout, _host.StopAsync(timeout.Token));
     }
 
     /// <summary>The name under which a peer is registered.</summary>
@@ -88,8 +88,8 @@ internal sealed class PeerHost : IAsyncDisposable
     private static Exception Explain(string verb, FileInfo? file, Exception fault) => fault switch
     {
         AggregateException { InnerException: { } inner } => Explain(verb, file, inner),
-        ConfigurationException => Overlay.Refused(verb, file, fault),
-        ValidationException => new CliException(ExitCodes.Unusable, Printable.Of($"pigeon {verb}: {fault.Message}"), fault),
+        ConfigurationException => ConfigOverlay.Refused(verb, file, fault),
+        ValidationException => new CliException(ExitCodes.UsageError, Printable.Of($"pigeon {verb}: {fault.Message}"), fault),
         IOException
             or UnauthorizedAccessException
             or InvalidDataException => new CliException(ExitCodes.Failed, Printable.Of($"pigeon {verb}: {fault.Message}"), fault),

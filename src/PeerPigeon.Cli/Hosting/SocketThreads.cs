@@ -13,7 +13,7 @@ internal static class SocketThreads
     /// Code that awaits a socket must then never block, or it stalls the other sockets of its thread. The dashboard and the HTTP API are not
     /// affected, because Kestrel handles requests on the thread pool.
     /// </remarks>
-    public static void TakeOver()
+    public static void EnableInlineCompletions()
     {
         if (Environment.GetEnvironmentVariable(Setting) is null)
             Environment.SetEnvironmentVariable(Setting, "1");

@@ -18,7 +18,7 @@ internal static class SqliteLibrary
     private static readonly Lazy<nint> Loaded = new(Load);
 
     /// <summary>Registers a resolver that is used if the library is not found next to the program or on the system.</summary>
-    public static void Offer() =>
+    public static void RegisterResolver() =>
         AssemblyLoadContext.Default.ResolvingUnmanagedDll += static (_, name) => name is "e_sqlite3" or Resource ? Loaded.Value : 0;
 
     private static nint Load()

@@ -14,21 +14,21 @@ namespace PeerPigeon.Cli.Hosting;
 internal sealed class StderrActorLog : ReceiveActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
     /// <summary>The setting for the minimum level on standard error. A collector may receive lower levels.</summary>
-    public const string LeastSetting = "pigeon.stderr-loglevel";
+    public const string MinLevelSetting = "pigeon.stderr-loglevel";
 
-    private readonly ActorLevel _least;
+    private readonly ActorLevel _minLevel;
 
     public StderrActorLog()
     {
-        _least = Akka.Event.Logging.LogLevelFor(Context.System.Settings.Config.GetString(LeastSetting) ?? "WARNING");
+        _minLevel = Akka.Event.Logging.LogLevelFor(Context.System.Settings.Config.GetString(MinLevelSetting) ?? "WARNING");
         Receive<InitializeLogger>(_ => Sender.Tell(new LoggerInitialized()));
         Receive<LogEvent>(OnLogged);
     }
 
     private void OnLogged(LogEvent logged)
     {
-        if (logged.LogLevel() >= _least && !IsForServices(logged) && !IsShownAlready(logged)
-            && (_least < ActorLevel.WarningLevel || !IsOfOtherProcesses(logged)))
+        if (logged.LogLevel() >= _minLevel && !IsForServices(logged) && !IsShownAlready(logged)
+            && (_minLevel < ActorLevel.WarningLevel || !IsOfOtherProcesses(logged)))
             Console.Error.WriteLine(
                 StderrLog.Line(
                     ActorLogRecord.LevelOf(logged.LogLevel()), logged.LogClass?.Name ?? logged.LogSource, $"{logged.Message}", logged.Cause));

@@ -8,38 +8,38 @@ namespace PeerPigeon.Cli.Hosting;
 internal sealed class StderrLog : ILoggerProvider
 {
     private readonly TextWriter _error;
-    private readonly LogLevel _least;
+    private readonly LogLevel _minLevel;
 
     public StderrLog(TextWriter error, bool verbose)
     {
         _error = error;
-        _least = verbose ? LogLevel.Debug : LogLevel.Warning;
+        _minLevel = verbose ? LogLevel.Debug : LogLevel.Warning;
     }
 
     /// <summary>Replaces the logger providers of a host with this one.</summary>
     public void Configure(ILoggingBuilder logging)
     {
-        logging.ClearProviders().SetMinimumLevel(_least).AddProvider(this);
+        logging.ClearProviders().SetMinimumLevel(_minLevel).AddProvider(this);
         Telemetry.Configure(logging);
 
         // Suppress the host's startup errors, which the program reports in one line.
-        if (_least > LogLevel.Debug)
+        if (_minLevel > LogLevel.Debug)
         {
             logging
                 .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
-                .AddFilter("Akka.Hosting.AkkaHostedService", level => level >= _least && level != LogLevel.Critical);
+                .AddFilter("Akka.Hosting.AkkaHostedService", level => level >= _minLevel && level != LogLevel.Critical);
         }
     }
 
-    public ILogger CreateLogger(string categoryName) => new Logger(_error, categoryName[(categoryName.LastIndexOf('.') + 1)..], _least);
+    public ILogger CreateLogger(string categoryName) => new Logger(_error, categoryName[(categoryName.LastIndexOf('.') + 1)..], _minLevel);
 
     public void Dispose()
     {
     }
 
     /// <summary>Formats one log line.</summary>
-    public static string Line(LogLevel level, string part, string sentence, Exception? fault) =>
-        Printable.Of($"{Name(level)} {part}: {sentence}{(fault is null ? "" : $" ({fault.GetType().Name}: {fault.Message})")}");
+    public static string Line(LogLevel level, string part, string message, Exception? fault) =>
+        Printable.Of($"{Name(level)} {part}: {message}{(fault is null ? "" : $" ({fault.GetType().Name}: {fault.Message})")}");
 
     private static string Name(LogLevel level) => level switch
     {
@@ -49,11 +49,11 @@ internal sealed class StderrLog : ILoggerProvider
         _ => "error",
     };
 
-    private sealed class Logger(TextWriter error, string part, LogLevel least) : ILogger
+    private sealed class Logger(TextWriter error, string part, LogLevel minLevel) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
 
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= least && logLevel != LogLevel.None;
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= minLevel && logLevel != LogLevel.None;
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {

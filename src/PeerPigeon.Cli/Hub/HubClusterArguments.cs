@@ -35,14 +35,14 @@ internal static class HubClusterArguments
         HelpName = "SELECTOR",
     };
 
-    private static readonly Option<int?> Quorum = Values.Number(
+    private static readonly Option<int?> Quorum = CliOptions.Number(
         "--cluster-quorum", 1, 100, "processes",
         "How many of the processes that are looked up have to be there before the hub begins: more than half of all [default: 2]");
 
-    private static readonly Option<FileInfo?> Certificate = Values.File(
+    private static readonly Option<FileInfo?> Certificate = CliOptions.File(
         "--cluster-certificate", "PEM with the certificate of this process and its key, for TLS between the processes; reloaded when it changes");
 
-    private static readonly Option<FileInfo?> Authority = Values.File(
+    private static readonly Option<FileInfo?> Authority = CliOptions.File(
         "--cluster-ca", "PEM with the authority that signed the certificates of all processes, or with several; reloaded when it changes");
 
     /// <summary>The options to add to the verb.</summary>
@@ -55,17 +55,17 @@ internal static class HubClusterArguments
         FileInfo? certificate = parsed.GetValue(Certificate), authority = parsed.GetValue(Authority);
         if (parsed.GetValue(Address) is not { } address)
         {
-            return Options.Skip(1).FirstOrDefault(option => parsed.GetResult(option) is not null) is { } lonely
-                ? throw Refuse($"{lonely.Name} is for a hub of several processes: give --cluster HOST:PORT too")
+            return Options.Skip(1).FirstOrDefault(option => parsed.GetResult(option) is not null) is { } orphan
+                ? throw Refuse($"{orphan.Name} is for a hub of several processes: give --cluster HOST:PORT too")
                 : null;
         }
 
         if (certificate is null != authority is null)
             throw Refuse($"{(certificate is null ? Authority : Certificate).Name} needs {(certificate is null ? Certificate : Authority).Name} too");
-        Option[] ways = [.. ((Option[])[Members, Dns, Kubernetes]).Where(option => parsed.GetResult(option) is not null)];
-        if (ways.Length > 1)
-            throw Refuse($"{ways[0].Name} and {ways[1].Name} exclude one another");
-        if (parsed.GetValue(Quorum) is not null && (ways.Length == 0 || ways[0] == Members))
+        Option[] sources = [.. ((Option[])[Members, Dns, Kubernetes]).Where(option => parsed.GetResult(option) is not null)];
+        if (sources.Length > 1)
+            throw Refuse($"{sources[0].Name} and {sources[1].Name} exclude one another");
+        if (parsed.GetValue(Quorum) is not null && (sources.Length == 0 || sources[0] == Members))
             throw Refuse($"{Quorum.Name} is for processes that are looked up: give {Dns.Name} or {Kubernetes.Name} too, or leave it out");
         HubClusterOptions all = new()
         {
@@ -91,5 +91,5 @@ internal static class HubClusterArguments
         }
     }
 
-    private static CliException Refuse(string text) => new(ExitCodes.Unusable, Printable.Of($"pigeon hub: {text}"));
+    private static CliException Refuse(string text) => new(ExitCodes.UsageError, Printable.Of($"pigeon hub: {text}"));
 }

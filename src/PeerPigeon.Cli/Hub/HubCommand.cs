@@ -23,12 +23,12 @@ internal static class HubCommand
 
     private static readonly Option<FileInfo?> Token = HubTokenFile.HubOption();
     private static readonly Option<FileInfo?> PageToken = HttpAddress.TokenOption("browsers that look at the page");
-    private static readonly Option<FileInfo?> Config = Values.File(
+    private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "Settings (HOCON) over the built-in reference.conf; see hocon/hub.conf");
     private static readonly Option<bool> Json = new("--json") { Description = "Events as JSON Lines on standard output" };
     private static readonly Option<bool> Verbose = new("--verbose") { Description = "Log more than warnings, on standard error" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("hub", "A hub: introduces peers to each other, answers STUN, and relays links that have no direct path.") { Listen, Token, PageToken, Config, Json, Verbose };
         foreach (Option option in HubTraversalArguments.Options.Concat(HubClusterArguments.Options))
@@ -66,7 +66,7 @@ internal static class HubCommand
             HelpWithSections.Environment("Kestrel__Certificates__Default__Path, __KeyPath, __Password: the certificate of an https:// address"),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(parsed => HubVerb.RunAsync(Read(parsed), around));
+        verb.SetAction(parsed => HubVerb.RunAsync(Read(parsed), env));
         return verb;
     }
 
@@ -93,7 +93,7 @@ internal static class HubCommand
             else if (address.Scheme is not ("http" or "https"))
                 error = $"must start with http:// or https://; clients then connect with ws:// or wss://";
             else if (address.PathBase.Length > 0 && address.PathBase != "/")
-                error = $"has the path {Values.Shown(address.PathBase)}; leave it out, the hub takes any path";
+                error = $"has the path {CliOptions.Shown(address.PathBase)}; leave it out, the hub takes any path";
             else if (HostText.IsPort(address.Host))
                 error = "has a port in place of its address; write http://IP:PORT, for example http://127.0.0.1:3000";
             else if (address.Port is < 0 or > IPEndPoint.MaxPort)

@@ -13,7 +13,7 @@ internal sealed class HubTextView(IReadOnlyList<string> urls, HubGate hub, bool 
     {
         foreach (string url in urls)
             output.Write($"hub on {url}");
-        output.Write($"join it:  {OwnWords.Program} join {OwnWords.Quoted(WebSocket(ListenAddress.Callable(urls[0])))} --network NAME{(wantsToken ? " --hub-token-file FILE" : "")}");
+        output.Write($"join it:  {ShellCommand.Program} join {ShellCommand.Quoted(WebSocket(ListenAddress.Callable(urls[0])))} --network NAME{(wantsToken ? " --hub-token-file FILE" : "")}");
         output.Write($"STUN {(hub.StunAddresses.Count > 0 ? $"on UDP {string.Join(", ", hub.StunAddresses)}" : "off")}, relay {(hub.Relays ? "on" : "off")}");
     }
 

@@ -16,7 +16,7 @@ internal static class HubTraversalArguments
 
     private static readonly Option<bool> NoStun = new("--no-stun") { Description = "Do not answer STUN" };
 
-    private static readonly Option<IPEndPoint?> StunListen = Values.EndPoint(
+    private static readonly Option<IPEndPoint?> StunListen = CliOptions.EndPoint(
         "--stun-listen", "UDP address and port for STUN, for example [::]:3478 behind a proxy [default: the addresses and port numbers of --listen]");
 
     private static readonly Option<string?> PublicAddress = new("--public-address")
@@ -33,7 +33,7 @@ internal static class HubTraversalArguments
         HelpName = "URL",
     };
 
-    private static readonly Option<FileInfo?> TurnSecret = Values.File(
+    private static readonly Option<FileInfo?> TurnSecret = CliOptions.File(
         "--turn-secret-file", "File with coturn's static-auth-secret, from which short-lived credentials for those TURN servers are made");
 
     private static readonly Option<bool> TurnAnonymous = new("--turn-anonymous")
@@ -48,7 +48,7 @@ internal static class HubTraversalArguments
     public static Config Read(ParseResult parsed)
     {
         if (parsed.GetValue(NoStun) && (parsed.GetValue(StunListen) is not null || parsed.GetValue(PublicAddress) is not null))
-            throw new CliException(ExitCodes.Unusable, "pigeon hub: --stun-listen and --public-address are for STUN, which --no-stun turns off; leave one out");
+            throw new CliException(ExitCodes.UsageError, "pigeon hub: --stun-listen and --public-address are for STUN, which --no-stun turns off; leave one out");
         List<string> lines = [];
         if (parsed.GetValue(NoStun))
             lines.Add("stun.enabled = off");
@@ -70,5 +70,5 @@ internal static class HubTraversalArguments
     private static string ReadSecret(FileInfo file) => SecretFile.Read("hub", TurnSecret.Name, file) is { Length: > 0 } secret
         ? secret
         : throw new CliException(
-            ExitCodes.Unusable, $"pigeon hub: {TurnSecret.Name} '{Values.Shown(file.Name)}' is empty; write coturn's static-auth-secret into it");
+            ExitCodes.UsageError, $"pigeon hub: {TurnSecret.Name} '{CliOptions.Shown(file.Name)}' is empty; write coturn's static-auth-secret into it");
 }

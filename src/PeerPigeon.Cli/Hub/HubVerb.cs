@@ -15,31 +15,31 @@ namespace PeerPigeon.Cli.Hub;
 internal static class HubVerb
 {
     /// <summary>How long a hub may take to close its sessions and stop. Its internal timeouts are shorter.</summary>
-    public static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
 
     // A node that leaves a cluster first hands over its shards.
-    private static readonly TimeSpan LeavePatience = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(25);
 
-    public static async Task<int> RunAsync(HubArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(HubArguments arguments, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time, patience: arguments.Cluster is null ? null : LeavePatience + TimeSpan.FromSeconds(1));
-        return await signals.RunAsync(() => RunAsync(arguments, around, signals));
+        using StopSignals signals = new(env.Time, timeout: arguments.Cluster is null ? null : LeaveTimeout + TimeSpan.FromSeconds(1));
+        return await signals.RunAsync(() => RunAsync(arguments, env, signals));
     }
 
-    private static async Task<int> RunAsync(HubArguments arguments, Surroundings around, StopSignals signals)
+    private static async Task<int> RunAsync(HubArguments arguments, CliEnvironment env, StopSignals signals)
     {
-        using StderrLog log = new(around.Error, arguments.Verbose);
+        using StderrLog log = new(env.Error, arguments.Verbose);
         using var telemetry = Telemetry.Start(Environment.GetEnvironmentVariable);
-        using IdleMemory memory = new(around.Time);
-        await using LineWriter output = new(around.Out);
-        Config overlay = Overlay.Read("hub", arguments.Config, arguments.Verbose, around.Error);
+        using IdleMemoryTrimmer memory = new(env.Time);
+        await using LineWriter output = new(env.Out);
+        Config overlay = ConfigOverlay.Read("hub", arguments.Config, arguments.Verbose, env.Error);
         HubServerOptions options = new()
         {
             Config = arguments.Traversal.WithFallback(overlay).WithFallback(HubTraversalArguments.Defaults),
             Logging = log.Configure,
             Services = services =>
             {
-                services.AddPeerPigeonHub().AddPage(page => page.Token = arguments.PageToken);
+                services.AddPeerPigeonHub().AddDashboard(page => page.Token = arguments.PageToken);
                 if (arguments.Tokens is { } tokens)
                     services.AddPeerPigeonHubTokens(tokens);
             },
@@ -51,18 +51,18 @@ internal static class HubVerb
             HubServer server = await StartAsync("hub", "--listen", urls, arguments.Config, options, arguments.Cluster, signals.Stopping);
             urls = server.Urls;      // a port that the system chose stays the same after a rejoin
             IHubView view = arguments.Json
-                ? new HubJsonView(urls, server.Gate, output, around.Time)
-                : new HubTextView(urls, server.Gate, arguments.Tokens is not null, output, around.Time);
+                ? new HubJsonView(urls, server.Gate, output, env.Time)
+                : new HubTextView(urls, server.Gate, arguments.Tokens is not null, output, env.Time);
             Watch(server.System, view);
 
-            await Endings.FirstAsync(output, server.System.WhenTerminated, signals.Stopping);
+            await VerbLifetime.FirstAsync(output, server.System.WhenTerminated, signals.Stopping);
             bool hasTerminated = server.System.WhenTerminated.IsCompleted;
             bool rejoins = hasTerminated && CoordinatedShutdown.Get(server.System).ShutdownReason is RejoinReason;
-            await Endings.WithinAsync(arguments.Cluster is null ? StopPatience : LeavePatience, server.StopAsync());
+            await VerbLifetime.WithinAsync(arguments.Cluster is null ? StopTimeout : LeaveTimeout, server.StopAsync());
             if (hasTerminated && !rejoins)
             {
                 throw new CliException(
-                    ExitCodes.DidNotHold,
+                    ExitCodes.CheckFailed,
                     "pigeon hub: this process was cut off from the others of its hub, which go on without it; start it again to have it join them");
             }
 
@@ -103,7 +103,7 @@ internal static class HubVerb
         }
         catch (ConfigurationException refused)
         {
-            throw Overlay.Refused(verb, file, refused);
+            throw ConfigOverlay.Refused(verb, file, refused);
         }
         catch (IOException refused) when (cluster is not null && refused.InnerException is RemoteTransportException)
         {
@@ -124,7 +124,7 @@ internal static class HubVerb
         }
         catch (ConfigurationException refused)
         {
-            throw Overlay.Refused(verb, file: null, refused);
+            throw ConfigOverlay.Refused(verb, file: null, refused);
         }
     }
 }

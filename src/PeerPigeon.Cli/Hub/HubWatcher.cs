@@ -31,7 +31,7 @@ internal interface IHubView
 internal sealed class HubWatcher : ReceiveActor, IWithTimers
 {
     // Clients normally announce right after connecting. One that does not is reported after this timeout.
-    private static readonly TimeSpan AnnounceMoment = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(2);
 
     private readonly IHubView _view;
     private readonly Dictionary<PeerId, DateTimeOffset> _unannounced = [];
@@ -45,7 +45,7 @@ internal sealed class HubWatcher : ReceiveActor, IWithTimers
         Receive<ClientRejected>(e => _view.Rejected(e.At, Snake(e.Reason.ToString()), e.PeerId));
         Receive<ClientBanned>(e => _view.Banned(e.At, e.Ban));
         Receive<HubProcessChanged>(e => _view.Process(e.At, e.Address, Snake(e.State.ToString())));
-        Receive<Moment>(e => Tell(e.Peer, network: null));
+        Receive<AnnounceTimedOut>(e => ReportOpened(e.Peer, network: null));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -60,22 +60,22 @@ internal sealed class HubWatcher : ReceiveActor, IWithTimers
     private void OnOpened(SessionOpened opened)
     {
         _unannounced[opened.PeerId] = opened.At;
-        Timers.StartSingleTimer(opened.PeerId, new Moment(opened.PeerId), AnnounceMoment);
+        Timers.StartSingleTimer(opened.PeerId, new AnnounceTimedOut(opened.PeerId), AnnounceTimeout);
     }
 
     private void OnEntered(SessionEntered entered)
     {
-        if (!Tell(entered.PeerId, entered.NetworkName))
+        if (!ReportOpened(entered.PeerId, entered.NetworkName))
             _view.Entered(entered.At, entered.PeerId, entered.NetworkName);
     }
 
     private void OnClosed(SessionClosed closed)
     {
-        Tell(closed.PeerId, network: null);
+        ReportOpened(closed.PeerId, network: null);
         _view.Closed(closed.At, closed.PeerId, closed.NetworkName, closed.Reason);
     }
 
-    private bool Tell(PeerId peer, NetworkName? network)
+    private bool ReportOpened(PeerId peer, NetworkName? network)
     {
         Timers.Cancel(peer);
         if (!_unannounced.Remove(peer, out DateTimeOffset at))
@@ -84,5 +84,5 @@ internal sealed class HubWatcher : ReceiveActor, IWithTimers
         return true;
     }
 
-    private sealed record Moment(PeerId Peer);
+    private sealed record AnnounceTimedOut(PeerId Peer);
 }

@@ -17,16 +17,16 @@ internal sealed partial class FileReceiver : IDisposable
     // File systems allow 255 bytes, and the name of a partial file is longer than the final name.
     private const int MaxNameBytes = 200;
 
-    private static readonly TimeSpan StandstillTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, Claim> _claims = new(StringComparer.Ordinal);
     private readonly PartialFiles _parts;
     private readonly IPeerPigeonMesh _mesh;
     private readonly string _directory;
-    private readonly DiskShare _share;
+    private readonly DiskQuota _quota;
     private readonly Transfers _transfers;
     private readonly Action<string> _show;
-    private readonly Paint _paint;
+    private readonly AnsiColors _paint;
     private long _sweptAt;
 
     /// <param name="mesh">The mesh that receives the streams.</param>
@@ -37,10 +37,10 @@ internal sealed partial class FileReceiver : IDisposable
     /// <param name="paint">The terminal colours.</param>
     /// <param name="free">Returns the free disk space in bytes. If null, the operating system is queried.</param>
     public FileReceiver(
-        IPeerPigeonMesh mesh, string directory, long quotaBytes, Transfers transfers, Action<string> show, Paint paint, Func<long>? free = null)
+        IPeerPigeonMesh mesh, string directory, long quotaBytes, Transfers transfers, Action<string> show, AnsiColors paint, Func<long>? free = null)
     {
         (_mesh, _directory, _transfers, _show, _paint) = (mesh, Directory.CreateDirectory(directory).FullName, transfers, show, paint);
-        _share = new(_directory, quotaBytes, free);
+        _quota = new(_directory, quotaBytes, free);
         _parts = new(_directory, transfers.Time);
         Sweep(namesAll: true);
         mesh.StreamReceived += OnStream;
@@ -51,9 +51,9 @@ internal sealed partial class FileReceiver : IDisposable
     /// <summary>
     /// Sanitizes a sender's file name: keeps its last segment, and removes characters that are unsafe for file systems or terminals.
     /// </summary>
-    internal static string SafeName(string? theirs, string id)
+    internal static string SafeName(string? remoteName, string id)
     {
-        string last = (theirs ?? "")[((theirs ?? "").LastIndexOfAny(['/', '\\']) + 1)..];
+        string last = (remoteName ?? "")[((remoteName ?? "").LastIndexOfAny(['/', '\\']) + 1)..];
         string safe = string.Concat(
             Printable.Of(last).Where(
                 c => !char.IsControl(c)
@@ -139,7 +139,7 @@ internal sealed partial class FileReceiver : IDisposable
         if (_claims.TryGetValue(part, out Claim? earlier))
         {
             long before = earlier.Stream.BytesReceived;
-            await Task.WhenAny(earlier.Done, Task.Delay(StandstillTime, _transfers.Time));
+            await Task.WhenAny(earlier.Done, Task.Delay(StallTimeout, _transfers.Time));
             if (earlier.Stream.BytesReceived == before && before < earlier.Stream.TotalSize)
             {
                 earlier.File.IsSuperseded = true;
@@ -156,21 +156,21 @@ internal sealed partial class FileReceiver : IDisposable
         using Transfers.Transfer transfer = _transfers.Start($"from {incoming.Sender.ToShortString()}  {incoming.Name}", incoming.Size);
         if (incoming.Size > MaxFileBytes)
             throw TooLong();
-        using DiskShare.Part room = _share.Begin(incoming.Size - (File.Exists(part) ? new FileInfo(part).Length : 0), continued: part);
-        room.KeptAs = part;
+        using DiskQuota.Reservation reservation = _quota.Begin(incoming.Size - (File.Exists(part) ? new FileInfo(part).Length : 0), continued: part);
+        reservation.KeptAs = part;
         long length;
         await using (var file = new FileStream(part, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None))
         {
             length = await incoming.ResumeAsync(file);
             if (length > 0)
                 _show($"{_paint.Name(incoming.Sender)}  {incoming.Name} resumes at {ProgressText.Bytes(length)}");
-            room.AddWritten(length);
+            reservation.AddWritten(length);
             transfer.Add(length);
             await foreach (ReadOnlyMemory<byte> chunk in incoming.Chunks)
             {
                 if ((length += chunk.Length) > MaxFileBytes)
                     throw TooLong();
-                room.Add(chunk.Length);
+                reservation.Add(chunk.Length);
                 await file.WriteAsync(chunk);
                 transfer.Add(chunk.Length);
             }
@@ -179,7 +179,7 @@ internal sealed partial class FileReceiver : IDisposable
             await Task.Run(() => file.Flush(flushToDisk: true));
         }
 
-        return (room.KeptAs = Keep(part, incoming.Name), length);
+        return (reservation.KeptAs = Keep(part, incoming.Name), length);
     }
 
     private void SweepHourly()

@@ -10,19 +10,19 @@ namespace PeerPigeon.Cli.Join;
 /// <param name="transfers">Tracks the progress.</param>
 /// <param name="show">Displays a line.</param>
 /// <param name="paint">The terminal colours.</param>
-internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, Paint paint)
+internal sealed partial class FileSender(IPeerPigeonMesh mesh, Transfers transfers, Action<string> show, AnsiColors paint)
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The path that was typed or pasted: terminals put one with spaces in quotes, or on Unix escape them with backslashes.</summary>
     public static string PathOf(string typed)
     {
-        string path = JoinCompletion.Home(typed);
+        string path = JoinCompletion.ExpandHome(typed);
         return Path.Exists(path) ? path
-            : typed is ['"', .. var quoted, '"'] ? JoinCompletion.Home(quoted)
-            : typed is ['\'', .. var literal, '\''] ? JoinCompletion.Home(literal.Replace(@"'\''", "'", StringComparison.Ordinal))
+            : typed is ['"', .. var quoted, '"'] ? JoinCompletion.ExpandHome(quoted)
+            : typed is ['\'', .. var literal, '\''] ? JoinCompletion.ExpandHome(literal.Replace(@"'\''", "'", StringComparison.Ordinal))
             : OperatingSystem.IsWindows() ? path
-            : JoinCompletion.Home(Escape().Replace(typed, "${escaped}"));
+            : JoinCompletion.ExpandHome(Escape().Replace(typed, "${escaped}"));
     }
 
     public async Task SendAsync(PeerId to, string typed, CancellationToken stop)

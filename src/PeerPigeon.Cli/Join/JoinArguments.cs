@@ -29,7 +29,7 @@ internal sealed record JoinArguments
 
     public string? PeerId { get; init; }
 
-    public LinkChoice Link { get; init; } = LinkChoice.None;
+    public LinkArguments Link { get; init; } = LinkArguments.None;
 
     public IPEndPoint? Http { get; init; }
 
@@ -37,7 +37,7 @@ internal sealed record JoinArguments
     public string? HttpToken { get; init; }
 
     /// <summary>Whether any client that reaches the API's port may use it to join the network.</summary>
-    public bool TakesEverybody { get; init; }
+    public bool AllowsAnyNewcomer { get; init; }
 
     /// <summary>The token with which peers may join through the API's port without API access, or null.</summary>
     public string? NewcomerToken { get; init; }
@@ -51,7 +51,7 @@ internal sealed record JoinArguments
     public string? SavePath { get; init; }
 
     /// <summary>The maximum total size of received files.</summary>
-    public long SaveQuotaBytes { get; init; } = (long)DiskShare.DefaultQuotaGiB << 30;
+    public long SaveQuotaBytes { get; init; } = (long)DiskQuota.DefaultQuotaGiB << 30;
 
     /// <summary>The rate limit for all outgoing streams in bytes per second, or null to use the settings.</summary>
     public long? UploadLimit { get; init; }

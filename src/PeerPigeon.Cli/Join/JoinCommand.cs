@@ -17,18 +17,18 @@ internal static class JoinCommand
     private const int DefaultMaxPeers = 3;
     private const int DefaultMinPeers = 2;
 
-    private static readonly Argument<Uri> Hub = Values.Hub();
-    private static readonly Option<Uri[]> OtherHubs = Values.OtherHubs();
+    private static readonly Argument<Uri> Hub = CliOptions.Hub();
+    private static readonly Option<Uri[]> OtherHubs = CliOptions.OtherHubs();
     private static readonly Option<FileInfo?> HubToken = HubTokenFile.ClientOption();
-    private static readonly Option<NetworkName> Network = Values.Network();
+    private static readonly Option<NetworkName> Network = CliOptions.Network();
     private static readonly Option<bool> NoFallback = new("--no-fallback") { Description = "Never go to the global network, and stay unlisted" };
     private static readonly Option<bool> Unlisted = new("--unlisted") { Description = "Ask hubs to leave the network out of their lists" };
-    private static readonly Option<int?> MaxPeers = Values.Number(
+    private static readonly Option<int?> MaxPeers = CliOptions.Number(
         "--max-peers", 1, 50, "links", $"Links at most, 1 to 50 [default: {DefaultMaxPeers}]");
-    private static readonly Option<int?> MinPeers = Values.Number(
+    private static readonly Option<int?> MinPeers = CliOptions.Number(
         "--min-peers", 0, 50, "links", $"Links below which more are sought, 0 to --max-peers [default: {DefaultMinPeers}, or --max-peers if less]");
 
-    private static readonly Option<string?> PeerIdText = Values.Peer(
+    private static readonly Option<string?> PeerIdText = CliOptions.Peer(
         "--peer-id", "A given id, 40 hexadecimal characters, which no key proves [default: the hash of a key of its own]");
 
     private static readonly Option<string?> Link = new("--link")
@@ -40,12 +40,12 @@ internal static class JoinCommand
         {
             string kind = result.Tokens[^1].Value;
             if (kind is not (WebRtcLinkTransport.KindName or DirectLinkTransport.KindName))
-                result.AddError($"--link '{Values.Shown(kind)}' is not a kind of link; use webrtc or direct");
+                result.AddError($"--link '{CliOptions.Shown(kind)}' is not a kind of link; use webrtc or direct");
             return kind;
         },
     };
 
-    private static readonly Option<IPEndPoint?> DirectListen = Values.EndPoint(
+    private static readonly Option<IPEndPoint?> DirectListen = CliOptions.EndPoint(
         "--direct-listen", "Address and TCP port at which other peers open direct links, for example 0.0.0.0:4001 [default: 127.0.0.1:0, this machine only]");
 
     private static readonly Option<string?> DirectAdvertise = new("--direct-advertise")
@@ -56,16 +56,16 @@ internal static class JoinCommand
         {
             string text = result.Tokens[^1].Value;
             if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url) || url.Scheme is not ("ws" or "wss") || url.Query.Length + url.UserInfo.Length > 0)
-                result.AddError($"--direct-advertise '{Values.Shown(text)}' must be ws://HOST:PORT or wss://HOST[:PORT][/PATH], without query or user");
+                result.AddError($"--direct-advertise '{CliOptions.Shown(text)}' must be ws://HOST:PORT or wss://HOST[:PORT][/PATH], without query or user");
             else if (HostText.IsPort(url.Host) || HostText.IsWildcard(url.DnsSafeHost))
-                result.AddError($"--direct-advertise '{Values.Shown(text)}' names no machine; write ws://HOST:PORT with a host that peers can reach");
+                result.AddError($"--direct-advertise '{CliOptions.Shown(text)}' names no machine; write ws://HOST:PORT with a host that peers can reach");
             return text;
         },
     };
 
-    private static readonly Option<IPEndPoint?> Udp = Values.Udp();
-    private static readonly Option<string[]> IceServer = Values.IceServers();
-    private static readonly Option<FileInfo?> IceServerFile = Values.IceServerFile();
+    private static readonly Option<IPEndPoint?> Udp = CliOptions.Udp();
+    private static readonly Option<string[]> IceServer = CliOptions.IceServers();
+    private static readonly Option<FileInfo?> IceServerFile = CliOptions.IceServerFile();
 
     private static readonly Option<IPEndPoint?> Http = HttpAddress.Option(
         "Serve the peer's page and HTTP API at this port of 127.0.0.1, 0 picks one; or at IP:PORT, which needs --http-token-file");
@@ -76,27 +76,27 @@ internal static class JoinCommand
     };
 
     private static readonly Option<FileInfo?> NewcomerToken = HttpAddress.NewcomerTokenOption();
-    private static readonly Option<string?> Npm = Values.Directory(
+    private static readonly Option<string?> Npm = CliOptions.Directory(
         "--npm", "Directory in which `npm install peerpigeon@1.1.3` was run, for the page /peer [default: the current one]");
-    private static readonly Option<string?> State = Values.Directory(
+    private static readonly Option<string?> State = CliOptions.Directory(
         "--state", "Directory in which the peer's key, and so its id, and its preferences live across starts");
 
-    private static readonly Option<string?> Save = Values.Directory(
+    private static readonly Option<string?> Save = CliOptions.Directory(
         "--save", $"Directory for files that members send, {FileReceiver.MaxFileBytes >> 30} GiB each at most; not with --json [default: they are refused; with --json they are read for their sums]");
 
-    private static readonly Option<int?> SaveQuota = Values.Number(
-        "--save-quota", 1, 1_000_000, "GiB", $"GiB that members may put into the directory of --save in all; {DiskShare.MinFreeBytes >> 30} GiB of the disk stays free in any case [default: {DiskShare.DefaultQuotaGiB}]");
+    private static readonly Option<int?> SaveQuota = CliOptions.Number(
+        "--save-quota", 1, 1_000_000, "GiB", $"GiB that members may put into the directory of --save in all; {DiskQuota.MinFreeBytes >> 30} GiB of the disk stays free in any case [default: {DiskQuota.DefaultQuotaGiB}]");
 
-    private static readonly Option<int?> UploadLimit = Values.Number(
+    private static readonly Option<int?> UploadLimit = CliOptions.Number(
         "--upload-limit", 1, 10_000_000, "kB/s", "kB a second that all outgoing files together may send [default: no limit]");
 
-    private static readonly Option<FileInfo?> Secret = Values.File(
+    private static readonly Option<FileInfo?> Secret = CliOptions.File(
         "--network-secret-file", "File with a secret that all members of the network share: strangers then cannot recognise its peers while they are away (see docs/security.md)");
 
-    private static readonly Option<FileInfo?> Key = Values.File(
+    private static readonly Option<FileInfo?> Key = CliOptions.File(
         "--network-key-file", "File with the key of a private network, from `pigeon key new`: only who has it can join and read; implies --no-fallback");
 
-    private static readonly Option<FileInfo?> Config = Values.File(
+    private static readonly Option<FileInfo?> Config = CliOptions.File(
         "--config", "Settings (HOCON) over the built-in reference.conf; see hocon/node.conf");
     private static readonly Option<bool> Json = new("--json")
     {
@@ -104,7 +104,7 @@ internal static class JoinCommand
     };
     private static readonly Option<bool> Verbose = new("--verbose") { Description = "Log more than warnings, on standard error" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("join", "One peer in a named network.")
         {
@@ -113,7 +113,7 @@ internal static class JoinCommand
             Config, Json, Verbose,
         };
         verb.Sections = Sections();
-        verb.SetAction(parsed => JoinVerb.RunAsync(Read(parsed), around));
+        verb.SetAction(parsed => JoinVerb.RunAsync(Read(parsed), env));
         return verb;
     }
 
@@ -123,25 +123,25 @@ internal static class JoinCommand
         if (parsed.GetValue(MinPeers) is { } minPeers && minPeers > maxPeers)
         {
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 $"pigeon join: --min-peers {minPeers} exceeds --max-peers {maxPeers}; lower the one or raise the other (see pigeon join --help)");
         }
 
         if (parsed.GetValue(Save) is not null && parsed.GetValue(Json))
             throw new CliException(
-                ExitCodes.Unusable, "pigeon join: --save and --json exclude one another; a script reads the stream event (see pigeon join --help)");
+                ExitCodes.UsageError, "pigeon join: --save and --json exclude one another; a script reads the stream event (see pigeon join --help)");
 
         if (parsed.GetValue(SaveQuota) is not null && parsed.GetValue(Save) is null)
             throw new CliException(
-                ExitCodes.Unusable, "pigeon join: --save-quota is for the directory of --save DIR; give both (see pigeon join --help)");
+                ExitCodes.UsageError, "pigeon join: --save-quota is for the directory of --save DIR; give both (see pigeon join --help)");
 
         if (parsed.GetValue(Http) is null && (parsed.GetValue(Newcomers) || parsed.GetValue(NewcomerToken) is not null))
             throw new CliException(
-                ExitCodes.Unusable, "pigeon join: --newcomers and --newcomer-token-file are for the port of --http; give it too (see pigeon join --help)");
+                ExitCodes.UsageError, "pigeon join: --newcomers and --newcomer-token-file are for the port of --http; give it too (see pigeon join --help)");
 
         if (parsed.GetValue(Newcomers) && parsed.GetValue(NewcomerToken) is not null)
             throw new CliException(
-                ExitCodes.Unusable, "pigeon join: --newcomers lets everybody in, and --newcomer-token-file those with a token; give one of them (see pigeon join --help)");
+                ExitCodes.UsageError, "pigeon join: --newcomers lets everybody in, and --newcomer-token-file those with a token; give one of them (see pigeon join --help)");
 
         return new()
         {
@@ -156,19 +156,19 @@ internal static class JoinCommand
             PeerId = parsed.GetValue(PeerIdText),
             Link = new(
                 parsed.GetValue(Link), parsed.GetValue(Udp),
-                [.. Values.IceServersOf("join", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile))])
+                [.. CliOptions.IceServersOf("join", parsed.GetValue(IceServer), parsed.GetValue(IceServerFile))])
             {
                 DirectListen = parsed.GetValue(DirectListen),
                 DirectAdvertise = parsed.GetValue(DirectAdvertise),
             },
             Http = parsed.GetValue(Http),
             HttpToken = HttpAddress.TokenOf("join", parsed.GetValue(Http), parsed.GetValue(HttpToken)),
-            TakesEverybody = parsed.GetValue(Newcomers),
+            AllowsAnyNewcomer = parsed.GetValue(Newcomers),
             NewcomerToken = HttpAddress.NewcomerTokenOf("join", parsed.GetValue(NewcomerToken)),
             NpmDirectory = parsed.GetValue(Npm),
             StatePath = parsed.GetValue(State),
             SavePath = parsed.GetValue(Save),
-            SaveQuotaBytes = (long)(parsed.GetValue(SaveQuota) ?? DiskShare.DefaultQuotaGiB) << 30,
+            SaveQuotaBytes = (long)(parsed.GetValue(SaveQuota) ?? DiskQuota.DefaultQuotaGiB) << 30,
             UploadLimit = parsed.GetValue(UploadLimit) * 1000L,
             NetworkSecret = parsed.GetValue(Secret) is { } file ? ReadSecret(file) : null,
             NetworkKey = KeyOf(parsed),
@@ -184,11 +184,11 @@ internal static class JoinCommand
             return null;
         if (parsed.GetValue(Network).IsGlobal)
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 "pigeon join: --network-key-file makes a network private, and 'global' is everybody's; name another with --network (see pigeon join --help)");
         if (parsed.GetValue(PeerIdText) is not null)
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 "pigeon join: --network-key-file and --peer-id exclude one another: members prove their ids, and a given one proves nothing (see pigeon join --help)");
         return KeyCommand.Read("join", "--network-key-file", file);
     }
@@ -199,7 +199,7 @@ internal static class JoinCommand
         return secret.Length > 0
             ? secret
             : throw new CliException(
-                ExitCodes.Unusable, $"pigeon join: --network-secret-file '{Values.Shown(file.Name)}' is empty; write one secret into it");
+                ExitCodes.UsageError, $"pigeon join: --network-secret-file '{CliOptions.Shown(file.Name)}' is empty; write one secret into it");
     }
 
     private static List<(string Title, IReadOnlyList<string> Lines)> Sections() =>

@@ -21,8 +21,8 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
             return Matching(0, TextCommands.Names, words[0]);
         return (words[0], words.Length) switch
         {
-            ("/dm", 2) => Matching(start, Everybody(), words[1]),
-            ("/file", 2) => Matching(start, Everybody(), words[1]),
+            ("/dm", 2) => Matching(start, KnownPeerIds(), words[1]),
+            ("/file", 2) => Matching(start, KnownPeerIds(), words[1]),
             ("/file", _) => Files(before),
             ("/network", 2) => Matching(start, networks.Names(), words[1]),
             ("/fallback", 2) => Matching(start, ["off", "on"], words[1]),
@@ -41,7 +41,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
                 .Distinct(StringComparer.Ordinal)
                 .Order(StringComparer.Ordinal)]);
 
-    private IEnumerable<string> Everybody() =>
+    private IEnumerable<string> KnownPeerIds() =>
         Short(
             [.. mesh.GetPeers()
                 .Select(peer => peer.PeerId)
@@ -61,7 +61,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
         string directory = typed[..(typed.LastIndexOfAny(['/', Path.DirectorySeparatorChar]) + 1)];
         try
         {
-            return Matching(start, new DirectoryInfo(directory.Length == 0 ? "." : Home(directory)).EnumerateFileSystemInfos().Take(MaxFiles)
+            return Matching(start, new DirectoryInfo(directory.Length == 0 ? "." : ExpandHome(directory)).EnumerateFileSystemInfos().Take(MaxFiles)
                 .Where(file => !file.Name.StartsWith('.'))
                 .Select(file => directory + file.Name + (file is DirectoryInfo ? "/" : "")), typed);
         }
@@ -72,7 +72,7 @@ internal sealed class JoinCompletion(IPeerPigeonMesh mesh, KnownNetworks network
     }
 
     /// <summary>Expands a leading <c>~</c> to the home directory.</summary>
-    internal static string Home(string path) => path is ['~', var next, ..] && (next == '/' || next == Path.DirectorySeparatorChar)
+    internal static string ExpandHome(string path) => path is ['~', var next, ..] && (next == '/' || next == Path.DirectorySeparatorChar)
         ? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])
         : path;
 }

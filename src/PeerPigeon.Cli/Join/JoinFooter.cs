@@ -15,15 +15,15 @@ internal sealed class JoinFooter : IDisposable
     private readonly Prompt _prompt;
     private readonly IPeerPigeonMesh _mesh;
     private readonly Transfers _transfers;
-    private readonly Surroundings _around;
+    private readonly CliEnvironment _env;
     private readonly ITimer _timer;
 
-    public JoinFooter(Prompt prompt, IPeerPigeonMesh mesh, Transfers transfers, Surroundings around)
+    public JoinFooter(Prompt prompt, IPeerPigeonMesh mesh, Transfers transfers, CliEnvironment env)
     {
-        (_prompt, _mesh, _transfers, _around) = (prompt, mesh, transfers, around);
-        prompt.Complete = new JoinCompletion(mesh, new(mesh, around.Time)).Of;
+        (_prompt, _mesh, _transfers, _env) = (prompt, mesh, transfers, env);
+        prompt.Complete = new JoinCompletion(mesh, new(mesh, env.Time)).Of;
         prompt.Footer = Rows;
-        _timer = around.Time.CreateTimer(_ => prompt.Refresh(), null, Interval, Interval);
+        _timer = env.Time.CreateTimer(_ => prompt.Refresh(), null, Interval, Interval);
         prompt.Flush();
     }
 
@@ -35,8 +35,8 @@ internal sealed class JoinFooter : IDisposable
 
     private List<string> Rows(int room)
     {
-        List<string> rows = [.. _transfers.Rows(room).Select(_around.Paint.Notice)];
-        rows.Add(StatusRow.Of(_mesh.GetStatus(), _around.Time.GetUtcNow(), _around.Time.LocalTimeZone, room, _around.Paint));
+        List<string> rows = [.. _transfers.Rows(room).Select(_env.Paint.Notice)];
+        rows.Add(StatusRow.Of(_mesh.GetStatus(), _env.Time.GetUtcNow(), _env.Time.LocalTimeZone, room, _env.Paint));
         return rows;
     }
 }

@@ -19,42 +19,42 @@ namespace PeerPigeon.Cli.Join;
 internal sealed class JoinSession
 {
     // Do not wait longer for neighbours that do not read the leave notice.
-    private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DisconnectTimeout = TimeSpan.FromSeconds(2);
 
     // A send may complete on a thread that reads links, and the next read may block.
     private const ConfigureAwaitOptions AfterYield = ConfigureAwaitOptions.ForceYielding;
 
     private readonly IPeerPigeonMesh _mesh;
     private readonly JoinArguments _arguments;
-    private readonly Surroundings _around;
+    private readonly CliEnvironment _env;
     private readonly Action<ILoggingBuilder> _logging;
     private readonly ActorSystem? _system;
 
     /// <param name="mesh">The peer.</param>
     /// <param name="arguments">The parsed arguments.</param>
-    /// <param name="around">The process environment.</param>
+    /// <param name="env">The process environment.</param>
     /// <param name="logging">Adds logging.</param>
     /// <param name="system">The peer's actor system. If null, new peers cannot bootstrap through this one.</param>
     public JoinSession(
-        IPeerPigeonMesh mesh, JoinArguments arguments, Surroundings around, Action<ILoggingBuilder> logging, ActorSystem? system = null)
+        IPeerPigeonMesh mesh, JoinArguments arguments, CliEnvironment env, Action<ILoggingBuilder> logging, ActorSystem? system = null)
     {
         _system = system;
         _mesh = mesh;
         _arguments = arguments;
-        _around = around;
+        _env = env;
         _logging = logging;
     }
 
     /// <summary>Runs until <c>quit</c> (true) or <paramref name="stopping"/> (false).</summary>
     public async Task<bool> RunAsync(CancellationToken stopping)
     {
-        using Prompt? prompt = !_arguments.Json && _around.IsInteractive ? Prompt.OfConsole(_around.Out, OpenHistory()) : null;
-        await using LineWriter output = prompt is null ? new(_around.Out, hasRoom: _around.OutHasRoom) : new(prompt);
-        using MeshCommands commands = new(_mesh, _around.Time);
-        using MeshEventLines events = new(_mesh, _around.Time, readsStreams: _arguments.Json);
-        using NodeApiEndpoints api = new(_mesh, commands, events, _around.Time, new() { Token = _arguments.HttpToken });
+        using Prompt? prompt = !_arguments.Json && _env.IsInteractive ? Prompt.OfConsole(_env.Out, OpenHistory()) : null;
+        await using LineWriter output = prompt is null ? new(_env.Out, hasRoom: _env.OutHasRoom) : new(prompt);
+        using MeshCommands commands = new(_mesh, _env.Time);
+        using MeshEventLines events = new(_mesh, _env.Time, readsStreams: _arguments.Json);
+        using NodeApiEndpoints api = new(_mesh, commands, events, _env.Time, new() { Token = _arguments.HttpToken });
         await using NodeApiServer? http = _arguments.Http is { } address
-            ? await NodeApiServer.StartAsync(address, api, Page, _logging, stopping, TakeNewcomers())
+            ? await NodeApiServer.StartAsync(address, api, ConfigureDashboard, _logging, stopping, CreateNewcomerHub())
             : null;
 
         TaskCompletionSource quit = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -64,34 +64,34 @@ internal sealed class JoinSession
             : StartText(commands, output, prompt, http, quit, connecting.Task, stopping);
         await _mesh.ConnectAsync(_arguments.Hub, CancellationToken.None);
         connecting.SetResult();
-        await Endings.FirstAsync(output, quit.Task, stopping);
-        await Task.WhenAny(_mesh.DisconnectAsync(CancellationToken.None), Task.Delay(GoodbyePatience, _around.Time, CancellationToken.None));
+        await VerbLifetime.FirstAsync(output, quit.Task, stopping);
+        await Task.WhenAny(_mesh.DisconnectAsync(CancellationToken.None), Task.Delay(DisconnectTimeout, _env.Time, CancellationToken.None));
         return quit.Task.IsCompletedSuccessfully;
     }
 
-    private NewcomerHub? TakeNewcomers()
+    private NewcomerHub? CreateNewcomerHub()
     {
         if (_system is null)
             return null;
         NodeAccess? newcomers = _arguments.NewcomerToken is { } token ? new(token) : null;
         try
         {
-            return new(_mesh, _system, new(_arguments.TakesEverybody, newcomers, new(_arguments.HttpToken)));
+            return new(_mesh, _system, new(_arguments.AllowsAnyNewcomer, newcomers, new(_arguments.HttpToken)));
         }
         catch (ConfigurationException refused)
         {
-            throw Overlay.Refused("join", _arguments.Config, refused);
+            throw ConfigOverlay.Refused("join", _arguments.Config, refused);
         }
     }
 
-    private void Page(DashboardOptions page)
+    private void ConfigureDashboard(DashboardOptions page)
     {
         page.Mesh = _mesh;
         page.Token = _arguments.HttpToken;
         page.PeerPackageDirectory = _arguments.NpmDirectory ?? page.PeerPackageDirectory;
     }
 
-    private Together StartJson(
+    private CompositeDisposable StartJson(
         MeshCommands commands, MeshEventLines events, LineWriter output, NodeApiServer? http,
         TaskCompletionSource quit, Task connecting, CancellationToken stopping)
     {
@@ -99,31 +99,31 @@ internal sealed class JoinSession
         if (http is null)
             (_mesh as PeerPigeonMesh)?.PromiseQuickHandlers(() => output.HasRoom);
         events.Emit("ready", ("http", http?.BaseUrl));
-        JsonCommandLoop loop = new(new LineReader(_around.In, JsonCommandLoop.MaxLineBytes), commands, events, _around.Time);
+        JsonCommandLoop loop = new(new LineReader(_env.In, JsonCommandLoop.MaxLineBytes), commands, events, _env.Time);
         _ = FollowAsync(AfterAsync(connecting, () => loop.RunAsync(stopping)), quit);
-        return new Together(
-            loop, new HubOutages(_mesh, message => output.Write(events.Of("error", ("code", MeshErrors.HubUnreachable), ("message", message)))));
+        return new CompositeDisposable(
+            loop, new HubOutageReporter(_mesh, message => output.Write(events.Of("error", ("code", MeshErrors.HubUnreachable), ("message", message)))));
     }
 
-    private Together StartText(
+    private CompositeDisposable StartText(
         MeshCommands commands, LineWriter output, Prompt? prompt, NodeApiServer? http,
         TaskCompletionSource quit, Task connecting, CancellationToken stopping)
     {
         output.Write($"{_mesh.PeerId.ToShortString()} in {NameSpelling.Visible(_mesh.NetworkName)}{(_mesh.NetworkName.IsPrivate ? " (private)" : "")}, hub {Printable.Of(HubAddress.WithoutToken(_arguments.Hub).OriginalString)}"
             + (http is null ? "" : $", HTTP API {http.BaseUrl}"));
-        if (_around.InIsTerminal)
+        if (_env.InIsTerminal)
             output.Write(
                 $"a line you type goes to everybody in the network; /help lists what else there is{(prompt is null ? "" : ", Tab completes")}");
-        Transfers transfers = new(_around.Time);
-        Func<CancellationToken, Task<InputLine>> readAsync = prompt is null ? new LineReader(_around.In).ReadAsync : prompt.ReadAsync;
-        TextCommands typed = new(_mesh, commands, output.Write, transfers, _around.Paint);
+        Transfers transfers = new(_env.Time);
+        Func<CancellationToken, Task<InputLine>> readAsync = prompt is null ? new LineReader(_env.In).ReadAsync : prompt.ReadAsync;
+        TextCommands typed = new(_mesh, commands, output.Write, transfers, _env.Paint);
         _ = FollowAsync(AfterAsync(connecting, () => ReadLinesAsync(readAsync, typed, output, stopping)), quit);
-        return new Together(
-            new TextView(_mesh, output.Write, _around.Paint),
+        return new CompositeDisposable(
+            new TextView(_mesh, output.Write, _env.Paint),
             _arguments.SavePath is { } directory
-                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _around.Paint)
+                ? new FileReceiver(_mesh, directory, _arguments.SaveQuotaBytes, transfers, output.Write, _env.Paint)
                 : new FileRefuser(_mesh, output.Write),
-            prompt is null ? null : new JoinFooter(prompt, _mesh, transfers, _around));
+            prompt is null ? null : new JoinFooter(prompt, _mesh, transfers, _env));
     }
 
     private History OpenHistory() =>
@@ -154,7 +154,7 @@ internal sealed class JoinSession
             if (TextCommands.IsQuit(text))
                 break;
             // A pipe can wait. A person must still be able to type /quit.
-            if (running.Count >= JsonCommandLoop.MaxRunning && !_around.InIsTerminal)
+            if (running.Count >= JsonCommandLoop.MaxRunning && !_env.InIsTerminal)
                 running.Remove(await Task.WhenAny(running).WaitAsync(stopping).ConfigureAwait(AfterYield));
             if (line.Kind == LineKind.TooLong)
             {
@@ -184,7 +184,7 @@ internal sealed class JoinSession
         await Task.WhenAll(files).WaitAsync(stopping);
         // Keep waiting while sends still complete.
         do
-            await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.LastCommands, _around.Time, stopping));
+            await Task.WhenAny(Task.WhenAll(running), Task.Delay(JsonCommandLoop.DrainTimeout, _env.Time, stopping));
         while (running.RemoveWhere(task => task.IsCompleted) > 0 && running.Count > 0);
         if (running.Count > 0)
             output.Write($"! {running.Count} {(running.Count == 1 ? "line" : "lines")} may not have been sent");
@@ -208,7 +208,7 @@ internal sealed class JoinSession
         }
     }
 
-    private sealed class Together(params IReadOnlyList<IDisposable?> parts) : IDisposable
+    private sealed class CompositeDisposable(params IReadOnlyList<IDisposable?> parts) : IDisposable
     {
         public void Dispose()
         {

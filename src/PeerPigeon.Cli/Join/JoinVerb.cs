@@ -8,17 +8,17 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>Runs <c>pigeon join</c>: hosts one peer until it is stopped.</summary>
 internal static class JoinVerb
 {
-    public static async Task<int> RunAsync(JoinArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(JoinArguments arguments, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time);
-        return await RunAsync(arguments, around, signals);
+        using StopSignals signals = new(env.Time);
+        return await RunAsync(arguments, env, signals);
     }
 
-    internal static Task<int> RunAsync(JoinArguments arguments, Surroundings around, StopSignals signals) => signals.RunAsync(async () =>
+    internal static Task<int> RunAsync(JoinArguments arguments, CliEnvironment env, StopSignals signals) => signals.RunAsync(async () =>
     {
-        using StderrLog log = new(around.Error, arguments.Verbose);
+        using StderrLog log = new(env.Error, arguments.Verbose);
         using var telemetry = Telemetry.Start(Environment.GetEnvironmentVariable);
-        Config overlay = arguments.Link.Over(Overlay.Read("join", arguments.Config, arguments.Verbose, around.Error));
+        Config overlay = arguments.Link.ApplyTo(ConfigOverlay.Read("join", arguments.Config, arguments.Verbose, env.Error));
         if (arguments.UploadLimit is { } limit)
             overlay = HoconConfig.Parse($"peerpigeon.stream.max-rate = {limit}").WithFallback(overlay);
         await using PeerHost host = await PeerHost.StartAsync("join", arguments.Config, overlay, log, mesh =>
@@ -39,7 +39,7 @@ internal static class JoinVerb
             mesh.MaxPeers = arguments.MaxPeers;
             mesh.MinPeers = arguments.MinPeers;
         });
-        bool quit = await new JoinSession(host.Meshes[0], arguments, around, log.Configure, host.System).RunAsync(signals.Stopping);
-        return signals.ExitCode ?? (quit ? ExitCodes.Done : ExitCodes.Failed);
+        bool quit = await new JoinSession(host.Meshes[0], arguments, env, log.Configure, host.System).RunAsync(signals.Stopping);
+        return signals.ExitCode ?? (quit ? ExitCodes.Success : ExitCodes.Failed);
     });
 }

@@ -7,24 +7,24 @@ namespace PeerPigeon.Cli.Join;
 internal sealed class KnownNetworks(IPeerPigeonMesh mesh, TimeProvider time)
 {
     // How long the hub's list is cached.
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(30);
 
     private string[] _listed = [];
-    private long? _askedAt;
+    private long? _refreshedAt;
 
     /// <summary>Returns the cached names. A stale list is refreshed in the background for the next call.</summary>
     public IEnumerable<string> Names()
     {
-        if (_askedAt is not { } asked || time.GetElapsedTime(asked) > Fresh)
+        if (_refreshedAt is not { } asked || time.GetElapsedTime(asked) > CacheLifetime)
         {
-            _askedAt = time.GetTimestamp();
-            _ = AskAsync();
+            _refreshedAt = time.GetTimestamp();
+            _ = RefreshAsync();
         }
 
         return [.. DashboardOptions.DefaultQuickNetworks, mesh.OriginalNetworkName.Value, mesh.NetworkName.Value, .. Volatile.Read(ref _listed)];
     }
 
-    private async Task AskAsync()
+    private async Task RefreshAsync()
     {
         try
         {

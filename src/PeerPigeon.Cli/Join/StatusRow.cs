@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Join;
 /// <summary>Formats a peer's status as one row: network, fallback state, links and hub.</summary>
 internal static class StatusRow
 {
-    public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, Paint paint)
+    public static string Of(MeshStatus status, DateTimeOffset now, TimeZoneInfo zone, int room, AnsiColors paint)
     {
         string links = status.ConnectedCount == 1 ? "1 link" : $"{status.ConnectedCount} links";
         string hub = status.Connected ? "hub connected"
@@ -18,9 +18,9 @@ internal static class StatusRow
         if (!status.UnreachablePeers.IsEmpty)
             links += $", {status.UnreachablePeers.Length} unreachable";
         var text = $"{status.PeerId.ToShortString()}  {Where(status, now, zone)}  ·  {links}, {status.DiscoveredCount} known  ·  {hub}";
-        if (Cells.Of(text) > room)
+        if (TextWidth.Of(text) > room)
             text = $"{Printable.Of(status.NetworkName.Value)}  ·  {links}  ·  {hub}";
-        string clipped = Cells.Clip(text, room);
+        string clipped = TextWidth.Clip(text, room);
         return !status.IsActive ? paint.Fault(clipped) : !status.Connected || status.IsInFallbackMode ? paint.Warning(clipped) : paint.Dim(clipped);
     }
 

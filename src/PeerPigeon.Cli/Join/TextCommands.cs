@@ -35,9 +35,9 @@ internal sealed class TextCommands
     private readonly MeshCommands _commands;
     private readonly Action<string> _show;
     private readonly FileSender _files;
-    private readonly Paint _paint;
+    private readonly AnsiColors _paint;
 
-    public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, Paint paint)
+    public TextCommands(IPeerPigeonMesh mesh, MeshCommands commands, Action<string> show, Transfers transfers, AnsiColors paint)
     {
         _mesh = mesh;
         _commands = commands;
@@ -140,7 +140,7 @@ internal sealed class TextCommands
             _show(_paint.Fault($"! use {usage}"));
         else
             _show(
-                _paint.Fault($"! no command {Values.Shown(name)}{(NearName.Of(name, Names) is { } near ? $"; did you mean {near}?" : "")} (/help)"));
+                _paint.Fault($"! no command {CliOptions.Shown(name)}{(NearName.Of(name, Names) is { } near ? $"; did you mean {near}?" : "")} (/help)"));
     }
 
     private async Task SendDirectAsync(string rest, CancellationToken stop)
@@ -217,9 +217,9 @@ internal sealed class TextCommands
             [PeerId one] => one,
             [] => throw new MeshException(
                 MeshErrors.UnknownPeer,
-                $"no known peer's id begins with '{Values.Shown(text)}'; give all {PeerId.TextLength} characters, or see /peers and /members"),
+                $"no known peer's id begins with '{CliOptions.Shown(text)}'; give all {PeerId.TextLength} characters, or see /peers and /members"),
             _ => throw new MeshException(
-                MeshErrors.UnknownPeer, $"{known.Length} known peers' ids begin with '{Values.Shown(text)}'; give more characters"),
+                MeshErrors.UnknownPeer, $"{known.Length} known peers' ids begin with '{CliOptions.Shown(text)}'; give more characters"),
         };
     }
 
@@ -252,7 +252,7 @@ internal sealed class TextCommands
         foreach (MeshMember member in known.Members)
         {
             string proof = member.Verified ? "" : "  unproven";
-            string agent = member.Agent is { } told ? $"  {Printable.Of(told)}" : "";
+            string agent = member.Agent is { } name ? $"  {Printable.Of(name)}" : "";
             _show($"{_paint.Name(member.PeerId)}  {(member.IsSuspected ? "may be gone" : "here")}{proof}{agent}");
         }
     }

@@ -10,10 +10,10 @@ internal sealed class TextView : IDisposable
 {
     private readonly IPeerPigeonMesh _mesh;
     private readonly Action<string> _show;
-    private readonly Paint _paint;
-    private readonly HubOutages _outages;
+    private readonly AnsiColors _paint;
+    private readonly HubOutageReporter _outages;
 
-    public TextView(IPeerPigeonMesh mesh, Action<string> show, Paint paint)
+    public TextView(IPeerPigeonMesh mesh, Action<string> show, AnsiColors paint)
     {
         _mesh = mesh;
         _show = show;

@@ -14,15 +14,15 @@ internal static class KeyCommand
     private const string Header = "# The key of a private network. Whoever has it is a member and reads everything. See `pigeon key --help`.\n";
 
     private static readonly Argument<string[]> Phrase = new("PHRASE") { Arity = ArgumentArity.ZeroOrMore, Hidden = true };
-    private static readonly Argument<FileInfo?> KeyFile = Values.FileArgument("FILE", "File with the network's key");
-    private static readonly Option<int?> After = Values.Number(
+    private static readonly Argument<FileInfo?> KeyFile = CliOptions.FileArgument("FILE", "File with the network's key");
+    private static readonly Option<int?> After = CliOptions.Number(
         "--after", 0, 8_760, "hours", $"Hours until the new message key is used; every member needs the file by then, 0 to 8760 [default: {DefaultHours}]");
     private static readonly Option<bool> DropOld = new("--drop-old")
     {
         Description = "Drop the message keys that are not used any more, in place of adding one"
     };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb make = new("new", "Print the key of a new private network.") { Phrase };
         make.Sections =
@@ -31,7 +31,7 @@ internal static class KeyCommand
             ("What it is", ["Random bytes. Whoever has the file is a member and reads everything, so give it to members only, and not through the network itself."]),
             HelpWithSections.Exits,
         ];
-        make.SetAction(parsed => New(parsed, around));
+        make.SetAction(parsed => New(parsed, env));
 
         Verb rotate = new("rotate", "Add a message key to a network's key, or drop old ones.") { KeyFile, After, DropOld };
         rotate.Sections =
@@ -47,7 +47,7 @@ internal static class KeyCommand
             ]),
             HelpWithSections.Exits,
         ];
-        rotate.SetAction(parsed => Rotate(parsed, around));
+        rotate.SetAction(parsed => Rotate(parsed, env));
 
         Verb verb = new("key", "Keys of private networks.") { make, rotate };
         verb.Sections = [("Examples", ["(umask 077; pigeon key new > family.key)", "pigeon key rotate family.key"]), HelpWithSections.Exits];
@@ -59,48 +59,48 @@ internal static class KeyCommand
     public static NetworkKey Read(string verb, string option, FileInfo file) =>
         NetworkKey.TryParse(SecretFile.Read(verb, option, file), out NetworkKey? key, out string? error)
             ? key
-            : throw new CliException(ExitCodes.Unusable, $"pigeon {verb}: {option} '{Values.Shown(file.Name)}': {error}");
+            : throw new CliException(ExitCodes.UsageError, $"pigeon {verb}: {option} '{CliOptions.Shown(file.Name)}': {error}");
 
-    private static int New(ParseResult parsed, Surroundings around)
+    private static int New(ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(Phrase) is { Length: > 0 })
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 "pigeon key new: a key is not made of a phrase, because whoever guesses the phrase reads everything; leave it out, and the key is random");
-        around.Out.Write(Header + NetworkKey.Create().ToText());
-        return ExitCodes.Done;
+        env.Out.Write(Header + NetworkKey.Create().ToText());
+        return ExitCodes.Success;
     }
 
-    private static int Rotate(ParseResult parsed, Surroundings around)
+    private static int Rotate(ParseResult parsed, CliEnvironment env)
     {
         FileInfo file = parsed.GetValue(KeyFile)!;
         NetworkKey key = Read("key rotate", "FILE", file);
-        DateTimeOffset now = around.Time.GetUtcNow();
+        DateTimeOffset now = env.Time.GetUtcNow();
         DateTimeOffset from = now.AddHours(parsed.GetValue(After) ?? DefaultHours);
         bool drops = parsed.GetValue(DropOld);
         if (drops && parsed.GetValue(After) is not null)
-            throw new CliException(ExitCodes.Unusable, "pigeon key rotate: --after is for a new message key, and --drop-old adds none; give one of them");
+            throw new CliException(ExitCodes.UsageError, "pigeon key rotate: --after is for a new message key, and --drop-old adds none; give one of them");
         if (key.PendingFrom(now) is { } pending)
         {
             throw new CliException(
-                ExitCodes.Unusable,
+                ExitCodes.UsageError,
                 $"pigeon key rotate: a new message key waits already, and is used from {Time(pending)} on; give the file to every member, and rotate again after that");
         }
 
         if (drops && key.WithoutOld(now).MessageKeyCount == key.MessageKeyCount)
-            throw new CliException(ExitCodes.Unusable, "pigeon key rotate: the file has no old message keys, so there is nothing to drop");
+            throw new CliException(ExitCodes.UsageError, "pigeon key rotate: the file has no old message keys, so there is nothing to drop");
         NetworkKey changed = drops ? key.WithoutOld(now) : key.Rotate(from);
         Replace(file, Header + changed.ToText());
         int dropped = key.MessageKeyCount - changed.MessageKeyCount;
         if (!drops && dropped == 0)
-            around.Error.WriteLine(
+            env.Error.WriteLine(
                 $"pigeon key rotate: the file has room for {key.MessageKeyCount} message keys, so the oldest was dropped; records and documents that were written with it cannot be read any more");
-        around.Out.WriteLine(drops
+        env.Out.WriteLine(drops
             ? $"{Counted.Of(dropped, "message key")} dropped; give the file to every member again"
             : from <= now
                 ? "a new message key is used at once; members cannot read what is said with it until they have the file and are started anew"
                 : $"a new message key is used from {Time(from)} on; give the file to every member before, and start them anew");
-        return ExitCodes.Done;
+        return ExitCodes.Success;
     }
 
     private static string Time(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm} UTC";

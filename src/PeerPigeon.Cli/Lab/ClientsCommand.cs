@@ -9,16 +9,16 @@ namespace PeerPigeon.Cli.Lab;
 internal static class ClientsCommand
 {
     private static readonly Argument<Uri[]> Hubs = new("HUB-URL") { Arity = ArgumentArity.OneOrMore, CustomParser = Read };
-    private static readonly Option<int?> Count = Values.Number("--count", 1, 100_000, "clients", "How many");
-    private static readonly Option<int?> Networks = Values.Number("--networks", 1, 10_000, "networks", "How many networks they share");
+    private static readonly Option<int?> Count = CliOptions.Number("--count", 1, 100_000, "clients", "How many");
+    private static readonly Option<int?> Networks = CliOptions.Number("--networks", 1, 10_000, "networks", "How many networks they share");
     private static readonly Option<bool> Json = new("--json");
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new(ClientsVerb.Name, "Many clients of hubs, for pigeon lab.") { Hubs, Count, Networks, Json };
         verb.Hidden = true;
         verb.SetAction(
-            (parsed, _) => ClientsVerb.RunAsync(parsed.GetValue(Hubs)!, parsed.GetValue(Count) ?? 1_000, parsed.GetValue(Networks) ?? 10, around));
+            (parsed, _) => ClientsVerb.RunAsync(parsed.GetValue(Hubs)!, parsed.GetValue(Count) ?? 1_000, parsed.GetValue(Networks) ?? 10, env));
         return verb;
     }
 

@@ -8,12 +8,12 @@ namespace PeerPigeon.Cli.Lab;
 /// <summary>Defines the arguments and the help of <c>pigeon lab</c>.</summary>
 internal static class LabCommand
 {
-    private static readonly Argument<FileInfo?> File = Values.FileArgument("FILE", "What to play (HOCON); see hocon/lab");
-    private static readonly Option<string?> Report = Values.Directory(
+    private static readonly Argument<FileInfo?> File = CliOptions.FileArgument("FILE", "What to play (HOCON); see hocon/lab");
+    private static readonly Option<string?> Report = CliOptions.Directory(
         "--report", "New directory for report.html, junit.xml, report.md, result.json and the output of every process");
     private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines: a line per step, then a result" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("lab", "Hubs and peers, each a process of its own on this machine, and what a file says that happens to them.") { File, Report, Json };
         verb.Sections =
@@ -68,7 +68,7 @@ internal static class LabCommand
             ]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction((parsed, _) => LabVerb.RunAsync(new(parsed.GetValue(File)!, parsed.GetValue(Report), parsed.GetValue(Json)), around));
+        verb.SetAction((parsed, _) => LabVerb.RunAsync(new(parsed.GetValue(File)!, parsed.GetValue(Report), parsed.GetValue(Json)), env));
         return verb;
     }
 }

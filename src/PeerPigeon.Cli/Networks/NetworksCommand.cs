@@ -10,11 +10,11 @@ namespace PeerPigeon.Cli.Networks;
 /// <summary><c>pigeon networks</c>: prints the networks that a hub lists.</summary>
 internal static class NetworksCommand
 {
-    private static readonly Argument<Uri> Hub = Values.Hub();
+    private static readonly Argument<Uri> Hub = CliOptions.Hub();
     private static readonly Option<FileInfo?> Token = HubTokenFile.ClientOption();
     private static readonly Option<bool> Json = new("--json") { Description = "One network-listed line of JSON each" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("networks", "The networks that a hub lists, with their counts.") { Hub, Token, Json };
         verb.Sections =
@@ -30,22 +30,22 @@ internal static class NetworksCommand
             ("With --json", ["One network-listed line each: name, peers, active, fallback."]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(parsed => RunAsync(parsed.GetValue(Hub)!, HubTokenFile.ReaderOf("networks", parsed.GetValue(Token)), parsed.GetValue(Json), around));
+        verb.SetAction(parsed => RunAsync(parsed.GetValue(Hub)!, HubTokenFile.ReaderOf("networks", parsed.GetValue(Token)), parsed.GetValue(Json), env));
         return verb;
     }
 
-    private static async Task<int> RunAsync(Uri hub, Func<CancellationToken, ValueTask<string?>>? token, bool json, Surroundings around)
+    private static async Task<int> RunAsync(Uri hub, Func<CancellationToken, ValueTask<string?>>? token, bool json, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time);
-        using WebSocketSignalingConnector hubs = new(time: around.Time);
+        using StopSignals signals = new(env.Time);
+        using WebSocketSignalingConnector hubs = new(time: env.Time);
         try
         {
             ImmutableArray<NetworkListing> networks = await hubs.With(hub, token).ListNetworksAsync(hub, signals.Stopping);
             if (json)
-                WriteJson(networks, around);
+                WriteJson(networks, env);
             else
-                WriteTable(networks, around);
-            return signals.ExitCode ?? ExitCodes.Done;
+                WriteTable(networks, env);
+            return signals.ExitCode ?? ExitCodes.Success;
         }
         catch (SignalingException unreachable)
         {
@@ -57,12 +57,12 @@ internal static class NetworksCommand
         }
     }
 
-    private static void WriteJson(ImmutableArray<NetworkListing> networks, Surroundings around)
+    private static void WriteJson(ImmutableArray<NetworkListing> networks, CliEnvironment env)
     {
         foreach (NetworkListing network in networks)
         {
-            around.Out.Write(EventLine.Of(
-                around.Time,
+            env.Out.Write(EventLine.Of(
+                env.Time,
                 "network-listed",
                 peer: null,
                 ("name", network.Name.Value),
@@ -72,18 +72,18 @@ internal static class NetworksCommand
         }
     }
 
-    private static void WriteTable(ImmutableArray<NetworkListing> networks, Surroundings around)
+    private static void WriteTable(ImmutableArray<NetworkListing> networks, CliEnvironment env)
     {
         if (networks.IsEmpty)
         {
-            around.Out.WriteLine("no networks yet");
+            env.Out.WriteLine("no networks yet");
             return;
         }
 
         int width = Math.Max("network".Length, networks.Max(network => NameSpelling.Visible(network.Name).Length));
-        around.Out.WriteLine($"{"network".PadRight(width)}   peers  active  fallback");
+        env.Out.WriteLine($"{"network".PadRight(width)}   peers  active  fallback");
         foreach (NetworkListing network in networks)
-            around.Out.WriteLine(
+            env.Out.WriteLine(
                 $"{NameSpelling.Visible(network.Name).PadRight(width)}  {network.Peers,6}  {network.Active,6}  {network.Fallback,8}");
     }
 }

@@ -23,19 +23,19 @@ internal static class HttpAddress
             if (Parse(text) is { } address)
                 return address;
             result.AddError(
-                $"--http '{Values.Shown(text)}' must be a whole number of a TCP port from 0 to 65535, or IP:PORT, and [IP]:PORT for IPv6");
+                $"--http '{CliOptions.Shown(text)}' must be a whole number of a TCP port from 0 to 65535, or IP:PORT, and [IP]:PORT for IPv6");
             return null;
         },
     };
 
     /// <summary><c>--http-token-file FILE</c>.</summary>
     /// <param name="who">The clients that need the token, for the help text.</param>
-    public static Option<FileInfo?> TokenOption(string who) => Values.File(
+    public static Option<FileInfo?> TokenOption(string who) => CliOptions.File(
         "--http-token-file",
         $"File with the token, {PeerPigeonApiOptions.MinTokenLength} characters or more, that {who} from beyond this machine must have");
 
     /// <summary><c>--newcomer-token-file FILE</c>.</summary>
-    public static Option<FileInfo?> NewcomerTokenOption() => Values.File(
+    public static Option<FileInfo?> NewcomerTokenOption() => CliOptions.File(
         NewcomerToken,
         $"File with a token, {PeerPigeonApiOptions.MinTokenLength} characters or more, with which peers may join the network at the port of --http; it opens nothing else there");
 
@@ -45,8 +45,8 @@ internal static class HttpAddress
     {
         string? token = Read(verb, NewcomerToken, file);
         return token?.Any(static c => c is <= ' ' or >= '\x7f') == true
-            ? throw Unusable(
-                verb, $"{NewcomerToken} '{Values.Shown(file!.Name)}' has blanks or characters beyond ASCII, which fit in no header; use letters and digits")
+            ? throw UsageError(
+                verb, $"{NewcomerToken} '{CliOptions.Shown(file!.Name)}' has blanks or characters beyond ASCII, which fit in no header; use letters and digits")
             : token;
     }
 
@@ -56,7 +56,7 @@ internal static class HttpAddress
     {
         string? token = Read(verb, "--http-token-file", file);
         return token is null && address is not null && !IPAddress.IsLoopback(address.Address)
-            ? throw Unusable(
+            ? throw UsageError(
                 verb,
                 $"--http {address} can be reached from beyond this machine; give callers a token with --http-token-file, or listen on 127.0.0.1")
             : token;
@@ -66,8 +66,8 @@ internal static class HttpAddress
     {
         string? token = file is null ? null : SecretFile.Read(verb, option, file);
         return token is { Length: < PeerPigeonApiOptions.MinTokenLength }
-            ? throw Unusable(
-                verb, $"{option} '{Values.Shown(file!.Name)}' holds {Counted.Of(token.Length, "character")}; a token has {PeerPigeonApiOptions.MinTokenLength} at least, for example of `openssl rand -hex 16`")
+            ? throw UsageError(
+                verb, $"{option} '{CliOptions.Shown(file!.Name)}' holds {Counted.Of(token.Length, "character")}; a token has {PeerPigeonApiOptions.MinTokenLength} at least, for example of `openssl rand -hex 16`")
             : token;
     }
 
@@ -80,5 +80,5 @@ internal static class HttpAddress
     // An IPv6 address contains colons, so its port follows a closing bracket.
     private static bool HasPort(string text) => text.StartsWith('[') ? text.Contains("]:", StringComparison.Ordinal) : text.Count(c => c == ':') == 1;
 
-    private static CliException Unusable(string verb, string message) => new(ExitCodes.Unusable, $"pigeon {verb}: {message}");
+    private static CliException UsageError(string verb, string message) => new(ExitCodes.UsageError, $"pigeon {verb}: {message}");
 }

@@ -16,7 +16,7 @@ internal sealed class NodeApiServer : IAsyncDisposable
 {
     // Allows for the event streams and as many ordinary requests.
     private const int MaxConnections = 256;
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     // Forwarded headers are trusted only from a proxy on this machine.
     private static readonly ForwardedHeadersOptions Proxies = new()
@@ -48,7 +48,7 @@ internal sealed class NodeApiServer : IAsyncDisposable
         ((IConfigurationBuilder)builder.Configuration).Sources.Clear();
         logging(builder.Logging);
         builder.Services.AddPeerPigeonApiDescription();
-        builder.Services.AddPage(page);
+        builder.Services.AddDashboard(page);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
@@ -76,8 +76,8 @@ internal sealed class NodeApiServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        using (CancellationTokenSource patience = new(StopPatience))
-            await _web.StopAsync(patience.Token);
+        using (CancellationTokenSource timeout = new(StopTimeout))
+            await _web.StopAsync(timeout.Token);
         await _web.DisposeAsync();
     }
 }

@@ -49,8 +49,8 @@ internal static class BackupFile
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new CliException(
-                ExitCodes.Unusable,
-                $"pigeon store export: '{Values.Shown(path)}' cannot be written: {Printable.Of(error.Message.TrimEnd('.'))}; name another file", error);
+                ExitCodes.UsageError,
+                $"pigeon store export: '{CliOptions.Shown(path)}' cannot be written: {Printable.Of(error.Message.TrimEnd('.'))}; name another file", error);
         }
         finally
         {
@@ -83,7 +83,7 @@ internal static class BackupFile
 
         if (end is null)
             throw Bad(file, "it has no end line, so a part of it is missing");
-        if (end["sha256"] is { } checksum && NodeAnswer.Raw(checksum) != Convert.ToHexStringLower(hash.GetHashAndReset()))
+        if (end["sha256"] is { } checksum && NodeJson.Raw(checksum) != Convert.ToHexStringLower(hash.GetHashAndReset()))
             throw Bad(file, "it has been changed (if on purpose, remove sha256 from its last line)");
     }
 
@@ -143,21 +143,21 @@ internal static class BackupFile
 
     private static void CheckHeader(FileInfo file, JObject header)
     {
-        if (NodeAnswer.Raw(header["format"]) != Format)
+        if (NodeJson.Raw(header["format"]) != Format)
             throw Bad(file, "it does not begin as an export does");
-        if (NodeAnswer.Number(header["version"]) != Version)
+        if (NodeJson.Number(header["version"]) != Version)
             throw Bad(file, $"it has another format than {Version}, which this version reads");
     }
 
-    private static bool IsItem(JObject json) => Kinds.Contains(NodeAnswer.Raw(json["kind"])) && NodeAnswer.Raw(json["name"]) is not null
-        && json.ContainsKey("value") && NodeAnswer.Raw(json["kind"]) switch
+    private static bool IsItem(JObject json) => Kinds.Contains(NodeJson.Raw(json["kind"])) && NodeJson.Raw(json["name"]) is not null
+        && json.ContainsKey("value") && NodeJson.Raw(json["kind"]) switch
         {
-            "document" => DocumentFields.Spaces.Contains(NodeAnswer.Raw(json["space"])),
-            "map" => NodeAnswer.Raw(json["field"]) is not null,
-            "counter" => NodeAnswer.Number(json["value"]) is not null,
+            "document" => DocumentFields.Spaces.Contains(NodeJson.Raw(json["space"])),
+            "map" => NodeJson.Raw(json["field"]) is not null,
+            "counter" => NodeJson.Number(json["value"]) is not null,
             _ => true,
         };
 
     private static CliException Bad(FileInfo file, string fault) => new(
-        ExitCodes.Unusable, $"pigeon store import: nothing was taken from '{Values.Shown(file.Name)}': {fault}; give a file that pigeon store export wrote");
+        ExitCodes.UsageError, $"pigeon store import: nothing was taken from '{CliOptions.Shown(file.Name)}': {fault}; give a file that pigeon store export wrote");
 }

@@ -21,16 +21,16 @@ internal static class DhtCommand
         Description = "Ids of the peers that can read the value, with commas between, beside the one that keeps it [default: every member]", HelpName = "ID,ID"
     };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("dht", "Values that the members of a network keep for each other, through a running peer.")
         {
             NodeVerb.Sub(
-                "dht", "put", "Keep a value under a key.", around, PutAsync, [Key, Value], [Readers],
+                "dht", "put", "Keep a value under a key.", env, PutAsync, [Key, Value], [Readers],
                 ["pigeon dht put motd \"be kind\"", "pigeon dht put limits '{\"players\":8}'"],
                 ["One stored line: key, networkName, owners (other members that keep it), shortfall (why none does, if so)."]),
             NodeVerb.Sub(
-                "dht", "get", "Read the value under a key, from whichever member keeps it.", around, GetAsync, [Key], [],
+                "dht", "get", "Read the value under a key, from whichever member keeps it.", env, GetAsync, [Key], [],
                 ["pigeon dht get motd", "pigeon dht get limits --json | jq .record.value.players"],
                 ["One record line; its field record has key, value, publisher, timestamp, networkName, verified, expires (both times in ms since 1970)."],
                 (
@@ -40,7 +40,7 @@ internal static class DhtCommand
                         $"On a terminal control characters are escaped and {Printable.MaxLength:#,0} characters shown; in a pipe or a file it is whole.",
                     ])),
             NodeVerb.Sub(
-                "dht", "delete", "Delete the value under a key.", around, DeleteAsync, [Key], [],
+                "dht", "delete", "Delete the value under a key.", env, DeleteAsync, [Key], [],
                 ["pigeon dht delete motd"],
                 ["One deleted line: key, networkName."]),
         };
@@ -51,9 +51,9 @@ internal static class DhtCommand
 
     private static string PathOf(ParseResult parsed) => parsed.GetValue(Key) is { Length: > 0 } key
         ? "api/dht/" + Uri.EscapeDataString(key)
-        : throw new CliException(ExitCodes.Unusable, "pigeon dht: KEY is empty; name one");
+        : throw new CliException(ExitCodes.UsageError, "pigeon dht: KEY is empty; name one");
 
-    private static async Task PutAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JToken value;
         try
@@ -62,37 +62,37 @@ internal static class DhtCommand
         }
         catch (MeshException refused)
         {
-            throw new CliException(ExitCodes.Unusable, $"pigeon dht put: {refused.Message} (see pigeon dht put --help)", refused);
+            throw new CliException(ExitCodes.UsageError, $"pigeon dht put: {refused.Message} (see pigeon dht put --help)", refused);
         }
 
         JObject put = await node.PutAsync(
             PathOf(parsed) + (parsed.GetValue(Readers) is { } readers ? $"?readers={Uri.EscapeDataString(readers)}" : ""), value, ("networkName", JTokenType.String), ("owners", JTokenType.Integer));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", put, around);
+            WriteJson("stored", put, env);
         else
-            around.Out.WriteLine($"kept in {NodeAnswer.Text(put["networkName"])} by {Counted.Of(NodeAnswer.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeAnswer.Text(why)}" : "")}");
+            env.Out.WriteLine($"kept in {NodeJson.Text(put["networkName"])} by {Counted.Of(NodeJson.Number(put["owners"]) ?? 0, "other member")}{(put["shortfall"] is { } why ? $": {NodeJson.Text(why)}" : "")}");
     }
 
-    private static async Task GetAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task GetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JObject found = await node.GetAsync(PathOf(parsed), ("key", JTokenType.String), ("networkName", JTokenType.String));
         JToken value = found["value"] ?? JValue.CreateNull();
         if (parsed.GetValue(NodeUrl.Json))
-            around.Out.Write(EventLine.Of(around.Time, "record", peer: null, ("record", found)) + "\n");
+            env.Out.Write(EventLine.Of(env.Time, "record", peer: null, ("record", found)) + "\n");
         else
-            GivenValue.Write(value, around);
+            ValueInput.Write(value, env);
     }
 
-    private static async Task DeleteAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task DeleteAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JObject deleted = await node.DeleteAsync(PathOf(parsed), ("networkName", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("deleted", new JObject { ["key"] = parsed.GetValue(Key), ["networkName"] = deleted["networkName"] }, around);
+            WriteJson("deleted", new JObject { ["key"] = parsed.GetValue(Key), ["networkName"] = deleted["networkName"] }, env);
         else
-            around.Out.WriteLine($"deleted in {NodeAnswer.Text(deleted["networkName"])}");
+            env.Out.WriteLine($"deleted in {NodeJson.Text(deleted["networkName"])}");
     }
 
-    private static void WriteJson(string name, JObject fields, Surroundings around) =>
-        around.Out.Write(
-            EventLine.Of(around.Time, name, peer: null, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]) + "\n");
+    private static void WriteJson(string name, JObject fields, CliEnvironment env) =>
+        env.Out.Write(
+            EventLine.Of(env.Time, name, peer: null, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]) + "\n");
 }

@@ -15,7 +15,7 @@ internal static class DirectCommand
     };
     private static readonly Argument<string> Text = new("TEXT") { Description = "What to say; quote it where it holds spaces" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("dm", "Say something to one member of the network of a running peer.") { To, Text, NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
@@ -27,22 +27,22 @@ internal static class DirectCommand
                     "without that the exit code is 1. A peer of PeerPigeon 1.1.3 cannot confirm: exit code 0, and it is said.",
                 ]),
             ("With --json", ["One sent line: to, messageId, networkName, acknowledged."]));
-        verb.SetAction((parsed, _) => NodeVerb.RunAsync("dm", parsed, around, async node =>
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("dm", parsed, env, async node =>
         {
             PeerId to = await node.FindAsync(parsed.GetValue(To)!);
             JObject sent = await node.PostAsync(
                 "api/messages", new JObject { ["to"] = to.ToString(), ["content"] = parsed.GetValue(Text) }, ("messageId", JTokenType.String),
                 ("acknowledged", JTokenType.Boolean));
-            bool acknowledged = NodeAnswer.Flag(sent["acknowledged"]);
+            bool acknowledged = NodeJson.Flag(sent["acknowledged"]);
             if (parsed.GetValue(NodeUrl.Json))
             {
-                around.Out.Write(EventLine.Of(
-                    around.Time, "sent", peer: null, ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]),
+                env.Out.Write(EventLine.Of(
+                    env.Time, "sent", peer: null, ("to", to.ToString()), ("messageId", sent["messageId"]), ("networkName", sent["networkName"]),
                     ("acknowledged", acknowledged)) + "\n");
             }
             else
             {
-                around.Out.WriteLine($"{around.Paint.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
+                env.Out.WriteLine($"{env.Paint.Name(to)}  {(acknowledged ? "delivered" : "sent; that peer cannot confirm")}");
             }
         }));
         return verb;

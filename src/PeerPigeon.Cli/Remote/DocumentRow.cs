@@ -14,19 +14,19 @@ internal static class DocumentRow
     public static string Header { get; } = Row("space", "written", "size", "read", "name");
 
     public static string Of(JObject document) => Row(
-        NodeAnswer.Text(document["space"]),
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(NodeAnswer.Number(document["timestamp"]) ?? 0, 0, LastMoment))
+        NodeJson.Text(document["space"]),
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(NodeJson.Number(document["timestamp"]) ?? 0, 0, LastMoment))
             .ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture),
-        ProgressText.Bytes(NodeAnswer.Number(document["bytes"]) ?? 0),
+        ProgressText.Bytes(NodeJson.Number(document["bytes"]) ?? 0),
         Readable(document),
-        NodeAnswer.Text(document["name"]));
+        NodeJson.Text(document["name"]));
 
     /// <param name="change">The change.</param>
     /// <param name="isClipped">Whether a long value is cut, as on a terminal.</param>
     public static string OfChange(JObject change, bool isClipped)
     {
-        string name = NodeAnswer.Text(change["name"]);
-        if (NodeAnswer.Flag(change["isDeleted"]))
+        string name = NodeJson.Text(change["name"]);
+        if (NodeJson.Flag(change["isDeleted"]))
             return $"{name} deleted";
         if (change["document"] is not JObject document)
             return $"{name} changed, for others to read";
@@ -34,8 +34,8 @@ internal static class DocumentRow
         return $"{name} = {(isClipped ? Printable.Of(value) : value)}";
     }
 
-    private static string Readable(JObject document) => NodeAnswer.Flag(document["isReadable"]) ? "yes"
-        : NodeAnswer.Number(document["arrived"]) is { } arrived && NodeAnswer.Number(document["bytes"]) is { } all && arrived < all
+    private static string Readable(JObject document) => NodeJson.Flag(document["isReadable"]) ? "yes"
+        : NodeJson.Number(document["arrived"]) is { } arrived && NodeJson.Number(document["bytes"]) is { } all && arrived < all
             ? string.Create(CultureInfo.InvariantCulture, $"{100 * arrived / all}%")
         : "no";
 

@@ -14,13 +14,13 @@ namespace PeerPigeon.Cli.Remote;
 internal sealed class NodeClient : IDisposable
 {
     /// <summary>The request timeout. It is longer than the 60 s that a message may wait for a link.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(75);
 
     /// <summary>The maximum size of a response or event, 33 MiB: the largest document with half of it escaped.</summary>
     public const int MaxAnswerBytes = (2 * DocumentEntry.MaxDocumentBytes) + (1 << 20);
 
     // A peer sends a keep-alive on an idle event stream every 15 s.
-    private static readonly TimeSpan Silence = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(60);
 
     private readonly OutboundProxy _proxy = new();
     private readonly HttpClient _http;
@@ -32,7 +32,7 @@ internal sealed class NodeClient : IDisposable
         _http = new(new SocketsHttpHandler { Proxy = _proxy, AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(5) })
         {
             BaseAddress = node,
-            Timeout = Patience,
+            Timeout = RequestTimeout,
             MaxResponseContentBufferSize = MaxAnswerBytes,
         };
         _verb = verb;
@@ -83,13 +83,13 @@ internal sealed class NodeClient : IDisposable
         using (response)
         {
             string text = Encoding.UTF8.GetString(await TryAsync(path, () => response.Content.ReadAsByteArrayAsync(_stop)));
-            throw response.IsSuccessStatusCode ? Foreign(path, "no events") : Refused(path, response, text);
+            throw response.IsSuccessStatusCode ? NotAPeerApi(path, "no events") : Refused(path, response, text);
         }
     }
 
     /// <summary>Gets a JSON array.</summary>
     public async Task<JArray> ListAsync(string path) =>
-        await AskAsync(HttpMethod.Get, path, null) is JArray list ? list : throw Foreign(path, "no list");
+        await SendAsync(HttpMethod.Get, path, null) is JArray list ? list : throw NotAPeerApi(path, "no list");
 
     /// <summary>Resolves <paramref name="text"/>, a full peer id or a prefix, to a full id.</summary>
     /// <exception cref="CliException">The prefix matches no known peer, or several.</exception>
@@ -98,14 +98,14 @@ internal sealed class NodeClient : IDisposable
         if (PeerId.TryParse(text, out PeerId whole))
             return whole;
         if (text.Length == 0 || text.Length > PeerId.TextLength || !text.All(char.IsAsciiHexDigit))
-            throw new CliException(ExitCodes.Unusable, $"pigeon {_verb}: peer id '{CommandLine.Values.Shown(text)}' must be {PeerId.TextLength} hexadecimal characters, or the first few of them");
+            throw new CliException(ExitCodes.UsageError, $"pigeon {_verb}: peer id '{CommandLine.CliOptions.Shown(text)}' must be {PeerId.TextLength} hexadecimal characters, or the first few of them");
         JArray linked = await ListAsync("api/peers");
         JObject members = await GetAsync("api/members", ("members", JTokenType.Array));
         string[] known =
         [
-            .. NodeAnswer.Objects(linked)
-            .Concat(NodeAnswer.Objects(members["members"]))
-            .Select(peer => NodeAnswer.Raw(peer["peerId"]))
+            .. NodeJson.Objects(linked)
+            .Concat(NodeJson.Objects(members["members"]))
+            .Select(peer => NodeJson.Raw(peer["peerId"]))
             .OfType<string>()
                 .Where(id => id.StartsWith(text, StringComparison.OrdinalIgnoreCase) && PeerId.TryParse(id, out _)).Distinct(StringComparer.Ordinal),
         ];
@@ -123,10 +123,10 @@ internal sealed class NodeClient : IDisposable
     private async Task<JObject> ObjectAsync(
         HttpMethod method, string path, JToken? body, IReadOnlyList<(string Path, JTokenType Type)> fields, Action<HttpRequestMessage>? add = null)
     {
-        JToken answer = await AskAsync(method, path, body, add);
-        if (NodeAnswer.Lacks(answer, fields) is { } lacking)
-            throw Foreign(path, $"no field {lacking}");
-        return answer as JObject ?? throw Foreign(path, "no object");
+        JToken answer = await SendAsync(method, path, body, add);
+        if (NodeJson.FirstMissing(answer, fields) is { } lacking)
+            throw NotAPeerApi(path, $"no field {lacking}");
+        return answer as JObject ?? throw NotAPeerApi(path, "no object");
     }
 
     private async IAsyncEnumerable<JObject> ReadAsync(string path, HttpResponseMessage response)
@@ -137,9 +137,9 @@ internal sealed class NodeClient : IDisposable
             while (await NextAsync(lines) is { Kind: not LineKind.End } line)
             {
                 if (line.Kind == LineKind.TooLong)
-                    throw Foreign(path, "a line without an end");
+                    throw NotAPeerApi(path, "a line without an end");
                 if (line.Utf8.AsSpan().StartsWith("data:"u8))
-                    yield return Parse(path, response, Encoding.UTF8.GetString(line.Utf8.AsSpan(5))) as JObject ?? throw Foreign(path, "no object");
+                    yield return Parse(path, response, Encoding.UTF8.GetString(line.Utf8.AsSpan(5))) as JObject ?? throw NotAPeerApi(path, "no object");
             }
         }
 
@@ -150,15 +150,15 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            return await lines.ReadAsync(_stop).WaitAsync(Silence, _stop);
+            return await lines.ReadAsync(_stop).WaitAsync(IdleTimeout, _stop);
         }
         catch (TimeoutException)
         {
-            throw Failed($"{Node} gave no sign of life for {Silence.TotalSeconds:0} s; can it still be reached?");
+            throw Failed($"{Node} gave no sign of life for {IdleTimeout.TotalSeconds:0} s; can it still be reached?");
         }
     }
 
-    private Task<JToken> AskAsync(HttpMethod method, string path, JToken? body, Action<HttpRequestMessage>? add = null) => TryAsync(path, async () =>
+    private Task<JToken> SendAsync(HttpMethod method, string path, JToken? body, Action<HttpRequestMessage>? add = null) => TryAsync(path, async () =>
     {
         using HttpRequestMessage request = new(method, path);
         if (body is not null)
@@ -184,7 +184,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (HttpRequestException broken) when (broken.HttpRequestError is HttpRequestError.InvalidResponse)
         {
-            throw Foreign(path, "no HTTP");
+            throw NotAPeerApi(path, "no HTTP");
         }
         catch (HttpRequestException gone) when (gone.HttpRequestError is HttpRequestError.ConnectionError)
         {
@@ -204,7 +204,7 @@ internal sealed class NodeClient : IDisposable
         }
         catch (Exception foreign) when (foreign is FormatException or Newtonsoft.Json.JsonException)
         {
-            throw Foreign(
+            throw NotAPeerApi(
                 path,
                 text.Length == 0
                     ? "nothing"
@@ -219,11 +219,11 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            if (JsonText.Parse(text) is JObject problem && NodeAnswer.Raw(problem["code"]) is { } code)
+            if (JsonText.Parse(text) is JObject problem && NodeJson.Raw(problem["code"]) is { } code)
             {
                 return code == MeshErrors.Unauthorized
                     ? Failed($"{Node} wants its token; put it into {NodeUrl.TokenVariable}, or correct what is there ({code})")
-                    : Failed($"{Printable.Of(NodeAnswer.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})", code);
+                    : Failed($"{Printable.Of(NodeJson.Raw(problem["detail"]) ?? "refused")} ({Printable.Of(code)})", code);
             }
         }
         catch (Exception foreign) when (foreign is FormatException or Newtonsoft.Json.JsonException)
@@ -231,7 +231,7 @@ internal sealed class NodeClient : IDisposable
             // Reported below.
         }
 
-        return Foreign(
+        return NotAPeerApi(
             path,
             response.Headers.Location is { } elsewhere
                 ? $"{(int)response.StatusCode}, go to {Printable.Brief(elsewhere.OriginalString)},"
@@ -239,7 +239,7 @@ internal sealed class NodeClient : IDisposable
     }
 
     // The error for a response that does not come from a peer's API, but for example from a hub or a website.
-    private CliException Foreign(string path, string what) =>
+    private CliException NotAPeerApi(string path, string what) =>
         Failed($"{Node} is no peer's API: it answered {what} for /{path}; use the URL that pigeon join --http printed");
 
     // Validates the token without ever displaying it.
@@ -247,14 +247,14 @@ internal sealed class NodeClient : IDisposable
     {
         int at = token.AsSpan().IndexOfAnyExceptInRange('!', '~');
         return at < 0 ? token : throw new CliException(
-            ExitCodes.Unusable,
+            ExitCodes.UsageError,
             $"pigeon {_verb}: {NodeUrl.TokenVariable} has {(char.IsWhiteSpace(token[at]) ? "white space" : "a character that no header can carry")} at character {at + 1} of {token.Length};"
                 + $" it must be the token alone, for example {NodeUrl.TokenVariable}=$(cat token.txt)");
     }
 
-    private string Node => $"{_http.BaseAddress}{_proxy.On(_http.BaseAddress!)}";
+    private string Node => $"{_http.BaseAddress}{_proxy.DescribeProxyFor(_http.BaseAddress!)}";
 
     private string Cause(HttpRequestException fault) => Printable.Of(HttpFault.Cause(fault, _http.BaseAddress!));
 
-    private CliException Failed(string what, string? refusal = null) => new(ExitCodes.Failed, $"pigeon {_verb}: {what}") { Refusal = refusal };
+    private CliException Failed(string what, string? refusal = null) => new(ExitCodes.Failed, $"pigeon {_verb}: {what}") { ErrorCode = refusal };
 }

@@ -31,26 +31,26 @@ internal static class NodeUrl
         ]);
 
     /// <exception cref="CliException">No URL is given, or it is invalid.</exception>
-    public static Uri Of(string verb, ParseResult parsed, Surroundings around)
+    public static Uri Of(string verb, ParseResult parsed, CliEnvironment env)
     {
         string? given = parsed.GetValue(Option), source = "--node";
         if (given is null)
-            (given, source) = (around.Variable(Variable), Variable);
+            (given, source) = (env.Variable(Variable), Variable);
         if (string.IsNullOrEmpty(given))
         {
-            throw Unusable(
+            throw UsageError(
                 verb, $"no node given; start a peer with pigeon join … --http 8080, then use --node http://127.0.0.1:8080 or set {Variable}");
         }
 
         if (!Uri.TryCreate(given, UriKind.Absolute, out Uri? url) || url.Scheme is not ("http" or "https") || url.Host.Length == 0)
-            throw Unusable(
+            throw UsageError(
                 verb,
                 $"{source} '{Printable.Address(given)}' is not a URL such as http://127.0.0.1:8080; give scheme, host and port of the peer's --http");
         // Never echo credentials from the URL, here or in any later error.
         return url.UserInfo.Length == 0
             ? new Uri(url.GetLeftPart(UriPartial.Path).TrimEnd('/') + "/")
-            : throw Unusable(verb, $"{source}: the URL of {url.Host} holds a user and password, which peers do not take; leave them out, and put the peer's token into {TokenVariable}");
+            : throw UsageError(verb, $"{source}: the URL of {url.Host} holds a user and password, which peers do not take; leave them out, and put the peer's token into {TokenVariable}");
     }
 
-    private static CliException Unusable(string verb, string what) => new(ExitCodes.Unusable, $"pigeon {verb}: {what} (see pigeon {verb} --help)");
+    private static CliException UsageError(string verb, string what) => new(ExitCodes.UsageError, $"pigeon {verb}: {what} (see pigeon {verb} --help)");
 }

@@ -8,14 +8,14 @@ namespace PeerPigeon.Cli.Remote;
 internal static class NodeVerb
 {
     /// <summary>Runs a verb until it completes or a stop signal arrives.</summary>
-    public static async Task<int> RunAsync(string verb, ParseResult parsed, Surroundings around, Func<NodeClient, Task> ask)
+    public static async Task<int> RunAsync(string verb, ParseResult parsed, CliEnvironment env, Func<NodeClient, Task> handler)
     {
-        using StopSignals signals = new(around.Time);
-        using NodeClient node = new(verb, NodeUrl.Of(verb, parsed, around), around.Variable(NodeUrl.TokenVariable), signals.Stopping);
+        using StopSignals signals = new(env.Time);
+        using NodeClient node = new(verb, NodeUrl.Of(verb, parsed, env), env.Variable(NodeUrl.TokenVariable), signals.Stopping);
         try
         {
-            await ask(node);
-            return signals.ExitCode ?? ExitCodes.Done;
+            await handler(node);
+            return signals.ExitCode ?? ExitCodes.Success;
         }
         catch (OperationCanceledException) when (signals.ExitCode is not null)
         {
@@ -27,15 +27,15 @@ internal static class NodeVerb
     /// <param name="parent">The name of the parent verb.</param>
     /// <param name="name">The name of the subcommand.</param>
     /// <param name="description">The description for the help.</param>
-    /// <param name="around">The process environment.</param>
-    /// <param name="ask">The handler.</param>
+    /// <param name="env">The process environment.</param>
+    /// <param name="handler">The handler.</param>
     /// <param name="arguments">The arguments, in order.</param>
     /// <param name="options">The options in addition to <c>--node</c> and <c>--json</c>.</param>
     /// <param name="examples">The examples for the help.</param>
     /// <param name="json">The help text on <c>--json</c>.</param>
     /// <param name="more">Further help sections.</param>
     public static Verb Sub(
-        string parent, string name, string description, Surroundings around, Func<NodeClient, ParseResult, Surroundings, Task> ask,
+        string parent, string name, string description, CliEnvironment env, Func<NodeClient, ParseResult, CliEnvironment, Task> handler,
         Argument[] arguments, Option[] options, string[] examples, string[] json, params (string Title, IReadOnlyList<string> Lines)[] more)
     {
         Verb verb = new(name, description);
@@ -46,7 +46,7 @@ internal static class NodeVerb
         verb.Options.Add(NodeUrl.Option);
         verb.Options.Add(NodeUrl.Json);
         verb.Sections = Help(examples, [.. more, ("With --json", json)]);
-        verb.SetAction((parsed, _) => RunAsync($"{parent} {name}", parsed, around, node => ask(node, parsed, around)));
+        verb.SetAction((parsed, _) => RunAsync($"{parent} {name}", parsed, env, node => handler(node, parsed, env)));
         return verb;
     }
 

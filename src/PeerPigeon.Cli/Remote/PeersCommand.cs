@@ -10,7 +10,7 @@ namespace PeerPigeon.Cli.Remote;
 /// <summary><c>pigeon peers</c>: lists the links of a running peer.</summary>
 internal static class PeersCommand
 {
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("peers", "Whom a running peer is linked with.") { NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
@@ -27,48 +27,48 @@ internal static class PeersCommand
                 ]),
             ("With --json", ["One peer-listed line for each: peerId, networkName, status, link, direction, connectedAt (ms since 1970), agent, bytesIn, bytesOut,",
                 "path (direct or relay), rttMs (null until it is measured) and proven (whether the peer proved its id with its key)."]));
-        verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, around, async node =>
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("peers", parsed, env, async node =>
         {
-            JObject[] peers = [.. NodeAnswer.Objects(await node.ListAsync("api/peers"))];
+            JObject[] peers = [.. NodeJson.Objects(await node.ListAsync("api/peers"))];
             if (parsed.GetValue(NodeUrl.Json))
-                WriteJson(peers, around);
+                WriteJson(peers, env);
             else
-                WriteTable(peers, around);
+                WriteTable(peers, env);
         }));
         return verb;
     }
 
-    private static void WriteJson(JObject[] peers, Surroundings around)
+    private static void WriteJson(JObject[] peers, CliEnvironment env)
     {
         foreach (JObject peer in peers)
-            around.Out.Write(
-                EventLine.Of(around.Time, "peer-listed", peer: null, [.. peer.Properties().Select(field => (field.Name, (JToken?)field.Value))])
+            env.Out.Write(
+                EventLine.Of(env.Time, "peer-listed", peer: null, [.. peer.Properties().Select(field => (field.Name, (JToken?)field.Value))])
                     + "\n");
     }
 
-    private static void WriteTable(JObject[] peers, Surroundings around)
+    private static void WriteTable(JObject[] peers, CliEnvironment env)
     {
         if (peers.Length == 0)
         {
-            around.Out.WriteLine("no links yet");
+            env.Out.WriteLine("no links yet");
             return;
         }
 
-        int network = Math.Max("network".Length, peers.Max(peer => Cells.Of(Text(peer, "networkName"))));
-        around.Out.WriteLine(
-            around.Paint.Dim(
+        int network = Math.Max("network".Length, peers.Max(peer => TextWidth.Of(Text(peer, "networkName"))));
+        env.Out.WriteLine(
+            env.Paint.Dim(
                 $"{"peer",-40}  {"network".PadRight(network)}  {"status",-10}  {"link",-7}  {"path",-6}  {"rtt",7}  {"direction",-9}  {"in",9}  {"out",9}  agent"));
         foreach (JObject peer in peers)
         {
             string id = Text(peer, "peerId");
-            string shown = PeerId.TryParse(id, out PeerId known) ? around.Paint.Name(known) + id[known.ToShortString().Length..] : id;
+            string shown = PeerId.TryParse(id, out PeerId known) ? env.Paint.Name(known) + id[known.ToShortString().Length..] : id;
             string name = Text(peer, "networkName");
-            around.Out.WriteLine(
-                $"{shown}  {name}{new string(' ', Math.Max(0, network - Cells.Of(name)))}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"
-                + $"  {Text(peer, "path"),-6}  {ProgressText.RoundTrip(NodeAnswer.Real(peer["rttMs"])),7}  {Text(peer, "direction"),-9}"
-                + $"  {ProgressText.Bytes(NodeAnswer.Number(peer["bytesIn"]) ?? 0),9}  {ProgressText.Bytes(NodeAnswer.Number(peer["bytesOut"]) ?? 0),9}  {Text(peer, "agent")}".TrimEnd());
+            env.Out.WriteLine(
+                $"{shown}  {name}{new string(' ', Math.Max(0, network - TextWidth.Of(name)))}  {Text(peer, "status"),-10}  {Text(peer, "link"),-7}"
+                + $"  {Text(peer, "path"),-6}  {ProgressText.RoundTrip(NodeJson.Real(peer["rttMs"])),7}  {Text(peer, "direction"),-9}"
+                + $"  {ProgressText.Bytes(NodeJson.Number(peer["bytesIn"]) ?? 0),9}  {ProgressText.Bytes(NodeJson.Number(peer["bytesOut"]) ?? 0),9}  {Text(peer, "agent")}".TrimEnd());
         }
     }
 
-    private static string Text(JObject peer, string field) => NodeAnswer.Text(peer[field]);
+    private static string Text(JObject peer, string field) => NodeJson.Text(peer[field]);
 }

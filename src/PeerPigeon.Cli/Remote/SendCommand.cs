@@ -10,7 +10,7 @@ internal static class SendCommand
 {
     private static readonly Argument<string> Text = new("TEXT") { Description = "What to say; quote it where it holds spaces" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("send", "Say something to everybody in the network of a running peer.") { Text, NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
@@ -22,16 +22,16 @@ internal static class SendCommand
                     "and fails then with outbox_expired and exit code 1.",
                 ]),
             ("With --json", ["One sent line: messageId, networkName."]));
-        verb.SetAction((parsed, _) => NodeVerb.RunAsync("send", parsed, around, async node =>
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("send", parsed, env, async node =>
         {
             JObject sent = await node.PostAsync(
                 "api/messages", new JObject { ["content"] = parsed.GetValue(Text) }, ("messageId", JTokenType.String),
                 ("networkName", JTokenType.String));
             if (parsed.GetValue(NodeUrl.Json))
-                around.Out.Write(
-                    EventLine.Of(around.Time, "sent", peer: null, ("messageId", sent["messageId"]), ("networkName", sent["networkName"])) + "\n");
+                env.Out.Write(
+                    EventLine.Of(env.Time, "sent", peer: null, ("messageId", sent["messageId"]), ("networkName", sent["networkName"])) + "\n");
             else
-                around.Out.WriteLine($"sent in {NodeAnswer.Text(sent["networkName"])}");
+                env.Out.WriteLine($"sent in {NodeJson.Text(sent["networkName"])}");
         }));
         return verb;
     }

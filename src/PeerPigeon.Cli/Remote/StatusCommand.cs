@@ -22,52 +22,52 @@ internal static class StatusCommand
         ("fallback.state", JTokenType.String),
     ];
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("status", "Where a running peer stands: network, fallback, links, hub.") { NodeUrl.Option, NodeUrl.Json };
         verb.Sections = NodeVerb.Help(
             ["pigeon status --node http://127.0.0.1:8080", "PIGEON_NODE=http://127.0.0.1:8080 pigeon status --json"],
             ("With --json", ["One status line, the same as of join --json: {\"event\":\"status\",\"timestamp\":…,\"peer\":…,\"status\":{…}}"]));
-        verb.SetAction((parsed, _) => NodeVerb.RunAsync("status", parsed, around, async node =>
+        verb.SetAction((parsed, _) => NodeVerb.RunAsync("status", parsed, env, async node =>
         {
             JObject status = await node.GetAsync("api/status", Needed);
             if (parsed.GetValue(NodeUrl.Json))
-                around.Out.Write(
-                    EventLine.Of(around.Time, "status", PeerId.TryParse((string)status["peerId"]!, out PeerId peer) ? peer : null, ("status", status))
+                env.Out.Write(
+                    EventLine.Of(env.Time, "status", PeerId.TryParse((string)status["peerId"]!, out PeerId peer) ? peer : null, ("status", status))
                         + "\n");
             else
-                Write(status, around);
+                Write(status, env);
         }));
         return verb;
     }
 
-    private static void Write(JObject status, Surroundings around)
+    private static void Write(JObject status, CliEnvironment env)
     {
         JToken fallback = status["fallback"]!, hub = status["hub"] as JObject ?? [];
-        string state = NodeAnswer.Text(fallback["state"]), home = NodeAnswer.Text(status["originalNetworkName"]);
-        string others = NodeAnswer.Number(fallback["homePeers"]) is { } count ? $", others at home in {home}: {count}" : "";
-        bool connected = NodeAnswer.Flag(status["connected"]), allowed = NodeAnswer.Flag(status["allowGlobalFallback"]);
-        if (NodeAnswer.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
+        string state = NodeJson.Text(fallback["state"]), home = NodeJson.Text(status["originalNetworkName"]);
+        string others = NodeJson.Number(fallback["homePeers"]) is { } count ? $", others at home in {home}: {count}" : "";
+        bool connected = NodeJson.Flag(status["connected"]), allowed = NodeJson.Flag(status["allowGlobalFallback"]);
+        if (NodeJson.Number(fallback["unreachableHomePeers"]) is > 0 and var unreachable)
             others += $", and {unreachable} that cannot be reached";
-        string connection = connected ? around.Paint.Good("connected")
-            : NodeAnswer.Flag(hub["isOwnAddress"]) ? "waiting for others at"
-            : around.Paint.Warning("not connected");
+        string connection = connected ? env.Paint.Good("connected")
+            : NodeJson.Flag(hub["isOwnAddress"]) ? "waiting for others at"
+            : env.Paint.Warning("not connected");
         (string Name, string Value)[] rows =
         [
-            ("peer", NodeAnswer.Text(status["peerId"])),
-            ("network", NodeAnswer.Text(status["networkName"]) + (NodeAnswer.Flag(status["isInFallbackMode"]) ? $", away from {home}" : "")),
-            .. status["privacy"] is { } privacy ? [("privacy", NodeAnswer.Text(privacy))] : Array.Empty<(string, string)>(),
-            ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeAnswer.Number(fallback["nextCheck"]), around.Time.GetUtcNow())}"),
+            ("peer", NodeJson.Text(status["peerId"])),
+            ("network", NodeJson.Text(status["networkName"]) + (NodeJson.Flag(status["isInFallbackMode"]) ? $", away from {home}" : "")),
+            .. status["privacy"] is { } privacy ? [("privacy", NodeJson.Text(privacy))] : Array.Empty<(string, string)>(),
+            ("fallback", $"{(allowed ? state : $"{state}, forbidden")}{others}{Next(NodeJson.Number(fallback["nextCheck"]), env.Time.GetUtcNow())}"),
             ("links", string.Create(
                 CultureInfo.InvariantCulture,
-                $"{NodeAnswer.Number(status["connectedCount"])} open of {NodeAnswer.Number(status["minPeers"])} to {NodeAnswer.Number(status["maxPeers"])}, peers known: {NodeAnswer.Number(status["discoveredCount"])}")),
-            .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeAnswer.Text(dtls))] : Array.Empty<(string, string)>(),
-            ("hub", $"{connection} {NodeAnswer.Text(NodeAnswer.Raw(hub["url"]) ?? status["signalingUrl"])}"),
-            .. NodeAnswer.Objects(status["unreachablePeers"]).Select(peer => ("no link", around.Paint.Warning(
-                $"{NodeAnswer.Text(peer["peerId"])}: {NodeAnswer.Text(peer["cause"])}. To fix it, {NodeAnswer.Text(peer["remedy"])}"))),
+                $"{NodeJson.Number(status["connectedCount"])} open of {NodeJson.Number(status["minPeers"])} to {NodeJson.Number(status["maxPeers"])}, peers known: {NodeJson.Number(status["discoveredCount"])}")),
+            .. status["dtls"] is JValue { Value: string } dtls ? [("dtls", NodeJson.Text(dtls))] : Array.Empty<(string, string)>(),
+            ("hub", $"{connection} {NodeJson.Text(NodeJson.Raw(hub["url"]) ?? status["signalingUrl"])}"),
+            .. NodeJson.Objects(status["unreachablePeers"]).Select(peer => ("no link", env.Paint.Warning(
+                $"{NodeJson.Text(peer["peerId"])}: {NodeJson.Text(peer["cause"])}. To fix it, {NodeJson.Text(peer["remedy"])}"))),
         ];
         foreach ((string name, string value) in rows)
-            around.Out.WriteLine($"{around.Paint.Dim($"{name,-9}")} {value}");
+            env.Out.WriteLine($"{env.Paint.Dim($"{name,-9}")} {value}");
     }
 
     private static string Next(long? at, DateTimeOffset now)

@@ -11,7 +11,7 @@ namespace PeerPigeon.Cli.Remote;
 internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<string, string> onSkipped)
 {
     // Concurrent writes share a commit.
-    private const int AtOnce = 16;
+    private const int Concurrency = 16;
 
     /// <summary>The number of skipped items.</summary>
     public int Skipped { get; private set; }
@@ -25,7 +25,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
     public static async Task<JObject> AwaitCatchUpAsync(NodeClient node)
     {
         JObject store = await node.GetAsync($"api/store?wait={DocumentFields.MaxTimeoutSeconds}", ("shares", JTokenType.Array));
-        return NodeAnswer.Raw(store["catchUp"]) != "pending"
+        return NodeJson.Raw(store["catchUp"]) != "pending"
             ? store
             : throw new CliException(ExitCodes.Failed, "pigeon store: the peer is still catching up with its network; try again when it is ready");
     }
@@ -39,10 +39,10 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         _ = await BackupFile.ReadAsync(file, node.Stopping).CountAsync(node.Stopping);      // validate first, so that a damaged file changes nothing
         await AwaitCatchUpAsync(node);
         var count = 0;
-        await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Chunk(AtOnce))
+        await foreach (JObject[] items in BackupFile.ReadAsync(file, node.Stopping).Chunk(Concurrency))
         {
             // Shared documents come first: one cannot be created while an own document has its name.
-            foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeAnswer.Raw(item["space"]) == "shared"))
+            foreach (IGrouping<bool, JObject> group in items.GroupBy(item => NodeJson.Raw(item["space"]) == "shared"))
             {
                 JObject[] due = [.. group.Where(IsDue)];
                 string?[] refusals = await Task.WhenAll(due.Select(item => RefusalOfAsync(() => WriteAsync(item))));
@@ -66,7 +66,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             await request();
             return null;
         }
-        catch (CliException refused) when (refused.Refusal is not null)
+        catch (CliException refused) when (refused.ErrorCode is not null)
         {
             return refused.Message[(refused.Message.IndexOf(": ", StringComparison.Ordinal) + 2)..];
         }
@@ -87,7 +87,7 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
 
     private bool IsDue(JObject item) => SecondsLeft(item) is null or > 0 || Skip((string)item["name"]!, "its time to live is over");
 
-    private long? SecondsLeft(JObject item) => (NodeAnswer.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
+    private long? SecondsLeft(JObject item) => (NodeJson.Number(item["expires"]) - time.GetUtcNow().ToUnixTimeMilliseconds() + 999) / 1000;
 
     private async IAsyncEnumerable<JObject> ItemsAsync()
     {
@@ -104,10 +104,10 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
             }
         }
 
-        foreach (JObject share in NodeAnswer.Objects(store["shares"]).Where(share => NodeAnswer.Raw(share["kind"]) is "map" or "set" or "counter"))
+        foreach (JObject share in NodeJson.Objects(store["shares"]).Where(share => NodeJson.Raw(share["kind"]) is "map" or "set" or "counter"))
         {
             string kind = (string)share["kind"]!;
-            if (NodeAnswer.Raw(share["name"]) is not { } name)
+            if (NodeJson.Raw(share["name"]) is not { } name)
                 Note($"a {kind}", "it is encrypted with a network key that this peer lacks");
             else if (await ReadAsync(name, $"api/{kind}s/{Escaped(name)}") is { } collection)
             {
@@ -122,11 +122,11 @@ internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<str
         for (string? after = ""; after is not null;)
         {
             JObject page = await node.GetAsync($"api/storage?space={space}&limit={DocumentFields.MaxLimit}&after={Escaped(after)}", ("documents", JTokenType.Array));
-            if ((space, after) is ("shared", "") && NodeAnswer.Number(page["unreadable"]) is > 0 and var unreadable)
+            if ((space, after) is ("shared", "") && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
                 Note(string.Create(CultureInfo.InvariantCulture, $"{unreadable} documents"), "they are encrypted with a network key that this peer lacks");
-            foreach (JObject listed in NodeAnswer.Objects(page["documents"]))
+            foreach (JObject listed in NodeJson.Objects(page["documents"]))
                 yield return (string)listed["name"]!;
-            after = NodeAnswer.Raw(page["next"]);
+            after = NodeJson.Raw(page["next"]);
         }
     }
 

@@ -22,58 +22,58 @@ internal static partial class StoreCommand
         Description = "What is added, also negative [default: 1]", Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private static IEnumerable<Verb> CollectionVerbs(Surroundings around)
+    private static IEnumerable<Verb> CollectionVerbs(CliEnvironment env)
     {
-        Option[] withValue = [Copies, GivenValue.File, GivenValue.AsText];
+        Option[] withValue = [Copies, ValueInput.File, ValueInput.AsText];
         yield return CollectionVerb(
-            "map", "stock", "A map whose fields every member changes.", around,
-            Change("map", "put", "Write a field.", "stock apple 3", HttpMethod.Put, [Field, GivenValue.Text], withValue, "written", "written"),
+            "map", "stock", "A map whose fields every member changes.", env,
+            Change("map", "put", "Write a field.", "stock apple 3", HttpMethod.Put, [Field, ValueInput.Text], withValue, "written", "written"),
             Change("map", "remove", "Remove a field.", "stock apple", HttpMethod.Delete, [Field], [Copies], "removed", "was not there"));
         yield return CollectionVerb(
-            "set", "fruit", "A set that every member changes.", around,
-            Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [GivenValue.Text], withValue, "added", "was there already"),
-            Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [GivenValue.Text], withValue, "removed", "was not there"));
+            "set", "fruit", "A set that every member changes.", env,
+            Change("set", "add", "Add an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "added", "was there already"),
+            Change("set", "remove", "Remove an element.", "fruit pear", HttpMethod.Post, [ValueInput.Text], withValue, "removed", "was not there"));
         yield return CollectionVerb(
-            "counter", "visits", "A number that every member adds to.", around,
+            "counter", "visits", "A number that every member adds to.", env,
             NodeVerb.Sub(
-                "store counter", "add", "Add to it, and show what it is then.", around, CountAsync, [Collection, Amount], [Copies],
+                "store counter", "add", "Add to it, and show what it is then.", env, CountAsync, [Collection, Amount], [Copies],
                 ["pigeon store counter add visits", "pigeon store counter add stock -5"], ["One counter line: name, value."]));
 
         Verb Change(
             string kind, string name, string description, string example, HttpMethod method, Argument[] arguments, Option[] options, string changed,
             string unchanged) => NodeVerb.Sub(
-            $"store {kind}", name, description, around,
+            $"store {kind}", name, description, env,
             async (node, parsed, _) => await ChangeAsync(
-                node, parsed, around, method,
+                node, parsed, env, method,
                 CollectionPath(
                     kind, parsed, ("field", arguments.Contains(Field) ? parsed.GetValue(Field) : null),
                     ("remove", (kind, name) is ("set", "remove") ? "true" : null), CopiesOf(parsed)),
-                arguments.Contains(GivenValue.Text) ? await GivenValue.ReadAsync($"store {kind} {name}", parsed, around, node.Stopping) : null,
+                arguments.Contains(ValueInput.Text) ? await ValueInput.ReadAsync($"store {kind} {name}", parsed, env, node.Stopping) : null,
                 (changed, unchanged)),
             [Collection, .. arguments], options, [$"pigeon store {kind} {name} {example}"], ["One changed line: name, changed."]);
     }
 
     // Creates the verb of a collection type, with the common subcommands and its own.
-    private static Verb CollectionVerb(string kind, string example, string description, Surroundings around, params Verb[] own)
+    private static Verb CollectionVerb(string kind, string example, string description, CliEnvironment env, params Verb[] own)
     {
         string parent = $"store {kind}";
         Verb verb = new(kind, description)
         {
             NodeVerb.Sub(
-                parent, "get", "Read it.", around, (node, parsed, _) => GetCollectionAsync(node, parsed, around, kind),
+                parent, "get", "Read it.", env, (node, parsed, _) => GetCollectionAsync(node, parsed, env, kind),
                 kind == "map" ? [Collection, OnlyField] : [Collection], [], [$"pigeon {parent} get {example}"],
                 [$"One {kind} line: name, value{(kind == "map" ? "; with FIELD also conflicts" : "")}."]),
         };
         foreach (Verb more in own)
             verb.Subcommands.Add(more);
         verb.Subcommands.Add(NodeVerb.Sub(
-            parent, "clear", "Remove all that is in it. What others add at the same time stays.", around,
+            parent, "clear", "Remove all that is in it. What others add at the same time stays.", env,
             (node, parsed, _) =>
-                ChangeAsync(node, parsed, around, HttpMethod.Delete, CollectionPath(kind, parsed, CopiesOf(parsed)), body: null, ("cleared", "cleared")),
+                ChangeAsync(node, parsed, env, HttpMethod.Delete, CollectionPath(kind, parsed, CopiesOf(parsed)), body: null, ("cleared", "cleared")),
             [Collection], [Copies], [$"pigeon {parent} clear {example}"], ["One changed line: name, changed."]));
         verb.Subcommands.Add(NodeVerb.Sub(
-            parent, "watch", "Show it now and after each change, until Ctrl+C.", around,
-            (node, parsed, _) => WatchCollectionAsync(node, parsed, around, kind), [Collection], [], [$"pigeon {parent} watch {example}"],
+            parent, "watch", "Show it now and after each change, until Ctrl+C.", env,
+            (node, parsed, _) => WatchCollectionAsync(node, parsed, env, kind), [Collection], [], [$"pigeon {parent} watch {example}"],
             [$"One {kind} line each time: name, value."]));
         verb.Sections = NodeVerb.Help(
             [$"pigeon {parent} get {example}"], ("With --json", [$"Lines named {kind} or changed; pigeon {parent} get --help, and so on, name the fields."]));
@@ -83,44 +83,44 @@ internal static partial class StoreCommand
     private static string CollectionPath(string kind, ParseResult parsed, params (string Name, string? Value)[] query) =>
         PathOf($"api/{kind}s", parsed.GetValue(Collection)!, query);
 
-    private static async Task GetCollectionAsync(NodeClient node, ParseResult parsed, Surroundings around, string kind) => Show(
+    private static async Task GetCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind) => Show(
         kind, await node.GetAsync(CollectionPath(kind, parsed, ("field", kind == "map" ? parsed.GetValue(OnlyField) : null)), ("name", JTokenType.String)),
-        parsed, around);
+        parsed, env);
 
-    private static async Task CountAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task CountAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string path = CollectionPath("counter", parsed, ("amount", parsed.GetValue(Amount)?.ToString(CultureInfo.InvariantCulture)), CopiesOf(parsed));
-        Show("counter", await node.WriteAsync(HttpMethod.Post, path, body: null, ifVersion: null, ("value", JTokenType.Integer)), parsed, around);
+        Show("counter", await node.WriteAsync(HttpMethod.Post, path, body: null, ifVersion: null, ("value", JTokenType.Integer)), parsed, env);
     }
 
-    private static async Task WatchCollectionAsync(NodeClient node, ParseResult parsed, Surroundings around, string kind)
+    private static async Task WatchCollectionAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string kind)
     {
         await foreach (JObject value in await node.OpenAsync(CollectionPath(kind, parsed, ("watch", "true"))))
         {
-            Show(kind, value, parsed, around);
-            await around.Out.FlushAsync(node.Stopping);
+            Show(kind, value, parsed, env);
+            await env.Out.FlushAsync(node.Stopping);
         }
     }
 
     private static async Task ChangeAsync(
-        NodeClient node, ParseResult parsed, Surroundings around, HttpMethod method, string path, JToken? body,
+        NodeClient node, ParseResult parsed, CliEnvironment env, HttpMethod method, string path, JToken? body,
         (string Changed, string Unchanged) words)
     {
         JObject answer = await node.WriteAsync(method, path, body, ifVersion: null, ("changed", JTokenType.Boolean));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("changed", around, ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
+            WriteJson("changed", env, ("name", parsed.GetValue(Collection)), ("changed", answer["changed"]));
         else
-            around.Out.WriteLine(NodeAnswer.Flag(answer["changed"]) ? words.Changed : words.Unchanged);
+            env.Out.WriteLine(NodeJson.Flag(answer["changed"]) ? words.Changed : words.Unchanged);
     }
 
-    private static void Show(string kind, JObject answer, ParseResult parsed, Surroundings around)
+    private static void Show(string kind, JObject answer, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson(kind, around, answer);
+            WriteJson(kind, env, answer);
         else
-            GivenValue.Write(answer["value"] ?? JValue.CreateNull(), around);
+            ValueInput.Write(answer["value"] ?? JValue.CreateNull(), env);
     }
 
-    private static void WriteJson(string name, Surroundings around, JObject fields) =>
-        WriteJson(name, around, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
+    private static void WriteJson(string name, CliEnvironment env, JObject fields) =>
+        WriteJson(name, env, [.. fields.Properties().Select(field => (field.Name, (JToken?)field.Value))]);
 }

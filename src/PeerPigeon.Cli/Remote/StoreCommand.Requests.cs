@@ -14,45 +14,45 @@ internal static partial class StoreCommand
     // Documents per list request.
     private const int PageSize = 500;
 
-    private static async Task PutAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task PutAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string path = PathOf(parsed, ("space", parsed.GetValue(Space)), ("ttl", NumberOf(parsed, Ttl)), CopiesOf(parsed));
-        JToken value = await GivenValue.ReadAsync("store put", parsed, around, node.Stopping);
+        JToken value = await ValueInput.ReadAsync("store put", parsed, env, node.Stopping);
         JObject document = await node.WriteAsync(
             HttpMethod.Put, path, value, parsed.GetValue(IfVersion),
             ("name", JTokenType.String), ("space", JTokenType.String), ("version", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", around, ("document", document));
+            WriteJson("stored", env, ("document", document));
         else
-            around.Out.WriteLine($"{NodeAnswer.Text(document["name"])} written, {NodeAnswer.Text(document["space"])}, version {NodeAnswer.Text(document["version"])}");
+            env.Out.WriteLine($"{NodeJson.Text(document["name"])} written, {NodeJson.Text(document["space"])}, version {NodeJson.Text(document["version"])}");
     }
 
-    private static async Task GetAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task GetAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JObject document = await node.GetAsync(
             PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace))), ("name", JTokenType.String), ("version", JTokenType.String));
         JToken value = document["value"] ?? JValue.CreateNull();
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("document", around, ("document", document));
+            WriteJson("document", env, ("document", document));
         else
-            GivenValue.Write(value, around);
+            ValueInput.Write(value, env);
         if (!parsed.GetValue(NodeUrl.Json) && document["conflicts"] is JArray conflicts)
-            around.Error.WriteLine($"pigeon store get: it won over {Counted.Of(conflicts.Count, "concurrent write")}, which --json shows");
+            env.Error.WriteLine($"pigeon store get: it won over {Counted.Of(conflicts.Count, "concurrent write")}, which --json shows");
     }
 
-    private static async Task DeleteAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task DeleteAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JObject answer = await node.WriteAsync(
             HttpMethod.Delete, PathOf(parsed, ("owner", await OwnerAsync(node, parsed)), ("space", parsed.GetValue(InSpace)), CopiesOf(parsed)), null,
             parsed.GetValue(IfVersion), ("deleted", JTokenType.Boolean));
         string name = parsed.GetValue(Name)!;
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("deleted", around, ("name", name), ("deleted", answer["deleted"]));
+            WriteJson("deleted", env, ("name", name), ("deleted", answer["deleted"]));
         else
-            around.Out.WriteLine(NodeAnswer.Flag(answer["deleted"]) ? $"{Printable.Of(name)} deleted" : $"no document {Printable.Of(name)}");
+            env.Out.WriteLine(NodeJson.Flag(answer["deleted"]) ? $"{Printable.Of(name)} deleted" : $"no document {Printable.Of(name)}");
     }
 
-    private static async Task ListAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task ListAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         string? owner = await OwnerAsync(node, parsed), next = null;
         bool json = parsed.GetValue(NodeUrl.Json);
@@ -65,57 +65,57 @@ internal static partial class StoreCommand
                     ("prefix", parsed.GetValue(Prefix)), ("owner", owner), ("space", parsed.GetValue(OnlySpace)), ("after", next),
                     ("limit", Math.Min(left, PageSize).ToString(CultureInfo.InvariantCulture))),
                 ("documents", JTokenType.Array));
-            JObject[] documents = [.. NodeAnswer.Objects(page["documents"])];
-            if (isFirst && NodeAnswer.Number(page["unreadable"]) is > 0 and var unreadable)
-                around.Error.WriteLine($"pigeon store list: {Unreadable(unreadable)}");
+            JObject[] documents = [.. NodeJson.Objects(page["documents"])];
+            if (isFirst && NodeJson.Number(page["unreadable"]) is > 0 and var unreadable)
+                env.Error.WriteLine($"pigeon store list: {Unreadable(unreadable)}");
             if (!json && isFirst)
-                around.Out.WriteLine(documents.Length == 0 ? "no documents" : around.Paint.Dim(DocumentRow.Header));
+                env.Out.WriteLine(documents.Length == 0 ? "no documents" : env.Paint.Dim(DocumentRow.Header));
             foreach (JObject document in documents)
             {
                 if (json)
-                    WriteJson("document-listed", around, ("document", document));
+                    WriteJson("document-listed", env, ("document", document));
                 else
-                    around.Out.WriteLine(DocumentRow.Of(document));
+                    env.Out.WriteLine(DocumentRow.Of(document));
             }
 
             left -= documents.Length;
-            next = documents.Length > 0 ? NodeAnswer.Raw(page["next"]) : null;
+            next = documents.Length > 0 ? NodeJson.Raw(page["next"]) : null;
             isFirst = false;
         }
         while (next is not null && left > 0);
     }
 
-    private static async Task WatchAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task WatchAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         IAsyncEnumerable<JObject> changes = await node.OpenAsync(
             Path + Query(("watch", "true"), ("prefix", parsed.GetValue(Prefix)), ("current", parsed.GetValue(Current) ? "true" : null)));
         bool json = parsed.GetValue(NodeUrl.Json);
         if (json)
-            WriteJson("ready", around);
-        else if (around.OutIsTerminal)
-            around.Out.WriteLine(around.Paint.Dim("changes show here; Ctrl+C ends"));
-        await around.Out.FlushAsync(node.Stopping);
+            WriteJson("ready", env);
+        else if (env.OutIsTerminal)
+            env.Out.WriteLine(env.Paint.Dim("changes show here; Ctrl+C ends"));
+        await env.Out.FlushAsync(node.Stopping);
         await foreach (JObject change in changes)
         {
             if (json)
-                WriteJson("document-changed", around, change);
+                WriteJson("document-changed", env, change);
             else
-                around.Out.WriteLine(DocumentRow.OfChange(change, around.OutIsTerminal));
-            await around.Out.FlushAsync(node.Stopping);
+                env.Out.WriteLine(DocumentRow.OfChange(change, env.OutIsTerminal));
+            await env.Out.FlushAsync(node.Stopping);
         }
     }
 
-    private static async Task ChangeReadersAsync(NodeClient node, ParseResult parsed, Surroundings around, string change)
+    private static async Task ChangeReadersAsync(NodeClient node, ParseResult parsed, CliEnvironment env, string change)
     {
         var reader = (await node.FindAsync(parsed.GetValue(Reader)!)).ToString();
         JObject document = await node.WriteAsync(HttpMethod.Post, PathOf(parsed, (change, reader)), null, null, ("name", JTokenType.String));
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("stored", around, ("document", document));
+            WriteJson("stored", env, ("document", document));
         else
         {
             // The owner stays a reader, whatever is revoked.
-            bool reads = (document["readers"] as JArray ?? []).Any(id => NodeAnswer.Raw(id) == reader);
-            around.Out.WriteLine($"{NodeAnswer.Text(document["name"])}: {reader} can read it{(reads ? "" : " no more")}");
+            bool reads = (document["readers"] as JArray ?? []).Any(id => NodeJson.Raw(id) == reader);
+            env.Out.WriteLine($"{NodeJson.Text(document["name"])}: {reader} can read it{(reads ? "" : " no more")}");
         }
     }
 
@@ -124,9 +124,9 @@ internal static partial class StoreCommand
 
     private static string PathOf(string path, string name, params (string Name, string? Value)[] query) => name switch
     {
-        "" => throw new CliException(ExitCodes.Unusable, "pigeon store: NAME is empty; name a document"),
+        "" => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME is empty; name a document"),
         // URL parsers treat these as path segments, however they are encoded.
-        "." or ".." => throw new CliException(ExitCodes.Unusable, "pigeon store: NAME cannot be . or .. alone; choose another, or put @OWNER/ before it"),
+        "." or ".." => throw new CliException(ExitCodes.UsageError, "pigeon store: NAME cannot be . or .. alone; choose another, or put @OWNER/ before it"),
         _ => $"{path}/{Uri.EscapeDataString(name)}{Query(query)}",
     };
 
@@ -142,6 +142,6 @@ internal static partial class StoreCommand
     private static async Task<string?> OwnerAsync(NodeClient node, ParseResult parsed) =>
         parsed.GetValue(Owner) is { } owner ? (await node.FindAsync(owner)).ToString() : null;
 
-    private static void WriteJson(string name, Surroundings around, params (string Name, JToken? Value)[] fields) =>
-        around.Out.Write(EventLine.Of(around.Time, name, peer: null, fields) + "\n");
+    private static void WriteJson(string name, CliEnvironment env, params (string Name, JToken? Value)[] fields) =>
+        env.Out.Write(EventLine.Of(env.Time, name, peer: null, fields) + "\n");
 }

@@ -13,33 +13,33 @@ internal static partial class StoreCommand
 {
     private static readonly Argument<string> BlockedOwner = new("ID") { Description = "The owner: its peer id, as pigeon store usage shows it" };
     private static readonly Argument<string> ExportFile = new("FILE") { Description = "The file to write; one that is there is replaced" };
-    private static readonly Argument<FileInfo?> ImportFile = Values.FileArgument("FILE", "A file that pigeon store export wrote");
+    private static readonly Argument<FileInfo?> ImportFile = CliOptions.FileArgument("FILE", "A file that pigeon store export wrote");
 
-    private static IEnumerable<Verb> UpkeepVerbs(Surroundings around) =>
+    private static IEnumerable<Verb> UpkeepVerbs(CliEnvironment env) =>
     [
         NodeVerb.Sub(
-            "store", "usage", "Show what fills the store, the largest first, and whether the peer has caught up.", around, UsageAsync, [], [],
+            "store", "usage", "Show what fills the store, the largest first, and whether the peer has caught up.", env, UsageAsync, [], [],
             ["pigeon store usage"],
             ["One store-usage line: networkName, catchUp, pending, entries, maxEntries, bytes, maxBytes, blocked, and shares with kind, name, owner."]),
         NodeVerb.Sub(
-            "store", "block", "Drop an owner's documents from this peer, and take none again. Other members keep theirs.", around,
-            (node, parsed, _) => BlockAsync(node, parsed, around, HttpMethod.Put), [BlockedOwner], [],
+            "store", "block", "Drop an owner's documents from this peer, and take none again. Other members keep theirs.", env,
+            (node, parsed, _) => BlockAsync(node, parsed, env, HttpMethod.Put), [BlockedOwner], [],
             ["pigeon store block 3fa1c0de9b7e4f6a8d2b5c7e9f1a3b5d7c9e1f20"], ["One blocked line: owner, blocked, dropped (documents)."]),
         NodeVerb.Sub(
-            "store", "unblock", "Take an owner's documents again.", around,
-            (node, parsed, _) => BlockAsync(node, parsed, around, HttpMethod.Delete), [BlockedOwner], [],
+            "store", "unblock", "Take an owner's documents again.", env,
+            (node, parsed, _) => BlockAsync(node, parsed, env, HttpMethod.Delete), [BlockedOwner], [],
             ["pigeon store unblock 3fa1c0de9b7e4f6a8d2b5c7e9f1a3b5d7c9e1f20"], ["One blocked line: owner, blocked (false), dropped (0)."]),
         NodeVerb.Sub(
-            "store", "reencrypt", "Encrypt all that this peer may write with the newest network key, and list what is left.", around,
+            "store", "reencrypt", "Encrypt all that this peer may write with the newest network key, and list what is left.", env,
             ReencryptAsync, [], [], ["pigeon store reencrypt"], ["One reencrypted line: rewritten, and left with kind, name, writer."],
             ("What is left", ["Owned documents and the sums of counters: run it at their writers too. While anything is left, the exit code is 1."])),
         NodeVerb.Sub(
-            "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", around,
+            "store", "export", "Write the shared documents, maps, sets and counters, and this peer's own documents, to a file.", env,
             ExportAsync, [ExportFile], [], ["pigeon store export backup.jsonl"],
             ["One skipped line for each that is left out (name, reason), then one exported line: count, skipped."],
             ("The file", ["JSON Lines, not encrypted, and readable by you alone. Documents of other owners are listed, and left out."])),
         NodeVerb.Sub(
-            "store", "import", "Write what a file of pigeon store export holds, in this network or another.", around, ImportAsync, [ImportFile], [],
+            "store", "import", "Write what a file of pigeon store export holds, in this network or another.", env, ImportAsync, [ImportFile], [],
             ["pigeon store import backup.jsonl"],
             ["One skipped line for each that was refused (name, reason), then one imported line: count, skipped."],
             (
@@ -50,96 +50,96 @@ internal static partial class StoreCommand
                 ])),
     ];
 
-    private static async Task UsageAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task UsageAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         JObject usage = await node.GetAsync("api/store", ("shares", JTokenType.Array));
         if (parsed.GetValue(NodeUrl.Json))
         {
-            WriteJson("store-usage", around, usage);
+            WriteJson("store-usage", env, usage);
             return;
         }
 
-        around.Out.WriteLine(
+        env.Out.WriteLine(
             $"{Size(usage["bytes"])} of {Size(usage["maxBytes"])}, {Count(usage["entries"])} of {Count(usage["maxEntries"])} entries, "
-            + $"{Count(usage["pending"])} pending; catch-up: {NodeAnswer.Text(usage["catchUp"])}");
-        foreach (JObject share in NodeAnswer.Objects(usage["shares"]))
+            + $"{Count(usage["pending"])} pending; catch-up: {NodeJson.Text(usage["catchUp"])}");
+        foreach (JObject share in NodeJson.Objects(usage["shares"]))
         {
-            string what = NodeAnswer.Text(share["kind"]) switch
+            string what = NodeJson.Text(share["kind"]) switch
             {
                 "removal" => "records of deletions",
-                "document" => NodeAnswer.Raw(share["owner"]) is null ? "shared documents" : $"documents of {NodeAnswer.Text(share["owner"])}",
+                "document" => NodeJson.Raw(share["owner"]) is null ? "shared documents" : $"documents of {NodeJson.Text(share["owner"])}",
                 string kind => $"{kind} {NameOf(share)}",
             };
-            around.Out.WriteLine($"{Size(share["bytes"]),9}  {Count(share["entries"]),7}  {what}");
+            env.Out.WriteLine($"{Size(share["bytes"]),9}  {Count(share["entries"]),7}  {what}");
         }
 
         foreach (JToken owner in usage["blocked"] as JArray ?? [])
-            around.Out.WriteLine($"blocked: {NodeAnswer.Text(owner)}");
+            env.Out.WriteLine($"blocked: {NodeJson.Text(owner)}");
 
-        static string Size(JToken? bytes) => ProgressText.Bytes(NodeAnswer.Number(bytes) ?? 0);
+        static string Size(JToken? bytes) => ProgressText.Bytes(NodeJson.Number(bytes) ?? 0);
 
-        static string Count(JToken? count) => (NodeAnswer.Number(count) ?? 0).ToString(CultureInfo.InvariantCulture);
+        static string Count(JToken? count) => (NodeJson.Number(count) ?? 0).ToString(CultureInfo.InvariantCulture);
     }
 
-    private static async Task BlockAsync(NodeClient node, ParseResult parsed, Surroundings around, HttpMethod method)
+    private static async Task BlockAsync(NodeClient node, ParseResult parsed, CliEnvironment env, HttpMethod method)
     {
         var owner = (await node.FindAsync(parsed.GetValue(BlockedOwner)!)).ToString();
         JObject answer = await node.WriteAsync(method, $"api/store/blocked/{owner}", body: null, ifVersion: null, ("dropped", JTokenType.Integer));
         bool isBlocked = method == HttpMethod.Put;
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("blocked", around, ("owner", owner), ("blocked", isBlocked), ("dropped", answer["dropped"]));
+            WriteJson("blocked", env, ("owner", owner), ("blocked", isBlocked), ("dropped", answer["dropped"]));
         else
-            around.Out.WriteLine(isBlocked ? $"{owner} is blocked; {Counted.Of((long)answer["dropped"]!, "document")} dropped" : $"{owner} is not blocked");
+            env.Out.WriteLine(isBlocked ? $"{owner} is blocked; {Counted.Of((long)answer["dropped"]!, "document")} dropped" : $"{owner} is not blocked");
     }
 
-    private static async Task ReencryptAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task ReencryptAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
         await StoreBackup.AwaitCatchUpAsync(node);
         JObject result = await node.WriteAsync(
             HttpMethod.Post, "api/store/reencrypt", body: null, ifVersion: null, ("rewritten", JTokenType.Integer), ("left", JTokenType.Array));
-        JObject[] left = [.. NodeAnswer.Objects(result["left"])];
+        JObject[] left = [.. NodeJson.Objects(result["left"])];
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("reencrypted", around, result);
+            WriteJson("reencrypted", env, result);
         else
         {
-            around.Out.WriteLine($"{result["rewritten"]} re-encrypted, {left.Length} left");
+            env.Out.WriteLine($"{result["rewritten"]} re-encrypted, {left.Length} left");
             foreach (JObject entry in left)
-                around.Out.WriteLine($"{NodeAnswer.Text(entry["writer"])}  {NodeAnswer.Text(entry["kind"])} {NameOf(entry)}");
+                env.Out.WriteLine($"{NodeJson.Text(entry["writer"])}  {NodeJson.Text(entry["kind"])} {NameOf(entry)}");
         }
 
         if (left.Length > 0)
             throw new CliException(ExitCodes.Failed, "pigeon store reencrypt: some still need an earlier key; run this at their writers before you drop it");
     }
 
-    private static async Task ExportAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task ExportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        StoreBackup backup = BackupOf(node, parsed, around);
-        Report("exported", await backup.ExportAsync(parsed.GetValue(ExportFile)!), backup, parsed, around);
+        StoreBackup backup = BackupOf(node, parsed, env);
+        Report("exported", await backup.ExportAsync(parsed.GetValue(ExportFile)!), backup, parsed, env);
     }
 
-    private static async Task ImportAsync(NodeClient node, ParseResult parsed, Surroundings around)
+    private static async Task ImportAsync(NodeClient node, ParseResult parsed, CliEnvironment env)
     {
-        StoreBackup backup = BackupOf(node, parsed, around);
-        Report("imported", await backup.ImportAsync(parsed.GetValue(ImportFile)!), backup, parsed, around);
+        StoreBackup backup = BackupOf(node, parsed, env);
+        Report("imported", await backup.ImportAsync(parsed.GetValue(ImportFile)!), backup, parsed, env);
     }
 
-    private static StoreBackup BackupOf(NodeClient node, ParseResult parsed, Surroundings around) => new(node, around.Time, (name, reason) =>
+    private static StoreBackup BackupOf(NodeClient node, ParseResult parsed, CliEnvironment env) => new(node, env.Time, (name, reason) =>
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson("skipped", around, ("name", name), ("reason", reason));
+            WriteJson("skipped", env, ("name", name), ("reason", reason));
         else
-            around.Out.WriteLine($"skipped {Printable.Of(name)}: {Printable.Of(reason)}");
+            env.Out.WriteLine($"skipped {Printable.Of(name)}: {Printable.Of(reason)}");
     });
 
-    private static void Report(string what, int count, StoreBackup backup, ParseResult parsed, Surroundings around)
+    private static void Report(string what, int count, StoreBackup backup, ParseResult parsed, CliEnvironment env)
     {
         if (parsed.GetValue(NodeUrl.Json))
-            WriteJson(what, around, ("count", count), ("skipped", backup.Skipped));
+            WriteJson(what, env, ("count", count), ("skipped", backup.Skipped));
         else
-            around.Out.WriteLine($"{count} {what}, {backup.Skipped} skipped");
+            env.Out.WriteLine($"{count} {what}, {backup.Skipped} skipped");
         if (backup.Failed > 0)
             throw new CliException(ExitCodes.Failed, $"pigeon store: {backup.Failed} could not be {what}; the lines above say why");
     }
 
-    private static string NameOf(JObject entry) => NodeAnswer.Raw(entry["name"]) is { } name ? Printable.Of(name) : "(name under a key that this peer lacks)";
+    private static string NameOf(JObject entry) => NodeJson.Raw(entry["name"]) is { } name ? Printable.Of(name) : "(name under a key that this peer lacks)";
 }

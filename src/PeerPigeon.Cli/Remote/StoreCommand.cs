@@ -40,7 +40,7 @@ internal static partial class StoreCommand
         {
             string version = result.Tokens[^1].Value;
             if (version.Length > 0 && (version.Contains('"') || !EntityTagHeaderValue.TryParse($"\"{version}\"", out _)))
-                result.AddError($"--if-version '{Values.Shown(version)}' is no version; use the one that pigeon store get --json shows, without quotes");
+                result.AddError($"--if-version '{CliOptions.Shown(version)}' is no version; use the one that pigeon store get --json shows, without quotes");
             return version;
         },
     };
@@ -50,12 +50,12 @@ internal static partial class StoreCommand
         Description = "Only documents whose names begin with this, owners left out [default: all]", HelpName = "TEXT"
     };
 
-    private static readonly Option<int?> Limit = Values.Number("--limit", 1, MostListed, "documents", "Documents at most [default: all]");
+    private static readonly Option<int?> Limit = CliOptions.Number("--limit", 1, MostListed, "documents", "Documents at most [default: all]");
 
-    private static readonly Option<int?> Ttl = Values.Number(
+    private static readonly Option<int?> Ttl = CliOptions.Number(
         "--ttl", 1, int.MaxValue, "seconds", "Seconds after which the document is deleted, unless it is written again [default: never]");
 
-    private static readonly Option<int?> Copies = Values.Number(
+    private static readonly Option<int?> Copies = CliOptions.Number(
         "--copies", 1, DocumentFields.MaxCopies, "members",
         $"Succeed only when so many other members have the change on their disks, within {DocumentFields.TimeoutSeconds} s [default: do not wait]");
 
@@ -70,13 +70,13 @@ internal static partial class StoreCommand
             "frozen   every member reads it, nobody changes it; its owner can delete it",
         ]);
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("store", "Documents that the members of a network share, through a running peer.")
         {
             NodeVerb.Sub(
-                "store", "put", "Write a document.", around, PutAsync, [Name, GivenValue.Text],
-                [Space, IfVersion, Ttl, Copies, GivenValue.File, GivenValue.AsText],
+                "store", "put", "Write a document.", env, PutAsync, [Name, ValueInput.Text],
+                [Space, IfVersion, Ttl, Copies, ValueInput.File, ValueInput.AsText],
                 [
                     "pigeon store put list/milk \"2 l\" --space shared",
                     "pigeon store put settings --file settings.json",
@@ -93,7 +93,7 @@ internal static partial class StoreCommand
                         "What looks like a number is one: 1.10 comes back as 1.1. To keep it as a text, put it in quotes: '\"1.10\"'.",
                     ])),
             NodeVerb.Sub(
-                "store", "get", "Read a document.", around, GetAsync, [Name], [Owner, InSpace],
+                "store", "get", "Read a document.", env, GetAsync, [Name], [Owner, InSpace],
                 ["pigeon store get list/milk", "pigeon store get news --owner 3fa1", "pigeon store get settings --json | jq .document.version"],
                 ["One document line; its field document is as that of pigeon store put."],
                 (
@@ -103,7 +103,7 @@ internal static partial class StoreCommand
                         $"On a terminal control characters are escaped and {Printable.MaxLength:#,0} characters shown; in a pipe or a file it is whole.",
                     ])),
             NodeVerb.Sub(
-                "store", "list", "List the documents, by name.", around, ListAsync, [], [Prefix, Owner, OnlySpace, Limit],
+                "store", "list", "List the documents, by name.", env, ListAsync, [], [Prefix, Owner, OnlySpace, Limit],
                 ["pigeon store list", "pigeon store list --prefix list/ --space shared", "pigeon store list --json | jq -r .document.name"],
                 ["One document-listed line for each; its field document has name, space, writer, timestamp (ms since 1970), version, bytes, arrived, isReadable."],
                 (
@@ -116,11 +116,11 @@ internal static partial class StoreCommand
                         "name     with its owner, if it has one: pigeon store get takes it as it is",
                     ])),
             NodeVerb.Sub(
-                "store", "delete", "Delete a document.", around, DeleteAsync, [Name], [Owner, InSpace, IfVersion, Copies],
+                "store", "delete", "Delete a document.", env, DeleteAsync, [Name], [Owner, InSpace, IfVersion, Copies],
                 ["pigeon store delete list/milk"],
                 ["One deleted line: name, deleted (false: there was none)."]),
             NodeVerb.Sub(
-                "store", "watch", "Tell of changes from now on, until Ctrl+C.", around, WatchAsync, [], [Prefix, Current],
+                "store", "watch", "Tell of changes from now on, until Ctrl+C.", env, WatchAsync, [], [Prefix, Current],
                 ["pigeon store watch --prefix list/", "pigeon store watch --json"],
                 [
                     "ready once it listens, then one document-changed line for each change: name, document (as that of pigeon store put;",
@@ -134,12 +134,12 @@ internal static partial class StoreCommand
             ])
         {
             verb.Subcommands.Add(NodeVerb.Sub(
-                "store", name, description, around, (node, parsed, _) => ChangeReadersAsync(node, parsed, around, name), [Name, Reader], [],
+                "store", name, description, env, (node, parsed, _) => ChangeReadersAsync(node, parsed, env, name), [Name, Reader], [],
                 [$"pigeon store {name} diary 3fa1"],
                 ["One stored line, as that of pigeon store put; document.readers has the ids of those who can read it."]));
         }
 
-        foreach (Verb more in CollectionVerbs(around).Concat(UpkeepVerbs(around)))
+        foreach (Verb more in CollectionVerbs(env).Concat(UpkeepVerbs(env)))
             verb.Subcommands.Add(more);
         verb.Sections = NodeVerb.Help(
             [
@@ -165,7 +165,7 @@ internal static partial class StoreCommand
             {
                 string space = result.Tokens[^1].Value;
                 if (!DocumentFields.Spaces.Contains(space))
-                    result.AddError($"--space '{Values.Shown(space)}' must be private, public, shared or frozen");
+                    result.AddError($"--space '{CliOptions.Shown(space)}' must be private, public, shared or frozen");
                 return space;
             },
         };

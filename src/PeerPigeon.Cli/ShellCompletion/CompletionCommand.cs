@@ -13,9 +13,9 @@ internal static class CompletionCommand
     ];
 
     /// <summary>Creates the verb.</summary>
-    /// <param name="around">The process environment.</param>
+    /// <param name="env">The process environment.</param>
     /// <param name="root">Returns the root command. It is called after all verbs have been added.</param>
-    public static Command Create(Surroundings around, Func<RootCommand> root)
+    public static Command Create(CliEnvironment env, Func<RootCommand> root)
     {
         Argument<string> shell = new("SHELL")
         {
@@ -26,7 +26,7 @@ internal static class CompletionCommand
                 string name = result.Tokens[^1].Value;
                 if (!Shells.Any(known => known.Shell == name))
                     result.AddError(
-                        $"shell '{Values.Shown(name)}' is none of {string.Join(", ", Shells.Select(known => known.Shell))}; name one of them");
+                        $"shell '{CliOptions.Shown(name)}' is none of {string.Join(", ", Shells.Select(known => known.Shell))}; name one of them");
                 return name;
             },
         };
@@ -52,8 +52,8 @@ internal static class CompletionCommand
         ];
         verb.SetAction(parsed =>
         {
-            around.Out.Write(Shells.Single(known => known.Shell == parsed.GetValue(shell)).Script(CompletionModel.Of(root())));
-            return ExitCodes.Done;
+            env.Out.Write(Shells.Single(known => known.Shell == parsed.GetValue(shell)).Script(CompletionModel.Of(root())));
+            return ExitCodes.Success;
         });
         return verb;
     }

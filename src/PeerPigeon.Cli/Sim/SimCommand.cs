@@ -31,7 +31,7 @@ internal static class SimCommand
     };
 
     private static readonly Option<bool> List = new("--list") { Description = "Name the scenarios" };
-    private static readonly Option<int?> Nodes = Values.Number(
+    private static readonly Option<int?> Nodes = CliOptions.Number(
         "--nodes", 1, MaxNodes, "peers", $"Peers in the network under test, 1 to {MaxNodes} [default: the scenario's own number]");
     private static readonly Option<ulong?> Seed = new("--seed")
     {
@@ -42,14 +42,14 @@ internal static class SimCommand
             string text = result.Tokens[^1].Value;
             if (ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ulong seed))
                 return seed;
-            result.AddError($"--seed '{Values.Shown(text)}' must be a whole number from 0 to {ulong.MaxValue}");
+            result.AddError($"--seed '{CliOptions.Shown(text)}' must be a whole number from 0 to {ulong.MaxValue}");
             return null;
         },
     };
 
-    private static readonly Option<int?> Seeds = Values.Number(
+    private static readonly Option<int?> Seeds = CliOptions.Number(
         "--seeds", 1, MaxSeeds, "seeds", $"How many seeds, counted up from --seed, 1 to {MaxSeeds} [default: 1]");
-    private static readonly Option<int?> MaxPeers = Values.Number(
+    private static readonly Option<int?> MaxPeers = CliOptions.Number(
         "--max-peers", 1, 50, "links", $"Links that a peer keeps at most, 1 to 50 [default: {DefaultMaxPeers}]");
     private static readonly Option<string?> Plan = new("--plan")
     {
@@ -58,7 +58,7 @@ internal static class SimCommand
     private static readonly Option<bool> Trace = new("--trace") { Description = "Also everything that the peers saw, as JSON Lines" };
     private static readonly Option<bool> Json = new("--json") { Description = "JSON Lines; the same arguments give the same bytes" };
 
-    public static Command Create(Surroundings around)
+    public static Command Create(CliEnvironment env)
     {
         Verb verb = new("sim", "A whole network in virtual time, from one seed.") { Name, List, Nodes, Seed, Seeds, MaxPeers, Plan, Trace, Json };
         verb.Sections =
@@ -75,30 +75,30 @@ internal static class SimCommand
             ]),
             HelpWithSections.Exits,
         ];
-        verb.SetAction(async (parsed, _) => parsed.GetValue(List) ? ShowList(around) : await RunAsync(Read(parsed), around));
+        verb.SetAction(async (parsed, _) => parsed.GetValue(List) ? ShowList(env) : await RunAsync(Read(parsed), env));
         return verb;
     }
 
-    private static async Task<int> RunAsync(SimArguments arguments, Surroundings around) =>
-        CrowdProcess.IsFor(arguments, around) && await CrowdProcess.RunAsync(arguments, around) is { } exit
+    private static async Task<int> RunAsync(SimArguments arguments, CliEnvironment env) =>
+        ServerGcProcess.IsFor(arguments, env) && await ServerGcProcess.RunAsync(arguments, env) is { } exit
             ? exit
-            : await SimVerb.RunAsync(arguments, around);
+            : await SimVerb.RunAsync(arguments, env);
 
     private static string? ReadPlan(Scenario scenario, string? plan) => plan is null || scenario.Plans.Contains(plan)
         ? plan
-        : throw Unusable(scenario.Plans.IsEmpty
-            ? $"--plan '{Values.Shown(plan)}': {scenario.Name} has no plans; leave it out"
-            : $"--plan '{Values.Shown(plan)}' must be one of {string.Join(", ", scenario.Plans)}");
+        : throw UsageError(scenario.Plans.IsEmpty
+            ? $"--plan '{CliOptions.Shown(plan)}': {scenario.Name} has no plans; leave it out"
+            : $"--plan '{CliOptions.Shown(plan)}' must be one of {string.Join(", ", scenario.Plans)}");
 
     internal static SimArguments Read(ParseResult parsed)
     {
-        string name = parsed.GetValue(Name) ?? throw Unusable("no scenario given");
+        string name = parsed.GetValue(Name) ?? throw UsageError("no scenario given");
         Scenario scenario = Scenario.All.FirstOrDefault(known => known.Name == name)
-            ?? throw Unusable($"no scenario '{Values.Shown(name)}'{(NearName.Of(name, Scenario.All.Select(known => known.Name)) is { } near ? $"; did you mean {near}?" : "")}");
+            ?? throw UsageError($"no scenario '{CliOptions.Shown(name)}'{(NearName.Of(name, Scenario.All.Select(known => known.Name)) is { } near ? $"; did you mean {near}?" : "")}");
         ulong first = parsed.GetValue(Seed) ?? 1;
         int seeds = parsed.GetValue(Seeds) ?? 1;
         if (ulong.MaxValue - first < (ulong)(seeds - 1))
-            throw Unusable($"--seed {first} and {seeds - 1} more exceed {ulong.MaxValue}; begin lower");
+            throw UsageError($"--seed {first} and {seeds - 1} more exceed {ulong.MaxValue}; begin lower");
         return new(
             scenario, parsed.GetValue(Nodes) ?? scenario.DefaultNodes, first, seeds,
             parsed.GetValue(MaxPeers) ?? DefaultMaxPeers, parsed.GetValue(Trace), parsed.GetValue(Json))
@@ -107,15 +107,15 @@ internal static class SimCommand
         };
     }
 
-    private static int ShowList(Surroundings around)
+    private static int ShowList(CliEnvironment env)
     {
         foreach (Scenario scenario in Scenario.All)
-            around.Out.WriteLine($"{scenario.Name,-12}  {scenario.Summary} ({scenario.DefaultNodes} peers by default)");
-        return ExitCodes.Done;
+            env.Out.WriteLine($"{scenario.Name,-12}  {scenario.Summary} ({scenario.DefaultNodes} peers by default)");
+        return ExitCodes.Success;
     }
 
-    private static CliException Unusable(string what) =>
+    private static CliException UsageError(string what) =>
         new(
-            ExitCodes.Unusable,
+            ExitCodes.UsageError,
             $"pigeon sim: {what}; there are {string.Join(", ", Scenario.All.Select(known => known.Name))} (see pigeon sim --help)");
 }

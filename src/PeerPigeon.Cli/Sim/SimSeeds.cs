@@ -13,7 +13,7 @@ internal static class SimSeeds
     /// <param name="arguments">The scenario and its seeds.</param>
     /// <param name="passed">Receives the elapsed virtual time of every seed. It may be called on any thread.</param>
     /// <param name="stop">Cancels the run. Seeds in progress end without a result.</param>
-    public static async IAsyncEnumerable<(ulong Seed, ScenarioResult Result, string Trace)> PlayAsync(
+    public static async IAsyncEnumerable<(ulong Seed, ScenarioResult Result, string Trace)> RunAsync(
         SimArguments arguments, Action<TimeSpan> passed, [EnumeratorCancellation] CancellationToken stop)
     {
         using SemaphoreSlim processors = new(Environment.ProcessorCount);
@@ -23,7 +23,7 @@ internal static class SimSeeds
             while (i < arguments.Seeds && ahead.Count < AheadPerProcessor * Environment.ProcessorCount)
             {
                 ulong seed = arguments.FirstSeed + (ulong)i++;
-                ahead.Enqueue((seed, Task.Run(() => PlayOneAsync(arguments, seed, passed, processors, stop), CancellationToken.None)));
+                ahead.Enqueue((seed, Task.Run(() => RunOneAsync(arguments, seed, passed, processors, stop), CancellationToken.None)));
             }
 
             (ulong first, Task<(ScenarioResult Result, string Trace)> played) = ahead.Dequeue();
@@ -42,7 +42,7 @@ internal static class SimSeeds
         }
     }
 
-    private static async Task<(ScenarioResult Result, string Trace)> PlayOneAsync(
+    private static async Task<(ScenarioResult Result, string Trace)> RunOneAsync(
         SimArguments arguments, ulong seed, Action<TimeSpan> passed, SemaphoreSlim processors, CancellationToken stop)
     {
         await processors.WaitAsync(stop);
@@ -50,7 +50,7 @@ internal static class SimSeeds
         {
             using StringWriter lines = new(CultureInfo.InvariantCulture) { NewLine = "\n" };
             using SimulationTrace trace = new(arguments.Trace ? lines : null);
-            ScenarioArguments story = new(arguments.Nodes, seed, arguments.MaxPeers, arguments.Plan)
+            ScenarioArguments run = new(arguments.Nodes, seed, arguments.MaxPeers, arguments.Plan)
             {
                 Threads = Math.Max(1, Environment.ProcessorCount / arguments.Seeds),
                 Passed = time =>
@@ -59,7 +59,7 @@ internal static class SimSeeds
                     passed(time);
                 },
             };
-            return (arguments.Scenario.Run(story, trace), lines.ToString());
+            return (arguments.Scenario.Run(run, trace), lines.ToString());
         }
         finally
         {

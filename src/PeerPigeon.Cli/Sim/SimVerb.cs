@@ -13,37 +13,37 @@ internal static class SimVerb
 {
     private static readonly DateTimeOffset Start = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    public static async Task<int> RunAsync(SimArguments arguments, Surroundings around)
+    public static async Task<int> RunAsync(SimArguments arguments, CliEnvironment env)
     {
-        using StopSignals signals = new(around.Time);
+        using StopSignals signals = new(env.Time);
         List<ScenarioResult> results = [];
-        long start = around.Time.GetTimestamp();
+        long start = env.Time.GetTimestamp();
         long passed = 0;
         using ProgressLine? progress = ProgressLine.On(
-            around.ErrorIsTerminal, around.Error, around.Time,
-            () => Progress(arguments, results, new(Interlocked.Read(ref passed)), around.Time.GetElapsedTime(start)));
-        await foreach ((ulong seed, ScenarioResult result, string trace) in SimSeeds.PlayAsync(arguments,
+            env.ErrorIsTerminal, env.Error, env.Time,
+            () => Progress(arguments, results, new(Interlocked.Read(ref passed)), env.Time.GetElapsedTime(start)));
+        await foreach ((ulong seed, ScenarioResult result, string trace) in SimSeeds.RunAsync(arguments,
             time => Interlocked.Add(ref passed, time.Ticks), signals.Stopping))
         {
             lock (results)
                 results.Add(result);
             if (progress is null)
-                WriteSeed(arguments, seed, result, trace, around);
+                WriteSeed(arguments, seed, result, trace, env);
             else
-                progress.Above(() => WriteSeed(arguments, seed, result, trace, around));
+                progress.Above(() => WriteSeed(arguments, seed, result, trace, env));
         }
 
         progress?.Dispose();
         if (signals.ExitCode is { } stopped)
             return stopped;
 
-        WriteResult(arguments, results, around);
-        double seconds = around.Time.GetElapsedTime(start).TotalSeconds;
+        WriteResult(arguments, results, env);
+        double seconds = env.Time.GetElapsedTime(start).TotalSeconds;
         double simulated = results.Sum(result => result.SimulatedSeconds);
-        around.Error.WriteLine(string.Create(
+        env.Error.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
             $"{simulated:0} s simulated in {seconds:0.0} s, {simulated / seconds:0} times as fast; {results.Sum(result => result.Steps) / seconds:#,0} steps/s"));
-        return results.Any(result => result.Violations.Length > 0) ? ExitCodes.DidNotHold : ExitCodes.Done;
+        return results.Any(result => result.Violations.Length > 0) ? ExitCodes.CheckFailed : ExitCodes.Success;
     }
 
     private static string Progress(SimArguments arguments, List<ScenarioResult> results, TimeSpan simulated, TimeSpan elapsed)
@@ -58,29 +58,29 @@ internal static class SimVerb
 
     private static string Amount(double seeds) => string.Create(CultureInfo.InvariantCulture, $"{seeds:0.##} seeds");
 
-    private static void WriteSeed(SimArguments arguments, ulong seed, ScenarioResult result, string trace, Surroundings around)
+    private static void WriteSeed(SimArguments arguments, ulong seed, ScenarioResult result, string trace, CliEnvironment env)
     {
         Write(
             arguments,
-            around,
+            env,
             Start,
             "scenario",
             $"{arguments.Scenario.Name}, seed {seed}, {arguments.Nodes} peers",
             ("name", arguments.Scenario.Name),
             ("seed", seed),
             ("nodes", arguments.Nodes));
-        around.Out.Write(trace);
-        WriteViolations(arguments, seed, result, around);
+        env.Out.Write(trace);
+        WriteViolations(arguments, seed, result, env);
     }
 
-    private static void WriteViolations(SimArguments arguments, ulong seed, ScenarioResult result, Surroundings around)
+    private static void WriteViolations(SimArguments arguments, ulong seed, ScenarioResult result, CliEnvironment env)
     {
         foreach (string line in result.Before)
         {
             if (arguments.Json)
-                Write(arguments, around, Start, "trace", "", ("seed", seed), ("seen", JToken.Parse(line)));
+                Write(arguments, env, Start, "trace", "", ("seed", seed), ("seen", JToken.Parse(line)));
             else
-                around.Error.WriteLine(line);
+                env.Error.WriteLine(line);
         }
 
         string replay = $"pigeon sim {arguments.Scenario.Name} --nodes {arguments.Nodes} --seed {seed} --max-peers {arguments.MaxPeers}{(arguments.Plan is null ? "" : $" --plan {arguments.Plan}")}";
@@ -88,7 +88,7 @@ internal static class SimVerb
         {
             Write(
                 arguments,
-                around,
+                env,
                 at,
                 "violation",
                 $"  {violation.Checker}: {violation.Detail}, at {(at - Start).TotalSeconds:0.0} s; replay: {replay}",
@@ -100,7 +100,7 @@ internal static class SimVerb
         }
     }
 
-    private static void WriteResult(SimArguments arguments, List<ScenarioResult> results, Surroundings around)
+    private static void WriteResult(SimArguments arguments, List<ScenarioResult> results, CliEnvironment env)
     {
         double simulated = results.Sum(result => result.SimulatedSeconds);
         int violations = results.Sum(result => result.Violations.Length);
@@ -113,7 +113,7 @@ internal static class SimVerb
         ];
         Write(
             arguments,
-            around,
+            env,
             Start.AddSeconds(simulated),
             "result",
             $"{results.Count} seeds, {violations} violations, {fallbacks} fallbacks, {returns} returns, {messages} messages"
@@ -136,11 +136,11 @@ internal static class SimVerb
         : Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(string.Concat(results.Select(result => result.Digest)))));
 
     private static void Write(
-        SimArguments arguments, Surroundings around, DateTimeOffset at, string name,
+        SimArguments arguments, CliEnvironment env, DateTimeOffset at, string name,
         string text, params ReadOnlySpan<(string Name, JToken? Value)> fields)
     {
-        around.Out.Write(arguments.Json ? EventLine.Of(at, name, peer: null, fields) : text);
-        around.Out.Write('\n');
-        around.Out.Flush();
+        env.Out.Write(arguments.Json ? EventLine.Of(at, name, peer: null, fields) : text);
+        env.Out.Write('\n');
+        env.Out.Flush();
     }
 }

@@ -21,13 +21,13 @@ internal static class ProgressText
         string speed = rate > 0 ? $"  {amount(rate)}/s" : "";
         string left = rate > 0 && total is { } end && end > done ? $"  {Time(TimeSpan.FromSeconds((end - done) / rate))} left" : "";
         var text = $"{how}{speed}{left}";
-        if (total is > 0 && Cells.Of(title) + BarCells + Cells.Of(text) + 4 <= room)
+        if (total is > 0 && TextWidth.Of(title) + BarCells + TextWidth.Of(text) + 4 <= room)
         {
             int full = (int)(Math.Clamp(done / total.Value, 0, 1) * BarCells);
             return $"{title}  {new string('█', full)}{new string('░', BarCells - full)}  {text}";
         }
 
-        return Cells.Clip($"{title}  {text}", room);
+        return TextWidth.Clip($"{title}  {text}", room);
     }
 
     /// <summary>Bytes in the unit that suits them.</summary>

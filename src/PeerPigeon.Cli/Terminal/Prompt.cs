@@ -12,16 +12,16 @@ namespace PeerPigeon.Cli.Terminal;
 internal sealed class Prompt : TextWriter
 {
     /// <summary>The minimum terminal width at which the footer is shown.</summary>
-    public const int LeastWidth = 30;
+    public const int MinFooterWidth = 30;
 
-    private static readonly TimeSpan ExitPatience = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromMilliseconds(200);
 
     private const string Sign = "> ";
     private const string Erase = "\r\u001b[J";
     private const string EraseScreen = "\u001b[H\u001b[2J";
 
     private readonly TextWriter _terminal;
-    private readonly Keys _keys;
+    private readonly KeyReader _keys;
     private readonly Func<int> _width;
     private readonly LineEditor _editor;
     private readonly Lock _gate = new();
@@ -66,7 +66,7 @@ internal sealed class Prompt : TextWriter
         lock (_gate)
         {
             _bracketed = true;
-            _terminal.Write(Keys.On);
+            _terminal.Write(KeyReader.On);
             _terminal.Flush();
         }
     }
@@ -123,7 +123,7 @@ internal sealed class Prompt : TextWriter
     // A second signal ends the process immediately, possibly while a blocked terminal write holds the lock.
     private void OnExit(object? sender, EventArgs exit)
     {
-        if (!_gate.TryEnter(ExitPatience))
+        if (!_gate.TryEnter(ExitTimeout))
             return;
         End();
         _gate.Exit();
@@ -134,7 +134,7 @@ internal sealed class Prompt : TextWriter
         Clear();
         _ended = true;
         if (_bracketed)
-            _terminal.Write(Keys.Off);
+            _terminal.Write(KeyReader.Off);
         _bracketed = false;
         _terminal.Flush();
     }
@@ -143,7 +143,7 @@ internal sealed class Prompt : TextWriter
     {
         while (true)
         {
-            Typed typed = _keys.Read();
+            KeyInput typed = _keys.Read();
             lock (_gate)
             {
                 if (typed.Text is { } text)
@@ -215,14 +215,14 @@ internal sealed class Prompt : TextWriter
         (string shown, int cursor) = Window(Math.Max(8, columns - Sign.Length - 1));
         StringBuilder frame = new(Erase);
         frame.Append(Sign).Append(shown);
-        IReadOnlyList<string> footer = columns >= LeastWidth ? Footer(columns - 1) : [];
+        IReadOnlyList<string> footer = columns >= MinFooterWidth ? Footer(columns - 1) : [];
         foreach (string row in footer)
             frame.Append('\n').Append(row);
 
         // Back to where the next character goes.
         if (footer.Count > 0)
             frame.Append(CultureInfo.InvariantCulture, $"\u001b[{footer.Count}A");
-        if (footer.Count > 0 || cursor < Cells.Of(shown))
+        if (footer.Count > 0 || cursor < TextWidth.Of(shown))
             frame.Append(CultureInfo.InvariantCulture, $"\r\u001b[{Sign.Length + cursor}C");
         _terminal.Write(frame.ToString());
         _terminal.Flush();
@@ -233,11 +233,11 @@ internal sealed class Prompt : TextWriter
     private (string Shown, int Cursor) Window(int room)
     {
         string text = _editor.Text;
-        int start = 0, before = Cells.Of(text[.._editor.Cursor]);
+        int start = 0, before = TextWidth.Of(text[.._editor.Cursor]);
         while (before > room)
         {
             int length = StringInfo.GetNextTextElementLength(text, start);
-            before -= Cells.OfElement(text.AsSpan(start, length));
+            before -= TextWidth.OfElement(text.AsSpan(start, length));
             start += length;
         }
 
@@ -245,7 +245,7 @@ internal sealed class Prompt : TextWriter
         for (int cells = 0; end < text.Length;)
         {
             int length = StringInfo.GetNextTextElementLength(text, end);
-            cells += Cells.OfElement(text.AsSpan(end, length));
+            cells += TextWidth.OfElement(text.AsSpan(end, length));
             if (cells > room)
                 break;
             end += length;

@@ -8,9 +8,9 @@ namespace PeerPigeon.Core;
 public sealed class BridgeGrants
 {
     private readonly ImmutableSortedDictionary<NetworkName, string> _secrets;
-    private readonly ImmutableArray<BridgeGrant> _given;
+    private readonly ImmutableArray<BridgeGrant> _preIssued;
     private readonly TimeSpan _lifetime;
-    private readonly Dictionary<BridgeRoute, BridgeGrant> _made = [];
+    private readonly Dictionary<BridgeRoute, BridgeGrant> _selfIssued = [];
 
     /// <summary>Creates the set. Grants are issued from the secrets on demand.</summary>
     /// <param name="secrets">Bridge secrets by network.</param>
@@ -19,7 +19,7 @@ public sealed class BridgeGrants
     public BridgeGrants(ImmutableSortedDictionary<NetworkName, string> secrets, ImmutableArray<BridgeGrant> given, TimeSpan lifetime)
     {
         _secrets = secrets;
-        _given = [.. given.Where(grant => !secrets.TryGetValue(grant.By, out string? secret) || grant.IsSignedWith(secret))];
+        _preIssued = [.. given.Where(grant => !secrets.TryGetValue(grant.By, out string? secret) || grant.IsSignedWith(secret))];
         _lifetime = lifetime;
     }
 
@@ -29,7 +29,7 @@ public sealed class BridgeGrants
     {
         ArgumentNullException.ThrowIfNull(route);
         return HasGranted(route.From.Network, route, now) && HasGranted(route.To.Network, route, now)
-            ? Given(route.To.Network, route, now) ?? Make(route, now)
+            ? FindPreIssued(route.To.Network, route, now) ?? Issue(route, now)
             : null;
     }
 
@@ -41,21 +41,21 @@ public sealed class BridgeGrants
     }
 
     private bool HasGranted(NetworkName network, BridgeRoute route, DateTimeOffset now) =>
-        _secrets.ContainsKey(network) || Given(network, route, now) is not null;
+        _secrets.ContainsKey(network) || FindPreIssued(network, route, now) is not null;
 
-    private BridgeGrant? Given(NetworkName by, BridgeRoute route, DateTimeOffset now) => _given.FirstOrDefault(grant =>
+    private BridgeGrant? FindPreIssued(NetworkName by, BridgeRoute route, DateTimeOffset now) => _preIssued.FirstOrDefault(grant =>
         grant.By == by
         && grant.From == route.From.Network && grant.To == route.To.Network
         && grant.Reader.SameBytes(route.From.Self) && grant.Writer.SameBytes(route.To.Self)
         && now < grant.Expires);
 
-    private BridgeGrant Make(BridgeRoute route, DateTimeOffset now)
+    private BridgeGrant Issue(BridgeRoute route, DateTimeOffset now)
     {
-        if (_made.TryGetValue(route, out BridgeGrant? made) && made.Expires - now > _lifetime / 2)
+        if (_selfIssued.TryGetValue(route, out BridgeGrant? made) && made.Expires - now > _lifetime / 2)
             return made;
         NetworkName by = route.To.Network;
         made = new BridgeGrant(by, route.From.Network, by, route.From.Self, route.To.Self, now + _lifetime).Sign(_secrets[by]);
-        _made[route] = made;
+        _selfIssued[route] = made;
         return made;
     }
 }

@@ -62,7 +62,7 @@ public sealed class BridgePolicy
 {
     private readonly BridgeRules _rules;
     private readonly BridgeGrants _grants;
-    private readonly SeenFrames _carried;
+    private readonly SeenFrames _relayed;
     private readonly RateLimit _toA, _toB;
 
     /// <summary>Creates a policy with an empty duplicate cache.</summary>
@@ -71,7 +71,7 @@ public sealed class BridgePolicy
         ArgumentNullException.ThrowIfNull(rules);
         _rules = rules;
         _grants = grants;
-        _carried = new(rules.Remembered, rules.RememberedFor, now);
+        _relayed = new(rules.Remembered, rules.RememberedFor, now);
         _toA = new(rules.MessagesPerSecond, rules.Burst);
         _toB = new(rules.MessagesPerSecond, rules.Burst);
     }
@@ -92,14 +92,14 @@ public sealed class BridgePolicy
             return verdict;
 
         FrameId message = heard.Trail?.Message ?? heard.Id;
-        if (_carried.Contains(message))
+        if (_relayed.Contains(message))
             return BridgeVerdict.Repeated;
         if (_grants.Find(route, now) is not { } grant)
             return BridgeVerdict.NotGranted;
         if (!(toB ? _toB : _toA).TryTake(now))
             return BridgeVerdict.TooFast;
 
-        _carried.Add(message, now);
+        _relayed.Add(message, now);
         relay = (route.To, Extend(heard, message, route.To.Self, grant));
         return BridgeVerdict.Relay;
     }

@@ -15,7 +15,7 @@ public sealed class Lookup
 {
     private readonly LookupRules _rules;
     private readonly PeerId _self;
-    private readonly Func<PeerId, bool> _isLeftOut;
+    private readonly Func<PeerId, bool> _isExcluded;
     private readonly List<Candidate> _candidates = [];      // the nearest first
     private int _asked;
 
@@ -29,7 +29,7 @@ public sealed class Lookup
     {
         ArgumentNullException.ThrowIfNull(known);
         ArgumentNullException.ThrowIfNull(rules);
-        _isLeftOut = isLeftOut ?? (static _ => false);
+        _isExcluded = isLeftOut ?? (static _ => false);
         Target = target;
         _self = self;
         _rules = rules;
@@ -51,10 +51,10 @@ public sealed class Lookup
 
     /// <summary>Whether one of the nearest members never answered, so its records were not seen.</summary>
     public bool MissedSomebody =>
-        !Pick(among: _rules.Width, most: 1, static candidate => candidate is { State: State.Failed, IsLeftOut: false }).IsEmpty;
+        !Pick(among: _rules.Width, most: 1, static candidate => candidate is { State: State.Failed, IsExcluded: false }).IsEmpty;
 
     /// <summary>The excluded members among the nearest, nearest first.</summary>
-    public ImmutableArray<PeerId> LeftOut => Pick(among: _rules.Width, most: _rules.Width, static candidate => candidate.IsLeftOut);
+    public ImmutableArray<PeerId> LeftOut => Pick(among: _rules.Width, most: _rules.Width, static candidate => candidate.IsExcluded);
 
     /// <summary>Returns the members to query now, and marks them as queried.</summary>
     public ImmutableArray<PeerId> Next()
@@ -138,7 +138,7 @@ public sealed class Lookup
         int index = IndexOf(position);
         if (index >= 0)
             return;
-        bool isLeftOut = _isLeftOut(peer);
+        bool isLeftOut = _isExcluded(peer);
         _candidates.Insert(~index, new(peer, position, hops, isLeftOut) { State = isLeftOut ? State.Failed : State.Known });
     }
 
@@ -166,7 +166,7 @@ public sealed class Lookup
     }
 
     /// <summary>A member known to the lookup, with its referral depth and query state.</summary>
-    private sealed record Candidate(PeerId Peer, RingPosition Position, int Hops, bool IsLeftOut)
+    private sealed record Candidate(PeerId Peer, RingPosition Position, int Hops, bool IsExcluded)
     {
         public State State { get; set; }
     }

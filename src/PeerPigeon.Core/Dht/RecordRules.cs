@@ -33,10 +33,10 @@ public sealed record RecordRules(NetworkName Network)
             return RecordVerdict.TooFarAhead;
         if (record.Expires <= clock)
             return RecordVerdict.Expired;
-        return held is null || held.Record.Expires <= clock ? RecordVerdict.Accept : Against(incoming, held);
+        return held is null || held.Record.Expires <= clock ? RecordVerdict.Accept : CompareWithStored(incoming, held);
     }
 
-    private static RecordVerdict Against(ProvenRecord incoming, ProvenRecord held)
+    private static RecordVerdict CompareWithStored(ProvenRecord incoming, ProvenRecord held)
     {
         int order = RecordOrder.Compare(incoming, held);
         if (order > 0)

@@ -28,7 +28,7 @@ public sealed record ReplicationPlan(ImmutableSortedDictionary<PeerId, Immutable
 public sealed class Replication
 {
     private readonly int _replicas;
-    private readonly TimeSpan _believed;
+    private readonly TimeSpan _ackLifetime;
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
 
     /// <summary>Creates a tracker with no acknowledgements.</summary>
@@ -38,7 +38,7 @@ public sealed class Replication
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(replicas, 1);
         _replicas = replicas;
-        _believed = believed;
+        _ackLifetime = believed;
     }
 
     /// <summary>Computes which versions to offer and which records to drop now.</summary>
@@ -55,11 +55,11 @@ public sealed class Replication
         {
             ImmutableArray<PeerId> responsible = holders.Responsible(record.Position, _replicas, record.Publisher);
             Entry entry = FindOrAdd(record);
-            entry.Keep(responsible);
+            entry.RetainOnly(responsible);
             var missing = 0;
             foreach (PeerId peer in responsible)
             {
-                if (peer.SameBytes(holders.Self) || entry.IsHeldBy(peer, now - _believed))
+                if (peer.SameBytes(holders.Self) || entry.IsHeldBy(peer, now - _ackLifetime))
                     continue;
                 missing++;
                 if (!tell.TryGetValue(peer, out ImmutableArray<RecordVersion>.Builder? versions))
@@ -67,8 +67,8 @@ public sealed class Replication
                 versions.Add(record);
             }
 
-            bool isOurs = record.Publisher.SameBytes(holders.Self) || responsible.Any(holders.Self.SameBytes);
-            if (!isOurs && missing == 0 && responsible.Length == _replicas)
+            bool isResponsible = record.Publisher.SameBytes(holders.Self) || responsible.Any(holders.Self.SameBytes);
+            if (!isResponsible && missing == 0 && responsible.Length == _replicas)
                 drop.Add(record.Key);
         }
 
@@ -117,7 +117,7 @@ public sealed class Replication
         }
 
         // Keeping only the responsible members bounds the size of the list.
-        public void Keep(ImmutableArray<PeerId> responsible) => _acknowledged.RemoveAll(holder => !responsible.Contains(holder.Peer));
+        public void RetainOnly(ImmutableArray<PeerId> responsible) => _acknowledged.RemoveAll(holder => !responsible.Contains(holder.Peer));
 
         private int IndexOf(PeerId peer)
         {

@@ -11,10 +11,10 @@ public sealed class RequestWindow
     /// <summary>The minimum window size.</summary>
     public const int Least = 16;
 
-    private const int First = 4 * Least;
+    private const int InitialSize = 4 * Least;
 
-    private readonly int _most;
-    private readonly TimeSpan _patience;
+    private readonly int _maxSize;
+    private readonly TimeSpan _timeout;
     private double _size;
     private double _threshold;
     private DateTimeOffset _halvedAt = DateTimeOffset.MinValue;
@@ -25,19 +25,19 @@ public sealed class RequestWindow
     public RequestWindow(int most, TimeSpan patience)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(most, Least);
-        (_most, _patience, _size, _threshold) = (most, patience, Math.Min(First, most), most);
+        (_maxSize, _timeout, _size, _threshold) = (most, patience, Math.Min(InitialSize, most), most);
     }
 
     /// <summary>Requests that may be under way now.</summary>
     public int Size => (int)_size;
 
     /// <summary>Records a request that was answered in time.</summary>
-    public void Answered() => _size = Math.Min(_most, _size + (_size < _threshold ? 1 : 1 / _size));
+    public void Answered() => _size = Math.Min(_maxSize, _size + (_size < _threshold ? 1 : 1 / _size));
 
     /// <summary>Records a request that timed out.</summary>
     public void Late(DateTimeOffset now)
     {
-        if (now - _halvedAt < _patience)
+        if (now - _halvedAt < _timeout)
             return;
         _halvedAt = now;
         _size = _threshold = Math.Max(Least, _size / 2);

@@ -32,13 +32,13 @@ public sealed record DocumentRules(NetworkName Network)
             return RecordVerdict.NotOwner;
         if (entry.Time > now.ToUnixTimeMilliseconds() + (long)MaxAhead.TotalMilliseconds)
             return RecordVerdict.TooFarAhead;
-        return held is null ? RecordVerdict.Accept : Against(entry, held);
+        return held is null ? RecordVerdict.Accept : CompareWithStored(entry, held);
     }
 
     private static bool IsOwnSum(DocumentEntry entry, RecordProof proof) =>
         proof.Signer is { } signer && entry.Item.StartsWith(signer.ToString(), StringComparison.OrdinalIgnoreCase);
 
-    private static RecordVerdict Against(DocumentEntry entry, DocumentEntry held)
+    private static RecordVerdict CompareWithStored(DocumentEntry entry, DocumentEntry held)
     {
         int order = DocumentOrder.Compare(entry, held);
         return order > 0 ? RecordVerdict.Accept

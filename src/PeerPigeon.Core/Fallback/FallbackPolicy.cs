@@ -39,10 +39,10 @@ public static class FallbackPolicy
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(rules);
         ArgumentNullException.ThrowIfNull(random);
-        state = LookedAt(state, health, now);
+        state = AdvanceClock(state, health, now);
         ImmutableArray<FallbackEffect> effects = [];
         if (PendingMove.Of(state, health, rules) is { } pending && pending.Due <= now)
-            (state, effects) = Make(pending.Move, state, rules, random, now);
+            (state, effects) = ApplyMove(pending.Move, state, rules, random, now);
         return (state, effects, NextCheck(state, health, rules));
     }
 
@@ -65,7 +65,7 @@ public static class FallbackPolicy
         return pending.Due > state.At ? pending.Due : state.FlipBy ?? state.At + BetweenMoves;
     }
 
-    private static FallbackState LookedAt(FallbackState state, FallbackHealth health, DateTimeOffset now)
+    private static FallbackState AdvanceClock(FallbackState state, FallbackHealth health, DateTimeOffset now)
     {
         bool clockRan = state is { WasKnown: true, FlipBy: null };
         return state with
@@ -76,13 +76,13 @@ public static class FallbackPolicy
         };
     }
 
-    private static Step Make(FallbackMove move, FallbackState state, FallbackRules rules, Random random, DateTimeOffset now) => move switch
+    private static Step ApplyMove(FallbackMove move, FallbackState state, FallbackRules rules, Random random, DateTimeOffset now) => move switch
     {
         FallbackMove.BecomeThin => (BecomeThin(state, rules, random, now), []),
         FallbackMove.Recover => (Become(state, FallbackPhase.Home, now), []),
         FallbackMove.EnterGlobal => (Depart(state, rules, now), [new FallbackEffect.EnterGlobal()]),
         FallbackMove.ActivateGlobal => (state with { IsInGlobal = true, FlipBy = null }, [new FallbackEffect.ActivateGlobal()]),
-        FallbackMove.CallOff => (Become(state, FallbackPhase.Home, now), [new FallbackEffect.EnterHome(), new FallbackEffect.ActivateHome()]),
+        FallbackMove.CancelFallback => (Become(state, FallbackPhase.Home, now), [new FallbackEffect.EnterHome(), new FallbackEffect.ActivateHome()]),
         FallbackMove.BeginReturn => (Become(state, FallbackPhase.Returning, now), []),
         FallbackMove.EndReturn => (Become(state, FallbackPhase.Fallback, now), []),
         FallbackMove.EnterHome => (state with { FlipBy = now + rules.Drain }, [new FallbackEffect.EnterHome()]),
@@ -100,20 +100,20 @@ public static class FallbackPolicy
         Become(state, FallbackPhase.Fallback, now) with
         {
             FlipBy = now + rules.Drain,
-            Departures = Remembered(state, rules, now).Departures + 1,
+            Departures = DecayDepartures(state, rules, now).Departures + 1,
             DeparturesAt = now,
         };
 
     // Flap damping lengthens only this delay. Jitter keeps peers that lost each other from moving in lockstep.
     private static FallbackState BecomeThin(FallbackState state, FallbackRules rules, Random random, DateTimeOffset now)
     {
-        FallbackState thin = Remembered(Become(state, FallbackPhase.Thin, now), rules, now);
+        FallbackState thin = DecayDepartures(Become(state, FallbackPhase.Thin, now), rules, now);
         double grown = Math.Min(rules.Delay.Ticks * Math.Pow(2, Math.Min(thin.Departures, 60)), rules.MaxDelay.Ticks);
         double factor = 1 - FallbackRules.Jitter + (2 * FallbackRules.Jitter * random.NextDouble());
         return thin with { Delay = TimeSpan.FromTicks((long)(grown * factor)) };
     }
 
-    private static FallbackState Remembered(FallbackState state, FallbackRules rules, DateTimeOffset now)
+    private static FallbackState DecayDepartures(FallbackState state, FallbackRules rules, DateTimeOffset now)
     {
         if (rules.FlapWindow <= TimeSpan.Zero)
             return state with { Departures = 0 };

@@ -18,7 +18,7 @@ public sealed class HomeCensus
 
     private readonly TimeSpan _reachTimeout;
     private readonly HubReport _hub;
-    private readonly HomeRoll _roll;
+    private readonly HomePeerTable _peers;
     private int _links;
 
     /// <summary>Creates an empty census.</summary>
@@ -30,7 +30,7 @@ public sealed class HomeCensus
         ArgumentNullException.ThrowIfNull(rules);
         _reachTimeout = rules.ReachTimeout;
         _hub = new(rules.HubWarmup);
-        _roll = new(self, former);
+        _peers = new(self, former);
     }
 
     /// <summary>The peer counts of the home network at one moment.</summary>
@@ -43,15 +43,15 @@ public sealed class HomeCensus
     /// <summary>Counts the home peers, present or fallen back, that are excluded because no link to them opened.</summary>
     public int CountUnreachable(DateTimeOffset now)
     {
-        var moment = new Moment(now);
-        return _roll.Peers.Count(peer => !peer.IsReachable(moment) && (peer.IsPresent(moment) || peer.IsElsewhere(moment)));
+        var moment = new EvaluationClock(now);
+        return _peers.Peers.Count(peer => !peer.IsReachable(moment) && (peer.IsPresent(moment) || peer.IsElsewhere(moment)));
     }
 
     /// <summary>Peers of home as the hub counts them, this one included; null where it does not count.</summary>
     public int? HubCount => _hub.Counts is { } counts ? counts.Active + counts.Away : null;
 
     /// <summary>Unknown ids that were not remembered because there are too many.</summary>
-    public long Overflows => _roll.Overflows;
+    public long Overflows => _peers.Overflows;
 
     /// <summary>The numbers at <paramref name="now"/>.</summary>
     public Numbers Count(DateTimeOffset now) => Count(now, out _);
@@ -68,8 +68,8 @@ public sealed class HomeCensus
     /// <param name="nextChange">When they may next change without new input, always after <paramref name="now"/>; null if never.</param>
     public Numbers Count(DateTimeOffset now, out DateTimeOffset? nextChange)
     {
-        var moment = new Moment(now);
-        GiveUpUnreachable(moment);
+        var moment = new EvaluationClock(now);
+        MarkUnreachable(moment);
         Numbers numbers = _hub.IsHomeKnown(moment) ? CountKnown(moment) : new(IsKnown: false, _links, _links, _links > 0);
         nextChange = moment.NextChange;
         return numbers;
@@ -80,8 +80,8 @@ public sealed class HomeCensus
     {
         if (!_hub.IsConnected)
             return;
-        _hub.Lose(hadPeers: Count(now).Return > 0, now);
-        foreach (HomePeer peer in _roll.Peers)
+        _hub.OnDisconnected(hadPeers: Count(now).Return > 0, now);
+        foreach (HomePeer peer in _peers.Peers)
             peer.Forget();
     }
 
@@ -91,7 +91,7 @@ public sealed class HomeCensus
     /// <param name="now">The time.</param>
     public void SignalingGained(bool hubCounts, bool inHome, DateTimeOffset now)
     {
-        _hub.Gain(hubCounts, now);
+        _hub.OnConnected(hubCounts, now);
         Moved(inHome, now);
     }
 
@@ -103,7 +103,7 @@ public sealed class HomeCensus
         if (inHome == _hub.IsInHome)
             return;
         _hub.IsInHome = inHome;
-        foreach (HomePeer peer in _roll.Peers)
+        foreach (HomePeer peer in _peers.Peers)
         {
             if (inHome)
                 peer.Expect(now, until: now + _reachTimeout);
@@ -119,14 +119,14 @@ public sealed class HomeCensus
     /// <summary>The hub introduced a peer in home, or one announced itself there.</summary>
     public void Seen(PeerId peer, DateTimeOffset now)
     {
-        if (_roll.FindOrAdd(peer, now) is { } here)
+        if (_peers.FindOrAdd(peer, now) is { } here)
             Arrive(here, now);
     }
 
     /// <summary>Records that the peer left home or its session ended, and discards any earlier sighting of it elsewhere.</summary>
     public void Gone(PeerId peer)
     {
-        if (_roll.Find(peer) is not { } gone)
+        if (_peers.Find(peer) is not { } gone)
             return;
         gone.Leave();
         gone.ForgetSighting();
@@ -135,23 +135,23 @@ public sealed class HomeCensus
     /// <summary>A link opened in home.</summary>
     public void Linked(PeerId peer, DateTimeOffset now)
     {
-        if (_roll.FindOrAdd(peer, now, isLinked: true) is not { IsLinked: false } linked)
+        if (_peers.FindOrAdd(peer, now, isLinked: true) is not { IsLinked: false } linked)
             return;
         linked.Link();
         _links++;
-        _hub.SawSomebody();
+        _hub.OnPeerSeen();
     }
 
     /// <summary>Records a closed home link. If it was the last one, the reach timeout restarts for all present peers.</summary>
     public void Unlinked(PeerId peer, DateTimeOffset now)
     {
-        if (_roll.Find(peer) is not { IsLinked: true } unlinked)
+        if (_peers.Find(peer) is not { IsLinked: true } unlinked)
             return;
         unlinked.Unlink();
         if (--_links > 0)
             return;
-        foreach (HomePeer other in _roll.Peers)
-            other.BePatient(now);
+        foreach (HomePeer other in _peers.Peers)
+            other.RestartReachTimeout(now);
     }
 
     /// <summary>Applies the peer counts sent by the hub.</summary>
@@ -160,9 +160,9 @@ public sealed class HomeCensus
         ArgumentNullException.ThrowIfNull(counts);
         _hub.Counts = counts;
         foreach (PeerId id in counts.Ids.Concat(counts.AwayIds))
-            _roll.FindOrAdd(id, now);
+            _peers.FindOrAdd(id, now);
         bool allHere = counts.Active <= counts.Ids.Length, allAway = counts.Away <= counts.AwayIds.Length;
-        foreach (HomePeer peer in _roll.Peers)
+        foreach (HomePeer peer in _peers.Peers)
         {
             bool here = counts.Ids.Contains(peer.Id);
             if (here)
@@ -171,38 +171,38 @@ public sealed class HomeCensus
                 peer.Leave();
             peer.IsAway = counts.AwayIds.Contains(peer.Id) || (!allAway && peer.IsAway && !here);
             if (peer.IsAway)
-                _hub.SawSomebody();
+                _hub.OnPeerSeen();
         }
     }
 
     /// <summary>A peer of our home was recognised in the global network.</summary>
     public void Sighted(PeerId peer, DateTimeOffset now)
     {
-        if (_roll.FindOrAdd(peer, now) is not { } away)
+        if (_peers.FindOrAdd(peer, now) is not { } away)
             return;
         away.Sight(now + FallbackRules.SightingAge);
-        _hub.SawSomebody();
+        _hub.OnPeerSeen();
     }
 
     private void Arrive(HomePeer peer, DateTimeOffset now)
     {
         peer.Arrive(now);
-        _hub.SawSomebody();
+        _hub.OnPeerSeen();
     }
 
     // While in home without any link, present peers must be linked within the reach timeout.
-    private void GiveUpUnreachable(Moment moment)
+    private void MarkUnreachable(EvaluationClock moment)
     {
         if (!_hub.IsConnected || !_hub.IsInHome || _links > 0)
             return;
-        foreach (HomePeer peer in _roll.Peers)
-            peer.GiveUpAfter(_reachTimeout, moment);
+        foreach (HomePeer peer in _peers.Peers)
+            peer.MarkUnreachableAfter(_reachTimeout, moment);
     }
 
-    private Numbers CountKnown(Moment moment)
+    private Numbers CountKnown(EvaluationClock moment)
     {
         int here = 0, away = 0, hidden = 0, hiddenAway = 0;
-        foreach (HomePeer peer in _roll.Peers)
+        foreach (HomePeer peer in _peers.Peers)
         {
             bool isPresent = peer.IsPresent(moment), isReachable = peer.IsReachable(moment);
             if (peer.IsLinked || (isPresent && isReachable))

@@ -9,12 +9,12 @@ namespace PeerPigeon.Core;
 /// </remarks>
 internal sealed class HomePeer(PeerId id, DateTimeOffset now)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(5);
 
     private bool _isInHome;
     private int _misses;
-    private DateTimeOffset _patienceFrom = now;
+    private DateTimeOffset _reachTimeoutStart = now;
     private DateTimeOffset _unreachableUntil;
     private DateTimeOffset _sightedUntil;
     private DateTimeOffset _presentUntil;
@@ -26,12 +26,12 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
 
     public bool IsLinked { get; private set; }
 
-    public bool IsPresent(Moment moment) => _isInHome || !moment.HasReached(_presentUntil);
+    public bool IsPresent(EvaluationClock moment) => _isInHome || !moment.HasReached(_presentUntil);
 
-    public bool IsReachable(Moment moment) => IsLinked || moment.HasReached(_unreachableUntil);
+    public bool IsReachable(EvaluationClock moment) => IsLinked || moment.HasReached(_unreachableUntil);
 
     /// <summary>Whether it is known to be in the global network.</summary>
-    public bool IsElsewhere(Moment moment) => IsAway || !moment.HasReached(_sightedUntil);
+    public bool IsElsewhere(EvaluationClock moment) => IsAway || !moment.HasReached(_sightedUntil);
 
     /// <summary>Whether the entry holds no current information and can be evicted.</summary>
     public bool IsIdle(DateTimeOffset now) =>
@@ -43,7 +43,7 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
         if (_isInHome)
             return;
         _isInHome = true;
-        _patienceFrom = now;
+        _reachTimeoutStart = now;
         _unreachableUntil = default;      // it rejoined
     }
 
@@ -62,12 +62,12 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
     public void Sight(DateTimeOffset until) => _sightedUntil = until;
 
     /// <summary>Restarts the reach timeout.</summary>
-    public void BePatient(DateTimeOffset now) => _patienceFrom = now;
+    public void RestartReachTimeout(DateTimeOffset now) => _reachTimeoutStart = now;
 
     /// <summary>Called on return to home: a peer recently sighted in the global network counts as present until the given time.</summary>
     public void Expect(DateTimeOffset now, DateTimeOffset until)
     {
-        _patienceFrom = now;
+        _reachTimeoutStart = now;
         if (_sightedUntil > now)
             _presentUntil = until;
     }
@@ -76,13 +76,13 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
     public void TryAgainLater(DateTimeOffset now)
     {
         if (_unreachableUntil == DateTimeOffset.MaxValue)
-            _unreachableUntil = now + PauseAfter(_misses);
+            _unreachableUntil = now + BackoffAfter(_misses);
     }
 
     /// <summary>Marks it unreachable if it has been present without a link for the given time.</summary>
-    public void GiveUpAfter(TimeSpan patience, Moment moment)
+    public void MarkUnreachableAfter(TimeSpan timeout, EvaluationClock moment)
     {
-        if (!IsPresent(moment) || !moment.HasReached(_unreachableUntil) || !moment.HasReached(_patienceFrom + patience))
+        if (!IsPresent(moment) || !moment.HasReached(_unreachableUntil) || !moment.HasReached(_reachTimeoutStart + timeout))
             return;
         _misses++;
         _unreachableUntil = DateTimeOffset.MaxValue;      // until it is linked, rejoins, or we have been away for a while
@@ -103,9 +103,9 @@ internal sealed class HomePeer(PeerId id, DateTimeOffset now)
         ForgetSighting();
     }
 
-    private static TimeSpan PauseAfter(int misses)
+    private static TimeSpan BackoffAfter(int misses)
     {
-        TimeSpan pause = FirstPause * Math.Pow(2, Math.Min(misses - 1, 10));
-        return pause < LongestPause ? pause : LongestPause;
+        TimeSpan pause = InitialBackoff * Math.Pow(2, Math.Min(misses - 1, 10));
+        return pause < MaxBackoff ? pause : MaxBackoff;
     }
 }

@@ -7,14 +7,14 @@ namespace PeerPigeon.Core;
 internal sealed class HubReport(TimeSpan warmup)
 {
     // A hub sends either counts or introductions immediately after connecting.
-    private static readonly TimeSpan CountsPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan IntroductionsPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CountsTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan IntroductionsTimeout = TimeSpan.FromMilliseconds(500);
 
     private bool _isReconnect;
     private bool _hadPeers;
     private bool _seenAgain;
     private DateTimeOffset _warmUntil;
-    private DateTimeOffset _spokenBy;
+    private DateTimeOffset _reportDeadline;
 
     public bool IsConnected { get; private set; }
 
@@ -27,26 +27,26 @@ internal sealed class HubReport(TimeSpan warmup)
     /// <summary>The latest peer counts; null if the hub has sent none.</summary>
     public NetworkCountsData? Counts { get; set; }
 
-    public bool IsHomeKnown(Moment moment) =>
-        IsConnected && (_seenAgain || ((Counts is not null || moment.HasReached(_spokenBy)) && (!_hadPeers || moment.HasReached(_warmUntil))));
+    public bool IsHomeKnown(EvaluationClock moment) =>
+        IsConnected && (_seenAgain || ((Counts is not null || moment.HasReached(_reportDeadline)) && (!_hadPeers || moment.HasReached(_warmUntil))));
 
     /// <summary>Records that a home peer was seen on the current connection.</summary>
-    public void SawSomebody() => _seenAgain = true;
+    public void OnPeerSeen() => _seenAgain = true;
 
-    public void Gain(bool sendsCounts, DateTimeOffset now)
+    public void OnConnected(bool sendsCounts, DateTimeOffset now)
     {
         IsConnected = true;
         SendsCounts = sendsCounts;
         Counts = null;
         _seenAgain = false;
         _warmUntil = _isReconnect ? now + warmup : now;
-        _spokenBy = now + (sendsCounts ? CountsPatience : IntroductionsPatience);
+        _reportDeadline = now + (sendsCounts ? CountsTimeout : IntroductionsTimeout);
     }
 
     /// <summary>The connection ended.</summary>
     /// <param name="hadPeers">Whether any home peer was known at that time.</param>
     /// <param name="now">The time.</param>
-    public void Lose(bool hadPeers, DateTimeOffset now)
+    public void OnDisconnected(bool hadPeers, DateTimeOffset now)
     {
         _hadPeers = hadPeers || (_hadPeers && !_seenAgain && now < _warmUntil);
         _isReconnect = true;

@@ -16,7 +16,7 @@ internal enum FallbackMove
     ActivateGlobal,
 
     /// <summary>Home has enough peers again, before the switch took place.</summary>
-    CallOff,
+    CancelFallback,
 
     /// <summary>Home has peers again: the return begins.</summary>
     BeginReturn,
@@ -51,8 +51,8 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
             return new(FallbackMove.EndGlobal, state.At);
         if (state.FlipBy is { } flipBy)
             return state.Phase == FallbackPhase.Fallback
-                ? WhileFalling(state.At, health, rules, flipBy)
-                : WhileComingHome(state.At, health, rules, flipBy);
+                ? WhileSwitchingToGlobal(state.At, health, rules, flipBy)
+                : WhileSwitchingToHome(state.At, health, rules, flipBy);
 
         DateTimeOffset soonest = state.Since + FallbackRules.ShortestStay;
         bool isThin = health.HomePeers < rules.Threshold, mayReturn = health.ReturnPeers >= rules.ReturnThreshold;
@@ -70,16 +70,16 @@ internal readonly record struct PendingMove(FallbackMove Move, DateTimeOffset Du
         };
     }
 
-    private static PendingMove? WhileFalling(DateTimeOffset now, FallbackHealth health, FallbackRules rules, DateTimeOffset flipBy)
+    private static PendingMove? WhileSwitchingToGlobal(DateTimeOffset now, FallbackHealth health, FallbackRules rules, DateTimeOffset flipBy)
     {
         if (health.HomePeers >= rules.Threshold)
-            return new(FallbackMove.CallOff, now);
+            return new(FallbackMove.CancelFallback, now);
         if (health.HasGlobalLink)
             return new(FallbackMove.ActivateGlobal, now);
         return health.IsKnown ? new(FallbackMove.ActivateGlobal, flipBy) : null;
     }
 
-    private static PendingMove? WhileComingHome(DateTimeOffset now, FallbackHealth health, FallbackRules rules, DateTimeOffset flipBy)
+    private static PendingMove? WhileSwitchingToHome(DateTimeOffset now, FallbackHealth health, FallbackRules rules, DateTimeOffset flipBy)
     {
         if (health.HasHomeLink)
             return new(FallbackMove.ActivateHome, now);

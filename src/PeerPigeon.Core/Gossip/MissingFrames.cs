@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MissingFrames(GossipRules rules)
 {
-    private readonly SortedDictionary<FrameId, Missing> _byId = [];
+    private readonly SortedDictionary<FrameId, RequestState> _byId = [];
 
     /// <summary>Ids held.</summary>
     public int Count => _byId.Count;
@@ -21,7 +21,7 @@ public sealed class MissingFrames(GossipRules rules)
         get
         {
             DateTimeOffset? next = null;
-            foreach ((_, Missing missing) in _byId)
+            foreach ((_, RequestState missing) in _byId)
                 next = missing.DueAt >= next ? next : missing.DueAt;
             return next;
         }
@@ -36,7 +36,7 @@ public sealed class MissingFrames(GossipRules rules)
     /// <param name="now">The time.</param>
     public void Heard(FrameId id, int slot, int? hops, DateTimeOffset acceptedAt, TimeSpan patience, DateTimeOffset now)
     {
-        if (_byId.TryGetValue(id, out Missing? missing))
+        if (_byId.TryGetValue(id, out RequestState? missing))
         {
             if (hops < missing.NearestHops)
                 (missing.Nearest, missing.NearestHops) = (slot, hops.Value);
@@ -59,7 +59,7 @@ public sealed class MissingFrames(GossipRules rules)
     /// <summary>Stops tracking a frame that has arrived, and returns what was known about it.</summary>
     /// <param name="id">The frame's id.</param>
     /// <param name="now">The current time, an upper bound for the publication time.</param>
-    public MissedFrame Take(FrameId id, DateTimeOffset now) => _byId.Remove(id, out Missing? missing)
+    public MissedFrame Take(FrameId id, DateTimeOffset now) => _byId.Remove(id, out RequestState? missing)
         ? new(missing.From, missing.AcceptedAt < now ? missing.AcceptedAt : now, missing.Tries > 0, missing.Nearest, missing.NearestHops)
         : new(default, now, WasPulled: false, LinkSet.None, int.MaxValue);
 
@@ -70,14 +70,14 @@ public sealed class MissingFrames(GossipRules rules)
     {
         ArgumentNullException.ThrowIfNull(abandoned);
         List<Pull>? due = null;
-        List<FrameId>? given = null;
-        foreach ((FrameId id, Missing missing) in _byId)
+        List<FrameId>? toRemove = null;
+        foreach ((FrameId id, RequestState missing) in _byId)
         {
             if (missing.DueAt > now)
                 continue;
             if (missing.Tries >= rules.PullTries)
             {
-                (given ??= []).Add(id);
+                (toRemove ??= []).Add(id);
                 abandoned.Add(missing.LastAsked);
                 continue;
             }
@@ -88,7 +88,7 @@ public sealed class MissingFrames(GossipRules rules)
             (due ??= []).Add(new(id, missing.LastAsked, Grafts: now - missing.AcceptedAt < rules.LateAfter));
         }
 
-        foreach (FrameId id in given ?? [])
+        foreach (FrameId id in toRemove ?? [])
             _byId.Remove(id);
         return due ?? [];
     }
@@ -96,20 +96,20 @@ public sealed class MissingFrames(GossipRules rules)
     /// <summary>Removes a closed link, and abandons the frames that only it announced.</summary>
     public void Forget(int slot)
     {
-        List<FrameId>? given = null;
-        foreach ((FrameId id, Missing missing) in _byId)
+        List<FrameId>? toRemove = null;
+        foreach ((FrameId id, RequestState missing) in _byId)
         {
             missing.From = missing.From.Without(slot);
             if (missing.From.IsEmpty)
-                (given ??= []).Add(id);
+                (toRemove ??= []).Add(id);
         }
 
-        foreach (FrameId id in given ?? [])
+        foreach (FrameId id in toRemove ?? [])
             _byId.Remove(id);
     }
 
     /// <summary>The request state of one missing frame.</summary>
-    private sealed class Missing
+    private sealed class RequestState
     {
         public LinkSet From { get; set; }
 

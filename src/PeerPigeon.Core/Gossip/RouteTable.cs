@@ -6,7 +6,7 @@ namespace PeerPigeon.Core;
 internal sealed class RouteTable
 {
     /// <summary>Neighbours remembered for one origin.</summary>
-    public const int MostHops = 3;
+    public const int MaxNextHops = 3;
 
     /// <summary>The hop count assumed when it is unknown: the maximum.</summary>
     public const int UnknownLinks = GossipFrame.InitialTtl;
@@ -149,10 +149,10 @@ internal sealed class RouteTable
         {
             Hops.Insert(at, neighbour);
             Links.Insert(at, links);
-            if (Hops.Count <= MostHops)
+            if (Hops.Count <= MaxNextHops)
                 return;
-            Hops.RemoveAt(MostHops);
-            Links.RemoveAt(MostHops);
+            Hops.RemoveAt(MaxNextHops);
+            Links.RemoveAt(MaxNextHops);
         }
     }
 }

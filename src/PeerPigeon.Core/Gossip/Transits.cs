@@ -26,7 +26,7 @@ public sealed class Transit
     internal Transit(GossipFrame frame, PeerId? from, ReadOnlyMemory<byte> utf8, ImmutableArray<PeerId> ways)
     {
         (Frame, From, Utf8) = (frame, from, utf8);
-        Left = new(ways);
+        RemainingHops = new(ways);
     }
 
     /// <summary>The frame, as it came or was made.</summary>
@@ -41,11 +41,11 @@ public sealed class Transit
     /// <summary>Whether it was retransmitted to the current next hop.</summary>
     public bool IsRepeated { get; internal set; }
 
-    internal Queue<PeerId> Left { get; }
+    internal Queue<PeerId> RemainingHops { get; }
 
     internal PeerId Hop { get; set; }
 
-    internal bool IsTaken { get; set; }
+    internal bool IsAcknowledged { get; set; }
 
     internal DateTimeOffset SentAt { get; set; }
 
@@ -66,17 +66,17 @@ public sealed class Transit
 public sealed class Transits
 {
     // This many simultaneous timeouts indicate congestion, not one faulty neighbour.
-    private const int Crowd = 8;
+    private const int CongestionThreshold = 8;
 
     private readonly SortedDictionary<FrameId, Transit> _all = [];
     private readonly SortedDictionary<FrameId, Transit> _byMessage = [];
     private readonly int _capacity;
-    private readonly long _mostBytes;
+    private readonly long _maxBytes;
     private readonly TimeSpan _hopTimeout;
     private readonly TimeSpan _hold;
     private long _bytes;
     private TimeSpan _latency;
-    private TimeSpan _patience;
+    private TimeSpan _ackTimeout;
     private DateTimeOffset _soonest = DateTimeOffset.MaxValue;      // nothing is due before
 
     /// <summary>Creates an empty table.</summary>
@@ -85,13 +85,13 @@ public sealed class Transits
     /// <param name="hopTimeout">The minimum acknowledgement timeout, which can grow to half of <paramref name="hold"/>.</param>
     /// <param name="hold">How long an acknowledged frame is kept, in case the neighbour later reports that it has no route.</param>
     public Transits(int capacity, long mostBytes, TimeSpan hopTimeout, TimeSpan hold) =>
-        (_capacity, _mostBytes, _hopTimeout, _hold, _patience) = (capacity, mostBytes, hopTimeout, hold, hopTimeout);
+        (_capacity, _maxBytes, _hopTimeout, _hold, _ackTimeout) = (capacity, mostBytes, hopTimeout, hold, hopTimeout);
 
     /// <summary>The number of pending frames.</summary>
     public int Count => _all.Count;
 
     /// <summary>The current acknowledgement timeout.</summary>
-    public TimeSpan Patience => _patience;
+    public TimeSpan Patience => _ackTimeout;
 
     /// <summary>A lower bound for the next timeout; null if nothing is pending.</summary>
     public DateTimeOffset? Due => _all.Count == 0 ? null : _soonest;
@@ -108,7 +108,7 @@ public sealed class Transits
     {
         ArgumentNullException.ThrowIfNull(frame);
         var transit = new Transit(frame, from, utf8, ways);
-        if (_all.Count >= _capacity || _bytes + transit.Bytes > _mostBytes || !_all.TryAdd(frame.Id, transit))
+        if (_all.Count >= _capacity || _bytes + transit.Bytes > _maxBytes || !_all.TryAdd(frame.Id, transit))
             return null;
         _bytes += transit.Bytes;
         if (frame.Message is { } message)
@@ -120,14 +120,14 @@ public sealed class Transits
     public TransitStep Next(Transit transit, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(transit);
-        if (!transit.Left.TryDequeue(out PeerId hop))
+        if (!transit.RemainingHops.TryDequeue(out PeerId hop))
         {
             End(transit);
             return new TransitStep.GiveUp(transit);
         }
 
-        (transit.Hop, transit.IsTaken, transit.IsRepeated, transit.SentAt) = (hop, false, false, now);
-        SetDue(transit, now + _patience);
+        (transit.Hop, transit.IsAcknowledged, transit.IsRepeated, transit.SentAt) = (hop, false, false, now);
+        SetDue(transit, now + _ackTimeout);
         return new TransitStep.Send(transit, hop);
     }
 
@@ -153,13 +153,13 @@ public sealed class Transits
     {
         if (!_all.TryGetValue(frame, out Transit? transit) || transit.Hop != by)
             return;
-        if (!transit.IsTaken)
+        if (!transit.IsAcknowledged)
         {
             _latency += (now - transit.SentAt - _latency) / 8;
-            _patience = Bounded(4 * _latency);
+            _ackTimeout = Bounded(4 * _latency);
         }
 
-        transit.IsTaken = true;
+        transit.IsAcknowledged = true;
         SetDue(transit, now + _hold);
     }
 
@@ -168,7 +168,7 @@ public sealed class Transits
     /// </summary>
     public Transit? Received(FrameId message, PeerId by, DateTimeOffset now)
     {
-        if (_byMessage.GetValueOrDefault(message) is not { IsTaken: false } transit || transit.Hop != by)
+        if (_byMessage.GetValueOrDefault(message) is not { IsAcknowledged: false } transit || transit.Hop != by)
             return null;
         Taken(transit.Frame.Id, by, now);
         return transit;
@@ -180,7 +180,7 @@ public sealed class Transits
 
     /// <summary>Reroutes the unacknowledged frames of a neighbour whose link closed.</summary>
     public IReadOnlyList<TransitStep> Lost(PeerId neighbour, DateTimeOffset now) =>
-        [.. _all.Values.Where(transit => transit.Hop == neighbour && !transit.IsTaken).ToArray().Select(transit => Next(transit, now))];
+        [.. _all.Values.Where(transit => transit.Hop == neighbour && !transit.IsAcknowledged).ToArray().Select(transit => Next(transit, now))];
 
     /// <summary>Returns the retransmissions, reroutes and failures that are due.</summary>
     public IReadOnlyList<TransitStep> Overdue(DateTimeOffset now)
@@ -197,19 +197,19 @@ public sealed class Transits
                 _soonest = Times.Earlier(_soonest, transit.Due);
         }
 
-        if (overdue.Count(transit => !transit.IsTaken) >= Crowd)
-            _patience = Bounded(2 * _patience);
+        if (overdue.Count(transit => !transit.IsAcknowledged) >= CongestionThreshold)
+            _ackTimeout = Bounded(2 * _ackTimeout);
         List<TransitStep> steps = [];
         foreach (Transit transit in overdue)
         {
-            if (transit.IsTaken)
+            if (transit.IsAcknowledged)
                 End(transit);
             else if (transit.IsRepeated)
                 steps.Add(Next(transit, now));
             else
             {
                 transit.IsRepeated = true;
-                SetDue(transit, now + _patience);
+                SetDue(transit, now + _ackTimeout);
                 steps.Add(new TransitStep.Send(transit, transit.Hop));
             }
         }
@@ -223,6 +223,6 @@ public sealed class Transits
         _soonest = Times.Earlier(_soonest, due);
     }
 
-    private TimeSpan Bounded(TimeSpan patience) =>
-        patience < _hopTimeout ? _hopTimeout : patience > _hold / 2 && _hold / 2 > _hopTimeout ? _hold / 2 : patience;
+    private TimeSpan Bounded(TimeSpan timeout) =>
+        timeout < _hopTimeout ? _hopTimeout : timeout > _hold / 2 && _hold / 2 > _hopTimeout ? _hold / 2 : timeout;
 }

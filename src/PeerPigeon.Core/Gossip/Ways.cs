@@ -31,7 +31,7 @@ public static class Ways
             return [there];
         PeerId[] known = Known(learned, open);
         PeerId[] nearest = [.. ByDistance(target, open).Where(peer => !known.Contains(peer)).Take(1)];
-        return isOurs ? [.. Tellers([.. known, .. nearest], open)] : [.. known, .. nearest];
+        return isOurs ? [.. NativeFirst([.. known, .. nearest], open)] : [.. known, .. nearest];
     }
 
     /// <summary>The next hops for our own frame: as for a forwarded one, then all other neighbours, native before legacy.</summary>
@@ -51,16 +51,16 @@ public static class Ways
         PeerId[] all = [.. there is { } direct ? [direct] : Array.Empty<PeerId>(), .. known];
         all = [.. all, .. ByDistance(target, neighbours).Where(peer => !all.Contains(peer))];
         if (isOurs)
-            all = Tellers(all, neighbours);
+            all = NativeFirst(all, neighbours);
         return all.Length == 0 ? [] : [.. all.Skip(way % all.Length), .. all.Take(way % all.Length)];
     }
 
     // Native neighbours come first for any addressee, because a legacy peer may lose frames addressed to others.
     private static PeerId[] Known(ImmutableArray<PeerId> learned, IReadOnlyList<WayNeighbour> neighbours) =>
-        Tellers([.. learned.Where(hop => neighbours.Any(neighbour => neighbour.Peer == hop))], neighbours);
+        NativeFirst([.. learned.Where(hop => neighbours.Any(neighbour => neighbour.Peer == hop))], neighbours);
 
     // A legacy neighbour reports no failures, so the search for a route ends with it.
-    private static PeerId[] Tellers(PeerId[] hops, IReadOnlyList<WayNeighbour> neighbours) =>
+    private static PeerId[] NativeFirst(PeerId[] hops, IReadOnlyList<WayNeighbour> neighbours) =>
         [.. hops.OrderByDescending(hop => neighbours.First(neighbour => neighbour.Peer == hop).IsOurs)];
 
     // 1.1.3 compares addressees without regard to case.

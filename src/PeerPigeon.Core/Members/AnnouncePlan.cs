@@ -18,10 +18,10 @@ public sealed class AnnouncePlan
     private readonly MemberRules _rules;
     private readonly Random _random;
     private DateTimeOffset _last;
-    private DateTimeOffset _noHurryBefore;
-    private int _strangers;
+    private DateTimeOffset _nextExpediteAt;
+    private int _unknownMembers;
     private bool _isSecond;
-    private bool _isHurried;
+    private bool _isExpedited;
 
     /// <summary>Creates a schedule with no announcement due.</summary>
     public AnnouncePlan(MemberRules rules, Random random)
@@ -38,7 +38,7 @@ public sealed class AnnouncePlan
     {
         Due = now + (FirstWithin * _random.NextDouble());
         _isSecond = true;
-        _isHurried = false;
+        _isExpedited = false;
     }
 
     /// <summary>Stops announcing.</summary>
@@ -51,9 +51,9 @@ public sealed class AnnouncePlan
         // The second announcement reaches members to which the first neighbours had no route yet.
         TimeSpan pause = _rules.PauseFor(members) * (ShortestJitter + ((LongestJitter - ShortestJitter) * _random.NextDouble()));
         Due = now + (_isSecond ? SecondAfter + (SecondWithin * _random.NextDouble()) : pause);
-        _noHurryBefore = _isSecond ? Due.Value + SecondWithin : _noHurryBefore;
+        _nextExpediteAt = _isSecond ? Due.Value + SecondWithin : _nextExpediteAt;
         _isSecond = false;
-        _isHurried = false;
+        _isExpedited = false;
         _last = now;
         return _rules.LeaseFor(members);
     }
@@ -77,21 +77,21 @@ public sealed class AnnouncePlan
     /// </summary>
     public void MayHaveMerged(int members, DateTimeOffset now)
     {
-        if (Due is not { } due || _isHurried)
+        if (Due is not { } due || _isExpedited)
             return;
-        _isHurried = true;
-        DateTimeOffset soonest = now > _noHurryBefore ? now : _noHurryBefore;
+        _isExpedited = true;
+        DateTimeOffset soonest = now > _nextExpediteAt ? now : _nextExpediteAt;
         TimeSpan spread = _rules.IntervalPerMember * (members * 0.2);
         Due = Times.Earlier(due, soonest + ((spread > ShortestSpread ? spread : ShortestSpread) * _random.NextDouble()));
-        _noHurryBefore = soonest + (_rules.PauseFor(members) / 2);
+        _nextExpediteAt = soonest + (_rules.PauseFor(members) / 2);
     }
 
     /// <summary>Counts a previously unknown member that is not a newcomer. Enough of them, relative to the network size, indicate a merge.</summary>
     public void HeardStranger(int members, DateTimeOffset now)
     {
-        if (++_strangers < Math.Max(1, members / 64))
+        if (++_unknownMembers < Math.Max(1, members / 64))
             return;
-        _strangers = 0;
+        _unknownMembers = 0;
         MayHaveMerged(members, now);
     }
 }

@@ -6,9 +6,9 @@ namespace PeerPigeon.Core;
 /// <summary>Tombstones for departed members, so that stale announcements cannot add them again. Bounded; the oldest is evicted first.</summary>
 internal sealed class Departures(int capacity)
 {
-    private const int ToldAtOnce = 16;
-    private const int MostContradicted = 8;
-    private static readonly TimeSpan ContradictPause = TimeSpan.FromSeconds(60);
+    private const int MaxReported = 16;
+    private const int MaxSuspicions = 8;
+    private static readonly TimeSpan SuspicionInterval = TimeSpan.FromSeconds(60);
 
     private readonly SortedDictionary<RingPosition, Departure> _byPosition = [];
     private readonly List<RingPosition> _inOrder = [];
@@ -33,23 +33,23 @@ internal sealed class Departures(int capacity)
 
     /// <summary>The most recently departed members.</summary>
     public ImmutableArray<KnownMember> Newest() =>
-        [.. _inOrder.TakeLast(ToldAtOnce).Select(position => _byPosition[position].Last)];
+        [.. _inOrder.TakeLast(MaxReported).Select(position => _byPosition[position].Last)];
 
     /// <summary>Creates suspicions for departed members that a neighbour still lists, at most once a minute for each.</summary>
-    public ImmutableArray<MemberNotice.Suspect> Contradict(ImmutableArray<KnownMember> known, DateTimeOffset now)
+    public ImmutableArray<MemberNotice.Suspect> SuspectDeparted(ImmutableArray<KnownMember> known, DateTimeOffset now)
     {
         ImmutableArray<MemberNotice.Suspect>.Builder suspects = ImmutableArray.CreateBuilder<MemberNotice.Suspect>();
         foreach (KnownMember theirs in known)
         {
-            if (suspects.Count >= MostContradicted)
+            if (suspects.Count >= MaxSuspicions)
                 break;
             if (!_byPosition.TryGetValue(RingPosition.OfPeer(theirs.Id), out Departure? departure)
-                || theirs.IsNewerThan(departure.Last) || now < departure.ToldAgain)
+                || theirs.IsNewerThan(departure.Last) || now < departure.NextReportAt)
             {
                 continue;
             }
 
-            departure.ToldAgain = now + ContradictPause;
+            departure.NextReportAt = now + SuspicionInterval;
             suspects.Add(new(departure.Last.Id, theirs.Incarnation, Math.Max(1, theirs.Sequence))
             {
                 Superseding = departure.Announcement is { } signed && signed.Notice.Incarnation > theirs.Incarnation ? signed.Frame : default,
@@ -66,6 +66,6 @@ internal sealed class Departures(int capacity)
 
         public MemberAnnouncement? Announcement => announcement;
 
-        public DateTimeOffset ToldAgain { get; set; } = DateTimeOffset.MinValue;
+        public DateTimeOffset NextReportAt { get; set; } = DateTimeOffset.MinValue;
     }
 }

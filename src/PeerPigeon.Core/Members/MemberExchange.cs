@@ -16,24 +16,24 @@ internal static class MemberExchange
         foreach (KnownMember member in known)
             theirs[RingPosition.OfPeer(member.Id)] = member;
         RingPosition there = RingPosition.OfPeer(neighbour);
-        HeldMember[] offered = [.. ring.Where(member => member.Suspicion is null && member.ExpiresAt > now && IsLacked(member, theirs, there))];
+        MemberEntry[] offered = [.. ring.Where(member => member.Suspicion is null && member.ExpiresAt > now && IsLacked(member, theirs, there))];
         int room = Math.Max(0, rules.Capacity - theirs.Count);
         HashSet<RingPosition> near = offered.Length <= room
             ? []
             : Nearest(there, theirs.Keys.Concat(offered.Select(member => member.Position)), rules.Ring);
         ImmutableArray<HandedAnnouncement>.Builder handed = ImmutableArray.CreateBuilder<HandedAnnouncement>();
-        foreach (HeldMember member in offered)
+        foreach (MemberEntry member in offered)
         {
             if (handed.Count >= rules.HandedOn)
                 break;
             if (theirs.ContainsKey(member.Position) || near.Contains(member.Position) || room-- > 0)
-                handed.Add(new(member.Told.Frame, (long)(member.ExpiresAt - now).TotalMilliseconds));
+                handed.Add(new(member.Announcement.Frame, (long)(member.ExpiresAt - now).TotalMilliseconds));
         }
 
         return handed.DrainToImmutable();
     }
 
-    private static bool IsLacked(HeldMember member, Dictionary<RingPosition, KnownMember> theirs, RingPosition there) =>
+    private static bool IsLacked(MemberEntry member, Dictionary<RingPosition, KnownMember> theirs, RingPosition there) =>
         theirs.TryGetValue(member.Position, out KnownMember known) ? member.Known.IsNewerThan(known) : member.Position != there;
 
     private static HashSet<RingPosition> Nearest(RingPosition to, IEnumerable<RingPosition> among, int eachSide)

@@ -7,30 +7,30 @@ namespace PeerPigeon.Core;
 /// <remarks>Bounded: it keeps all neighbours, the nearest members on each side, and a sample of the rest by lowest random rank.</remarks>
 /// <param name="self">Our own place.</param>
 /// <param name="rules">The bounds.</param>
-internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumerable<HeldMember>
+internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumerable<MemberEntry>
 {
-    private readonly List<HeldMember> _members = [];
+    private readonly List<MemberEntry> _members = [];
     private DateTimeOffset _crowdedUntil;
 
     public int Count => _members.Count;
 
-    public HeldMember? Find(RingPosition position) => IndexOf(position) is >= 0 and int index ? _members[index] : null;
+    public MemberEntry? Find(RingPosition position) => IndexOf(position) is >= 0 and int index ? _members[index] : null;
 
     /// <summary>Adds a member that is not here yet.</summary>
     /// <returns>The evicted member, which may be the new one; null if there was room.</returns>
-    public HeldMember? Add(HeldMember member)
+    public MemberEntry? Add(MemberEntry member)
     {
         _members.Insert(~IndexOf(member.Position), member);
         return MakeRoom();
     }
 
-    public bool Remove(HeldMember member) => _members.Remove(member);
+    public bool Remove(MemberEntry member) => _members.Remove(member);
 
     /// <summary>Evicts one member if the ring is over capacity.</summary>
     /// <returns>The evicted member, or null.</returns>
-    public HeldMember? MakeRoom()
+    public MemberEntry? MakeRoom()
     {
-        if (Spare() is not { } spare)
+        if (EvictionCandidate() is not { } spare)
             return null;
         _members.Remove(spare);
         _crowdedUntil = spare.ExpiresAt > _crowdedUntil ? spare.ExpiresAt : _crowdedUntil;
@@ -52,25 +52,25 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
         return (int)Math.Min(Math.Round(density) + 1, 1e9);
     }
 
-    public List<HeldMember>.Enumerator GetEnumerator() => _members.GetEnumerator();
+    public List<MemberEntry>.Enumerator GetEnumerator() => _members.GetEnumerator();
 
-    IEnumerator<HeldMember> IEnumerable<HeldMember>.GetEnumerator() => GetEnumerator();
+    IEnumerator<MemberEntry> IEnumerable<MemberEntry>.GetEnumerator() => GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private HeldMember? Spare()
+    private MemberEntry? EvictionCandidate()
     {
         if (Count <= rules.Capacity)
             return null;
-        HeldMember? spare = null;
+        MemberEntry? spare = null;
         int first = ~IndexOf(self), others = 0;
         for (int step = rules.Ring; step < Count - rules.Ring; step++)
         {
-            HeldMember member = _members[(first + step) % Count];
+            MemberEntry member = _members[(first + step) % Count];
             if (member.IsLinked)
                 continue;
             others++;
-            if (spare is null || member.Lot > spare.Lot)
+            if (spare is null || member.SampleRank > spare.SampleRank)
                 spare = member;
         }
 
@@ -78,7 +78,7 @@ internal sealed class MemberRing(RingPosition self, MemberRules rules) : IEnumer
     }
 
     /// <summary>The member at an offset from our position: 0 is the successor, -1 the predecessor.</summary>
-    private HeldMember At(int step) => _members[(((~IndexOf(self) + step) % Count) + Count) % Count];
+    private MemberEntry At(int step) => _members[(((~IndexOf(self) + step) % Count) + Count) % Count];
 
     private int IndexOf(RingPosition position)
     {

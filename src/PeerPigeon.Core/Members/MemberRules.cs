@@ -57,8 +57,8 @@ public sealed record MemberRules
     public TimeSpan LeaseFor(int members)
     {
         TimeSpan lease = (PauseFor(members) * 3 * AnnouncePlan.LongestJitter) + TimeSpan.FromSeconds(30);
-        return lease < MostLease ? lease : MostLease;
+        return lease < MaxLease ? lease : MaxLease;
     }
 
-    private static TimeSpan MostLease { get; } = TimeSpan.FromMilliseconds(Protocol.MemberNotice.MaxLease);
+    private static TimeSpan MaxLease { get; } = TimeSpan.FromMilliseconds(Protocol.MemberNotice.MaxLease);
 }

@@ -14,9 +14,9 @@ public sealed class MemberView
 {
     private readonly MemberRules _rules;
     private readonly RingPosition _self;
-    private readonly ulong _lots;
+    private readonly ulong _rankSeed;
     private readonly MemberRing _ring;
-    private readonly List<HeldMember> _unproven = [];         // by arrival
+    private readonly List<MemberEntry> _unproven = [];         // by arrival
     private readonly Departures _departures;
     private readonly SortedSet<RingPosition> _links = [];
 
@@ -32,7 +32,7 @@ public sealed class MemberView
         _self = RingPosition.OfPeer(self);
         _ring = new(_self, rules);
         _departures = new(rules.Departed);
-        _lots = (ulong)random.NextInt64();
+        _rankSeed = (ulong)random.NextInt64();
     }
 
     /// <summary>Members remembered.</summary>
@@ -73,7 +73,7 @@ public sealed class MemberView
         if (_ring.Find(position) is { } held)
             return Renew(held, told, now + left);
 
-        var member = new HeldMember(position, Lot(position), told, now + left) { IsLinked = _links.Contains(position) };
+        var member = new MemberEntry(position, SampleRankOf(position), told, now + left) { IsLinked = _links.Contains(position) };
         if (_ring.Add(member) == member)
             return MemberVerdict.NoRoom;
         Version++;
@@ -117,7 +117,7 @@ public sealed class MemberView
     /// <summary>The current members, ordered by ring position.</summary>
     public ImmutableArray<MemberFact> Members()
     {
-        IEnumerable<HeldMember> all = _unproven.Count == 0 ? _ring : _ring.Concat(_unproven).OrderBy(member => member.Position);
+        IEnumerable<MemberEntry> all = _unproven.Count == 0 ? _ring : _ring.Concat(_unproven).OrderBy(member => member.Position);
         return [.. all.Select(member => member.Fact)];
     }
 
@@ -133,7 +133,7 @@ public sealed class MemberView
         ArgumentNullException.ThrowIfNull(notice);
         if (_ring.Find(RingPosition.OfPeer(notice.Peer)) is not { } held)
             return SuspicionVerdict.Unknown;
-        if (held.Told.Notice.IsNewerThan(new KnownMember(notice.Peer, notice.Incarnation, notice.Sequence)))
+        if (held.Announcement.Notice.IsNewerThan(new KnownMember(notice.Peer, notice.Incarnation, notice.Sequence)))
             return SuspicionVerdict.Refuted;
         if (held.IsLinked)
             return SuspicionVerdict.Linked;
@@ -146,7 +146,7 @@ public sealed class MemberView
     /// <returns>Null if the member is unknown, is linked again, or is already suspected by enough others.</returns>
     public MemberNotice.Suspect? Doubt(PeerId peer) =>
         _ring.Find(RingPosition.OfPeer(peer)) is { IsLinked: false } held && (held.Suspicion?.Suspecters ?? 0) < _rules.Suspecters
-            ? new(held.Told.Id, held.Told.Notice.Incarnation, held.Told.Notice.Sequence)
+            ? new(held.Announcement.Id, held.Announcement.Notice.Incarnation, held.Announcement.Notice.Sequence)
             : null;
 
     /// <summary>When <see cref="End"/> must be called next; null if no member can expire.</summary>
@@ -154,9 +154,9 @@ public sealed class MemberView
     public DateTimeOffset? NextEnd(int factor)
     {
         DateTimeOffset next = DateTimeOffset.MaxValue;
-        foreach (HeldMember member in _ring)
+        foreach (MemberEntry member in _ring)
             next = Times.Earlier(next, EndOf(member, factor));
-        foreach (HeldMember member in _unproven)
+        foreach (MemberEntry member in _unproven)
             next = Times.Earlier(next, EndOf(member, factor));
         return next == DateTimeOffset.MaxValue ? null : next;
     }
@@ -165,20 +165,20 @@ public sealed class MemberView
     /// <returns>The removed members.</returns>
     public ImmutableArray<PeerId> End(int factor, DateTimeOffset now)
     {
-        HeldMember[] ended = [.. _unproven.Concat(_ring).Where(member => EndOf(member, factor) <= now)];
+        MemberEntry[] ended = [.. _unproven.Concat(_ring).Where(member => EndOf(member, factor) <= now)];
         ImmutableArray<PeerId>.Builder gone = ImmutableArray.CreateBuilder<PeerId>();
-        foreach (HeldMember member in ended)
+        foreach (MemberEntry member in ended)
         {
             Version++;
-            if (member is { Told.IsProven: true, Suspicion: null })
+            if (member is { Announcement.IsProven: true, Suspicion: null })
             {
                 member.Suspect(now);
                 continue;
             }
 
-            gone.Add(member.Told.Id);
+            gone.Add(member.Announcement.Id);
             if (!_unproven.Remove(member) && _ring.Remove(member))
-                _departures.Add(member.Position, member.Known, member.Told);
+                _departures.Add(member.Position, member.Known, member.Announcement);
         }
 
         return gone.DrainToImmutable();
@@ -195,7 +195,7 @@ public sealed class MemberView
     /// live member refutes the suspicion. Each member is reported at most once a minute.
     /// </summary>
     public ImmutableArray<MemberNotice.Suspect> Contradict(ImmutableArray<KnownMember> known, DateTimeOffset now) =>
-        _departures.Contradict(known, now);
+        _departures.SuspectDeparted(known, now);
 
     /// <summary>
     /// The announcements that a neighbour seems to lack: newer versions of members it knows, members near it, and any others while it has room.
@@ -207,7 +207,7 @@ public sealed class MemberView
         MemberExchange.LackedBy(neighbour, known, _ring, _rules, now);
 
     /// <summary>The last verified announcement of a member that is here or has departed.</summary>
-    internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) => _ring.Find(position)?.Told ?? _departures.AnnouncementOf(position);
+    internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) => _ring.Find(position)?.Announcement ?? _departures.AnnouncementOf(position);
 
     private MemberVerdict AliveWithoutProof(MemberAnnouncement told, RingPosition position, TimeSpan left, DateTimeOffset now)
     {
@@ -217,19 +217,19 @@ public sealed class MemberView
             return told.Notice.IsNewerThan(known.Known) ? Renew(known, told, now + left) : MemberVerdict.Older;
         if (_unproven.Count >= _rules.Unproven)
             return MemberVerdict.NoRoom;
-        _unproven.Add(new(position, Lot(position), told, now + left));
+        _unproven.Add(new(position, SampleRankOf(position), told, now + left));
         Version++;
         return MemberVerdict.Joined;
     }
 
-    private MemberVerdict Renew(HeldMember member, MemberAnnouncement told, DateTimeOffset expiresAt)
+    private MemberVerdict Renew(MemberEntry member, MemberAnnouncement told, DateTimeOffset expiresAt)
     {
         Changed(member.Renew(told, expiresAt));
         return MemberVerdict.Renewed;
     }
 
     // A neighbour never expires, because its link shows that it is alive.
-    private DateTimeOffset EndOf(HeldMember member, int factor) =>
+    private DateTimeOffset EndOf(MemberEntry member, int factor) =>
         member.IsLinked ? DateTimeOffset.MaxValue : member.Suspicion?.EndsAt(_rules, factor) ?? member.ExpiresAt;
 
     private bool Changed(bool isSo)
@@ -238,9 +238,9 @@ public sealed class MemberView
         return isSo;
     }
 
-    private ulong Lot(RingPosition position)
+    private ulong SampleRankOf(RingPosition position)
     {
-        ulong mixed = (position.Prefix ^ _lots) * 0x9E3779B97F4A7C15UL;
+        ulong mixed = (position.Prefix ^ _rankSeed) * 0x9E3779B97F4A7C15UL;
         mixed = (mixed ^ (mixed >> 32)) * 0xBF58476D1CE4E5B9UL;
         return mixed ^ (mixed >> 29);
     }

@@ -7,13 +7,13 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerScores(ScoringRules rules)
 {
-    private readonly SortedDictionary<PeerIdentity, Record> _records = [];
+    private readonly SortedDictionary<PeerIdentity, Score> _records = [];
 
     /// <summary>Peers remembered.</summary>
     public int Count => _records.Count;
 
     /// <summary>The points of a peer now.</summary>
-    public double PointsOf(PeerId peer, DateTimeOffset now) => _records.TryGetValue(peer, out Record? record) ? record.Faded(rules, now) : 0;
+    public double PointsOf(PeerId peer, DateTimeOffset now) => _records.TryGetValue(peer, out Score? record) ? record.Decayed(rules, now) : 0;
 
     /// <summary>Penalizes a peer. If the result is <see cref="Standing.Refused"/>, the caller closes its link.</summary>
     /// <param name="peer">The peer.</param>
@@ -26,8 +26,8 @@ public sealed class PeerScores(ScoringRules rules)
         double cost = (isOurs ? rules.Costs : rules.CostsElsewhere)[(int)kind] * times;
         if (!rules.Enabled || cost <= 0)
             return Of(peer, now);
-        Record record = FindOrAdd(peer, now);
-        record.Points = Math.Max(2 * rules.Close, record.Faded(rules, now) - cost);
+        Score record = FindOrAdd(peer, now);
+        record.Points = Math.Max(2 * rules.Close, record.Decayed(rules, now) - cost);
         record.At = now;
         if (record.Points < rules.Close && record.RefusedUntil <= now)
         {
@@ -40,15 +40,15 @@ public sealed class PeerScores(ScoringRules rules)
     }
 
     /// <summary>Until when a peer is refused; long past if it never was.</summary>
-    public DateTimeOffset RefusedUntil(PeerId peer) => _records.TryGetValue(peer, out Record? record) ? record.RefusedUntil : default;
+    public DateTimeOffset RefusedUntil(PeerId peer) => _records.TryGetValue(peer, out Score? record) ? record.RefusedUntil : default;
 
     /// <summary>Rewards a peer for frames that it delivered first.</summary>
     public void Credit(PeerId peer, int frames, DateTimeOffset now)
     {
         if (!rules.Enabled || frames <= 0)
             return;
-        Record record = FindOrAdd(peer, now);
-        double points = record.Faded(rules, now);
+        Score record = FindOrAdd(peer, now);
+        double points = record.Decayed(rules, now);
         record.Points = points >= rules.CreditCap ? points : Math.Min(rules.CreditCap, points + (frames * rules.Credit));
         record.At = now;
     }
@@ -56,14 +56,14 @@ public sealed class PeerScores(ScoringRules rules)
     /// <summary>How a peer is to be treated.</summary>
     public Standing Of(PeerId peer, DateTimeOffset now)
     {
-        if (!_records.TryGetValue(peer, out Record? record))
+        if (!_records.TryGetValue(peer, out Score? record))
             return Standing.Good;
-        return record.RefusedUntil > now ? Standing.Refused : record.Faded(rules, now) < rules.NoGossip ? Standing.Silenced : Standing.Good;
+        return record.RefusedUntil > now ? Standing.Refused : record.Decayed(rules, now) < rules.NoGossip ? Standing.Silenced : Standing.Good;
     }
 
-    private Record FindOrAdd(PeerId peer, DateTimeOffset now)
+    private Score FindOrAdd(PeerId peer, DateTimeOffset now)
     {
-        if (_records.TryGetValue(peer, out Record? record))
+        if (_records.TryGetValue(peer, out Score? record))
             return record;
         if (_records.Count >= rules.Remembered)
             Forget();
@@ -74,8 +74,8 @@ public sealed class PeerScores(ScoringRules rules)
 
     private void Forget()
     {
-        (PeerId Peer, Record Record)? oldest = null;
-        foreach ((PeerIdentity peer, Record record) in _records)
+        (PeerId Peer, Score Record)? oldest = null;
+        foreach ((PeerIdentity peer, Score record) in _records)
         {
             if (oldest is null || record.At < oldest.Value.Record.At)
                 oldest = (peer.Id, record);
@@ -85,7 +85,7 @@ public sealed class PeerScores(ScoringRules rules)
     }
 
     /// <summary>The score and ban state of one peer.</summary>
-    private sealed class Record
+    private sealed class Score
     {
         public double Points { get; set; }
 
@@ -95,6 +95,6 @@ public sealed class PeerScores(ScoringRules rules)
 
         public int Refusals { get; set; }
 
-        public double Faded(ScoringRules rules, DateTimeOffset now) => now <= At ? Points : Points * Math.Pow(0.5, (now - At) / rules.HalfLife);
+        public double Decayed(ScoringRules rules, DateTimeOffset now) => now <= At ? Points : Points * Math.Pow(0.5, (now - At) / rules.HalfLife);
     }
 }

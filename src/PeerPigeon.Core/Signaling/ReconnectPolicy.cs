@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
 {
     // How much longer a pause may get where two processes share an id: a minute by default.
-    private const int RivalFactor = 4;
+    private const int IdConflictFactor = 4;
 
     /// <summary>The pause before the next attempt, drawn evenly from zero to the bound.</summary>
     /// <param name="failures">Attempts that failed since the last success, at least 1.</param>
@@ -27,12 +27,12 @@ public sealed record ReconnectPolicy(TimeSpan Base, TimeSpan Cap)
     public TimeSpan PauseForRival(int times, Random random)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(times, 1);
-        return Bound(times + 2, Cap * RivalFactor) * (1 + random.NextDouble()) / 2;
+        return Bound(times + 2, Cap * IdConflictFactor) * (1 + random.NextDouble()) / 2;
     }
 
     /// <summary>How long a connection must stay up before the backoff is reset.</summary>
     /// <param name="rivals">Whether the id was in use elsewhere.</param>
-    public TimeSpan Steady(bool rivals) => rivals ? Cap * RivalFactor * 2 : Cap;
+    public TimeSpan Steady(bool rivals) => rivals ? Cap * IdConflictFactor * 2 : Cap;
 
     private TimeSpan Bound(int failures, TimeSpan cap) =>
         TimeSpan.FromTicks((long)Math.Min(Base.Ticks * Math.Pow(2, Math.Min(failures - 1, 30)), cap.Ticks));

@@ -10,7 +10,7 @@ namespace PeerPigeon.Core;
 /// </remarks>
 internal static class Beacons
 {
-    public static TopologyState Heard(
+    public static TopologyState OnReceived(
         TopologyState state, PeerId leader, FrameId beacon, PeerId through, TopologyRules rules, DateTimeOffset now)
     {
         state = ForgetSilentLeader(state, rules, now);
@@ -24,7 +24,7 @@ internal static class Beacons
         ? sender <= state.Component.Leader || state.Component.Leader == state.Self
         : sender <= state.Component.Leader && sender < state.Self;
 
-    public static TopologyState HeardAgain(TopologyState state, FrameId beacon, PeerId through) =>
+    public static TopologyState OnDuplicate(TopologyState state, FrameId beacon, PeerId through) =>
         beacon == state.Component.Beacon && through != state.Component.Parent && state.Links.TryGetValue(through, out OpenLink? link)
             ? state with { Links = state.Links.SetItem(through, link with { Redundant = beacon }) }
             : state;

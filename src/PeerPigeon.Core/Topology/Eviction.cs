@@ -11,7 +11,7 @@ internal static class Eviction
 {
     public static PeerId? Victim(TopologyState state, PeerId newcomer, bool isNative, TopologyRules rules, DateTimeOffset now)
     {
-        if (!rules.Eviction || !rules.XorRouting || state.Taken > rules.MaxPeers)
+        if (!rules.Eviction || !rules.XorRouting || state.UsedSlots > rules.MaxPeers)
             return null;
         if (isNative && state.Links.Keys.Count(peer => PeerId.CompareDistance(state.Self, peer, newcomer) < 0) >= rules.NearLinks)
             return null;
@@ -29,7 +29,7 @@ internal static class Eviction
     private static bool MayGo(TopologyState state, PeerId peer, OpenLink link, bool forNative, TopologyRules rules, DateTimeOffset now) =>
         !IsRandom(state, peer, link)
         && Beacons.IsRedundant(state, peer, link, rules, now)
-        && !RelayPolicy.For(rules).IsNeeded(state, link, forNative, now)
+        && !IdleLinkPolicy.For(rules).IsNeeded(state, link, forNative, now)
         && !FullNeighbours.IsOneOfTheLast(state, link);
 
     // Each peer keeps one random link; if none was chosen randomly, the oldest counts as random.

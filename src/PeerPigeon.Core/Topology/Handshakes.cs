@@ -29,7 +29,7 @@ internal static class Handshakes
     public static TopologyState Accept(TopologyState state, PeerId peer, bool isMerge, bool isUnsolicited, DateTimeOffset now) =>
         state with { Attempts = state.Attempts.SetItem(peer, new(now, IsOffer: false, IsRandom: false, isMerge) { IsStranger = isUnsolicited }) };
 
-    public static bool IsInVain(TopologyState state, PeerId peer) =>
+    public static bool IsOfferUndeliverable(TopologyState state, PeerId peer) =>
         state.Attempts.GetValueOrDefault(peer) is { IsOffer: true } && state.Known.GetValueOrDefault(peer) is null or { IsAbsent: true };
 
     public static TopologyState GiveUpStale(
@@ -57,7 +57,7 @@ internal static class Handshakes
             next = next with { Known = next.Known.SetItem(peer, AfterFailure(known, rules, now)) };
 
         // In a full network every peer refuses, so pause between offers.
-        if (reason == LinkReasons.MaxPeersReached && Seeking.HasEnough(next, rules))
+        if (reason == LinkReasons.MaxPeersReached && LinkSeeking.HasEnough(next, rules))
             next = next with { NextSpareOffer = now + rules.SparePause };
         if (wasMerge && reason == LinkReasons.SameComponent)
             next = next with { Component = next.Component with { Misses = next.Component.Misses + 1 } };

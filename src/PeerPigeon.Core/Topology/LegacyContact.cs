@@ -30,7 +30,7 @@ internal static class LegacyContact
     public static TopologyState Seek(
         TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
-        if (!rules.OffersToJavaScript || state.Taken >= rules.MostLinks)
+        if (!rules.OffersToJavaScript || state.UsedSlots >= rules.MaxLinksWithReserve)
             return state;
 
         var isNeighbour = false;

@@ -66,7 +66,7 @@ internal static class LinkEvents
         return (next, effects);
     }
 
-    public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links, bool isPartial)
+    public static TopologyState OnLinkCount(TopologyState state, PeerId peer, int links, bool isPartial)
     {
         if (!state.Links.TryGetValue(peer, out OpenLink? link))
             return state;
@@ -75,7 +75,7 @@ internal static class LinkEvents
         return state with { Links = state.Links.SetItem(peer, link with { IsOurs = true, RemoteLinks = links, IsPartial = isPartial }) };
     }
 
-    public static TopologyState HeardGossip(
+    public static TopologyState OnGossip(
         TopologyState state, int frames, ImmutableSortedSet<PeerId> relaying, ImmutableSortedDictionary<PeerId, int> own, DateTimeOffset now)
     {
         ImmutableSortedDictionary<PeerId, OpenLink>.Builder links = state.Links.ToBuilder();

@@ -12,7 +12,7 @@ namespace PeerPigeon.Core;
 /// others whether they belong to another one, and joins the two.
 /// </para>
 /// <para>
-/// <see cref="KnownPeers"/>, <see cref="LinkEvents"/> and <see cref="Beacons"/> apply events. <see cref="Admission"/> answers offers.
+/// <see cref="KnownPeers"/>, <see cref="LinkEvents"/> and <see cref="Beacons"/> apply events. <see cref="LinkAdmission"/> answers offers.
 /// <see cref="Decide"/> runs the other rules in order.
 /// </para>
 /// </remarks>
@@ -31,16 +31,16 @@ public static class Topology
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
         state = Beacons.ForgetSilentLeader(state, rules, now);
         state = Handshakes.GiveUpStale(state, rules, now, effects);
-        state = Seeking.TakeHandovers(state, rules, now, effects);
+        state = LinkSeeking.TakeHandovers(state, rules, now, effects);
         if (rules.AutoDiscovery)
         {
-            state = Seeking.SeekLinks(state, rules, random, now, effects);
+            state = LinkSeeking.SeekLinks(state, rules, random, now, effects);
             state = LegacyContact.Seek(state, rules, random, now, effects);
-            state = RelayPolicy.For(rules).SeekRelay(state, random, now, effects);
+            state = IdleLinkPolicy.For(rules).SeekRelay(state, random, now, effects);
         }
 
-        state = Leading.Lead(state, rules, random, now, effects);
-        state = Shedding.Shed(state, rules, now, effects);
+        state = ComponentLeader.Lead(state, rules, random, now, effects);
+        state = LinkShedding.Shed(state, rules, now, effects);
         return (state, effects.DrainToImmutable());
     }
 
@@ -52,15 +52,15 @@ public static class Topology
     public static DateTimeOffset NextDeadline(TopologyState state, TopologyRules rules, DateTimeOffset now)
     {
         DateTimeOffset nextMoment = now + TimeSpan.FromTicks(1);
-        if (!state.Attempts.IsEmpty || !state.Handovers.IsEmpty || RelayPolicy.For(rules).IsOn
-            || Seeking.IsInNeed(state, rules) || LegacyContact.IsSought(state, rules) || Shedding.IsDelayed(state, rules, now))
+        if (!state.Attempts.IsEmpty || !state.Handovers.IsEmpty || IdleLinkPolicy.For(rules).IsOn
+            || LinkSeeking.IsInNeed(state, rules) || LegacyContact.IsSought(state, rules) || LinkShedding.IsDelayed(state, rules, now))
         {
             return nextMoment;
         }
 
-        DateTimeOffset deadline = Leading.NextDeadline(state, rules, now);
+        DateTimeOffset deadline = ComponentLeader.NextDeadline(state, rules, now);
         // Redundant links become known with each beacon, and other peers may have room after a while.
-        if (Shedding.IsCrowded(state, rules) || Seeking.IsLacking(state, rules))
+        if (LinkShedding.IsOverLimit(state, rules) || LinkSeeking.IsLacking(state, rules))
             deadline = Times.Earlier(deadline, now + (rules.BeaconInterval / 2));
         return deadline > now ? deadline : nextMoment;
     }
@@ -80,7 +80,7 @@ public static class Topology
     /// <param name="now">The time.</param>
     public static Step Offered(
         TopologyState state, PeerId peer, bool isOurs, LinkNeed need, PeerId? component, TopologyRules rules, DateTimeOffset now) =>
-        Admission.Answer(state, new(peer, isOurs, need, component), rules, now);
+        LinkAdmission.Answer(state, new(peer, isOurs, need, component), rules, now);
 
     /// <summary>Asks a peer that may belong to another component, and joins the two if it does. The leader does so by itself.</summary>
     /// <param name="state">What is known.</param>
@@ -90,7 +90,7 @@ public static class Topology
     public static Step Merge(TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now)
     {
         ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
-        state = Leading.Ask(state, peer, rules, now, effects);
+        state = ComponentLeader.Ask(state, peer, rules, now, effects);
         return (state, effects.DrainToImmutable());
     }
 
@@ -115,7 +115,7 @@ public static class Topology
         KnownPeers.Ban(state, peer, until, rules, now);
 
     /// <summary>Whether a pending offer cannot have reached the peer, because it was not connected to the hub.</summary>
-    public static bool OffersInVain(TopologyState state, PeerId peer) => Handshakes.IsInVain(state, peer);
+    public static bool OffersInVain(TopologyState state, PeerId peer) => Handshakes.IsOfferUndeliverable(state, peer);
 
     /// <summary>A handshake succeeded.</summary>
     public static TopologyState Opened(TopologyState state, PeerId peer, DateTimeOffset now) => LinkEvents.Opened(state, peer, now);
@@ -143,11 +143,11 @@ public static class Topology
     /// <param name="links">How many.</param>
     /// <param name="isPartial">Whether it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</param>
     public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links, bool isPartial = false) =>
-        LinkEvents.HeardLinks(state, peer, links, isPartial);
+        LinkEvents.OnLinkCount(state, peer, links, isPartial);
 
     /// <summary>The link count to report to neighbours: the links that forward gossip, or all links while there is no traffic.</summary>
     public static int LinksToTell(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
-        RelayPolicy.For(rules).RelayingLinks(state, now) is > 0 and var relaying ? relaying : state.Links.Count;
+        IdleLinkPolicy.For(rules).RelayingLinks(state, now) is > 0 and var relaying ? relaying : state.Links.Count;
 
     /// <summary>Updates each link's forwarding statistics after new gossip arrived.</summary>
     /// <param name="state">What is known.</param>
@@ -157,7 +157,7 @@ public static class Topology
     /// <param name="now">The time.</param>
     public static TopologyState HeardYield(
         TopologyState state, int passed, ImmutableSortedSet<PeerId> bearing, ImmutableSortedDictionary<PeerId, int> own, DateTimeOffset now) =>
-        LinkEvents.HeardGossip(state, passed, bearing, own, now);
+        LinkEvents.OnGossip(state, passed, bearing, own, now);
 
     /// <summary>A neighbour gives up its link to us, or to those named, and asks us to link with them instead.</summary>
     public static TopologyState HandedOver(TopologyState state, PeerId from, ImmutableArray<PeerId> peers, TopologyRules rules, DateTimeOffset now) =>
@@ -172,10 +172,10 @@ public static class Topology
     /// <param name="now">The time.</param>
     public static TopologyState HeardBeacon(
         TopologyState state, PeerId leader, FrameId beacon, PeerId through, TopologyRules rules, DateTimeOffset now) =>
-        Beacons.Heard(state, leader, beacon, through, rules, now);
+        Beacons.OnReceived(state, leader, beacon, through, rules, now);
 
     /// <summary>A beacon arrived again, over another link.</summary>
-    public static TopologyState HeardBeaconAgain(TopologyState state, FrameId beacon, PeerId through) => Beacons.HeardAgain(state, beacon, through);
+    public static TopologyState HeardBeaconAgain(TopologyState state, FrameId beacon, PeerId through) => Beacons.OnDuplicate(state, beacon, through);
 
     /// <summary>Our own beacon went out under this id.</summary>
     public static TopologyState SentBeacon(TopologyState state, FrameId beacon, TopologyRules rules, DateTimeOffset now) =>

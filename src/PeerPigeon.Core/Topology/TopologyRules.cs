@@ -118,5 +118,5 @@ public sealed record TopologyRules
     public int NearLinks => TargetLinks / 3;
 
     /// <summary>Links that are kept at most, with the reserve.</summary>
-    internal int MostLinks => MaxPeers + ReserveLinks;
+    internal int MaxLinksWithReserve => MaxPeers + ReserveLinks;
 }

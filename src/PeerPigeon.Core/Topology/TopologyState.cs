@@ -38,29 +38,29 @@ public sealed record TopologyState
     /// <summary>When the next idle link may be closed; null: at once.</summary>
     public DateTimeOffset? NextRelief
     {
-        get => RelayTimes.NextGivenUp;
-        init => RelayTimes = RelayTimes with { NextGivenUp = value };
+        get => IdleLinkTimers.NextClose;
+        init => IdleLinkTimers = IdleLinkTimers with { NextClose = value };
     }
 
     /// <summary>When to try another peer while fewer than two links forward gossip, and how long to wait after that.</summary>
     public DateTimeOffset? NextTrial
     {
-        get => RelayTimes.NextTrial;
-        init => RelayTimes = RelayTimes with { NextTrial = value };
+        get => IdleLinkTimers.NextTrial;
+        init => IdleLinkTimers = IdleLinkTimers with { NextTrial = value };
     }
 
     /// <inheritdoc cref="NextTrial" />
     public TimeSpan TrialPause
     {
-        get => RelayTimes.TrialPause;
-        init => RelayTimes = RelayTimes with { TrialPause = value };
+        get => IdleLinkTimers.TrialPause;
+        init => IdleLinkTimers = IdleLinkTimers with { TrialPause = value };
     }
 
-    /// <summary>What <see cref="RelayPolicy"/> remembers.</summary>
-    internal RelayTimes RelayTimes { get; init; }
+    /// <summary>What <see cref="IdleLinkPolicy"/> remembers.</summary>
+    internal IdleLinkTimers IdleLinkTimers { get; init; }
 
     /// <summary>The number of link slots in use, by open links and pending handshakes.</summary>
-    internal int Taken
+    internal int UsedSlots
     {
         get
         {
@@ -144,8 +144,8 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
         init => Relay = Relay with { Missed = value };
     }
 
-    /// <summary>What <see cref="RelayPolicy"/> judges the link by.</summary>
-    internal RelayRecord Relay { get; init; }
+    /// <summary>What <see cref="IdleLinkPolicy"/> judges the link by.</summary>
+    internal ForwardingStats Relay { get; init; }
 }
 
 /// <summary>A handshake under way.</summary>

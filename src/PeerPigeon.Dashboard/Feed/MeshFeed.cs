@@ -31,7 +31,7 @@ internal sealed class MeshFeed : IDisposable
     public const int MaxText = 2_000;
 
     private readonly TimeProvider _time;
-    private readonly Pulse _pulse;
+    private readonly ChangeNotifier _notifier;
     private readonly bool _keepsHistory;
     private volatile bool _isWatched;
     private long _number;
@@ -45,7 +45,7 @@ internal sealed class MeshFeed : IDisposable
         Mesh = mesh;
         _time = time;
         _keepsHistory = keepsHistory;
-        _pulse = new(time, Begin, End, Second);
+        _notifier = new(time, Begin, End, Second);
         if (keepsHistory)
             Attach();
     }
@@ -64,10 +64,10 @@ internal sealed class MeshFeed : IDisposable
     public Bounded<ChatLine> Chat { get; } = new(MaxChat);
 
     /// <summary>Pages that listen.</summary>
-    public int Listeners => _pulse.Listeners;
+    public int Listeners => _notifier.Listeners;
 
-    /// <inheritdoc cref="Pulse.Listen"/>
-    public IDisposable Listen(Action changed) => _pulse.Listen(changed);
+    /// <inheritdoc cref="ChangeNotifier.Listen"/>
+    public IDisposable Listen(Action changed) => _notifier.Listen(changed);
 
     /// <summary>Adds a chat message, or updates the delivery state of a sent one.</summary>
     public void Put(ChatLine line)
@@ -76,7 +76,7 @@ internal sealed class MeshFeed : IDisposable
             Chat.Put(known => known.Number == line.Number, line);
         else
             Chat.Add(line);
-        _pulse.Changed();
+        _notifier.Changed();
     }
 
     /// <summary>A number that no other line has.</summary>
@@ -86,12 +86,12 @@ internal sealed class MeshFeed : IDisposable
     public void Note(LogKind kind, string text)
     {
         Log.Add(new(NextNumber(), _time.GetUtcNow(), kind, Clip(text)));
-        _pulse.Changed();
+        _notifier.Changed();
     }
 
     public void Dispose()
     {
-        _pulse.Dispose();
+        _notifier.Dispose();
         if (_keepsHistory)
             Detach();
     }
@@ -153,7 +153,7 @@ internal sealed class MeshFeed : IDisposable
         if (change.Change == MeshStatusChange.Network)
             Changes.Add(new(_time.GetUtcNow(), change.Status.NetworkName, change.Status.IsInFallbackMode, change.Message));
         if (change.Change == MeshStatusChange.Peers)
-            _pulse.Changed();
+            _notifier.Changed();
         else
         {
             Note(

@@ -38,7 +38,7 @@ public static class DashboardServices
                 options, mesh, () => provider.GetService<HubGate>() ?? (system is null ? null : HubExtension.Find(system)), system,
                 provider.GetRequiredService<TimeProvider>());
         });
-        services.AddSingleton<IHubPage, HubPageOfHost>();
+        services.AddSingleton<IHubPage, DashboardHubPage>();
         return services;
     }
 }

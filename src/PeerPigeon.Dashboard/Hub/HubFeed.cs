@@ -23,14 +23,14 @@ internal sealed class HubFeed : IDisposable
 
     private readonly HubGate _hub;
     private readonly ActorSystem _system;
-    private readonly Pulse _pulse;
+    private readonly ChangeNotifier _notifier;
     private readonly bool _keepsHistory;
     private ImmutableSortedDictionary<string, ImmutableArray<int>> _trends = ImmutableSortedDictionary<string, ImmutableArray<int>>.Empty;
     private HubSnapshot? _snapshot;
     private ConnectedPeer[] _peers = [];
     private string? _fault;
     private IActorRef? _listener;
-    private int _asking;
+    private int _polling;
 
     /// <param name="hub">The hub.</param>
     /// <param name="system">The actor system that publishes its events.</param>
@@ -41,7 +41,7 @@ internal sealed class HubFeed : IDisposable
         _hub = hub;
         _system = system;
         _keepsHistory = keepsHistory;
-        _pulse = new(time, Begin, End, Ask);
+        _notifier = new(time, Begin, End, Poll);
         if (keepsHistory)
             Attach();
     }
@@ -65,16 +65,16 @@ internal sealed class HubFeed : IDisposable
 
     public Bounded<LogEntry> Events { get; } = new(MaxEvents);
 
-    public int Listeners => _pulse.Listeners;
+    public int Listeners => _notifier.Listeners;
 
-    public IDisposable Listen(Action changed) => _pulse.Listen(changed);
+    public IDisposable Listen(Action changed) => _notifier.Listen(changed);
 
     /// <summary>Peers active in a network, second by second.</summary>
     public ImmutableArray<int> Trend(string network) => Volatile.Read(ref _trends).GetValueOrDefault(network, []);
 
     public void Dispose()
     {
-        _pulse.Dispose();
+        _notifier.Dispose();
         if (_keepsHistory)
             Detach();
     }
@@ -82,14 +82,14 @@ internal sealed class HubFeed : IDisposable
     internal void Note(LogEntry entry)
     {
         Events.Add(entry);
-        _pulse.Changed();
+        _notifier.Changed();
     }
 
     private void Begin()
     {
         if (!_keepsHistory)
             Attach();
-        Ask();
+        Poll();
     }
 
     private void End()
@@ -107,11 +107,11 @@ internal sealed class HubFeed : IDisposable
         _listener = null;
     }
 
-    private void Ask() => _ = AskAsync();
+    private void Poll() => _ = PollAsync();
 
-    private async Task AskAsync()
+    private async Task PollAsync()
     {
-        if (Interlocked.Exchange(ref _asking, 1) == 1)
+        if (Interlocked.Exchange(ref _polling, 1) == 1)
             return;
         try
         {
@@ -136,8 +136,8 @@ internal sealed class HubFeed : IDisposable
         }
         finally
         {
-            Volatile.Write(ref _asking, 0);
-            _pulse.Changed();
+            Volatile.Write(ref _polling, 0);
+            _notifier.Changed();
         }
     }
 }

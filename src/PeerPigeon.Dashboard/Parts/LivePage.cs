@@ -7,14 +7,14 @@ namespace PeerPigeon.Dashboard.Parts;
 public abstract class LivePage : ComponentBase, IDisposable
 {
     // Rendering is throttled to a fiftieth of the time, but still happens about once a second.
-    private const int Rest = 50;
+    private const int IdleFactor = 50;
     private const int FirstLines = 20;
-    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(0.9);
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(0.9);
 
     private IDisposable? _listening;
-    private int _drawing;
-    private long _drawn;
-    private TimeSpan _rest;
+    private int _rendering;
+    private long _renderedAt;
+    private TimeSpan _idle;
 
     [Inject]
     private protected DashboardState State { get; private set; } = null!;
@@ -38,7 +38,7 @@ public abstract class LivePage : ComponentBase, IDisposable
         if (!firstRender)
             return;
         IsLive = true;
-        _listening = Listen(OnPulse);
+        _listening = Listen(OnChanged);
         StateHasChanged();
     }
 
@@ -53,13 +53,13 @@ public abstract class LivePage : ComponentBase, IDisposable
     protected virtual void Dispose(bool disposing) => _listening?.Dispose();
 
     // One render at a time, so that a slow browser is not sent more.
-    private void OnPulse()
+    private void OnChanged()
     {
-        if (IsPaused || Interlocked.Exchange(ref _drawing, 1) == 1)
+        if (IsPaused || Interlocked.Exchange(ref _rendering, 1) == 1)
             return;
-        if (State.Time.GetElapsedTime(_drawn) < _rest)
+        if (State.Time.GetElapsedTime(_renderedAt) < _idle)
         {
-            Volatile.Write(ref _drawing, 0);      // the next per-second notification renders it
+            Volatile.Write(ref _rendering, 0);      // the next per-second notification renders it
             return;
         }
 
@@ -67,10 +67,10 @@ public abstract class LivePage : ComponentBase, IDisposable
         {
             long start = State.Time.GetTimestamp();
             StateHasChanged();
-            _drawn = State.Time.GetTimestamp();
-            TimeSpan rest = State.Time.GetElapsedTime(start, _drawn) * Rest;
-            _rest = rest < LongestRest ? rest : LongestRest;
-            Volatile.Write(ref _drawing, 0);
+            _renderedAt = State.Time.GetTimestamp();
+            TimeSpan idle = State.Time.GetElapsedTime(start, _renderedAt) * IdleFactor;
+            _idle = idle < MaxIdle ? idle : MaxIdle;
+            Volatile.Write(ref _rendering, 0);
         });
     }
 }

@@ -17,7 +17,7 @@ internal sealed class DashboardGate(DashboardOptions options)
     private const string Cookie = "pigeon-dashboard";
 
     // The cookie's value. It does not reveal the token, and is valid only until the process ends.
-    private readonly string _pass = Convert.ToHexStringLower(
+    private readonly string _cookieValue = Convert.ToHexStringLower(
         HMACSHA256.HashData(RandomNumberGenerator.GetBytes(32), Encoding.UTF8.GetBytes(options.Token ?? "")));
 
     public async Task ServeAsync(HttpContext http, RequestDelegate next)
@@ -68,11 +68,11 @@ internal sealed class DashboardGate(DashboardOptions options)
     {
         foreach (string? origin in request.Headers.Origin)
         {
-            bool ours = Uri.TryCreate(origin, UriKind.Absolute, out Uri? uri)
+            bool isSameOrigin = Uri.TryCreate(origin, UriKind.Absolute, out Uri? uri)
                 && uri.Scheme == request.Scheme
                 && uri.Host.Equals(request.Host.Host.Trim('[', ']'), StringComparison.OrdinalIgnoreCase) | uri.Host == request.Host.Host
                 && uri.Port == (request.Host.Port ?? (request.Scheme == "https" ? 443 : 80));
-            if (!ours)
+            if (!isSameOrigin)
                 return origin ?? "";
         }
 
@@ -95,7 +95,7 @@ internal sealed class DashboardGate(DashboardOptions options)
     // The Host check prevents DNS rebinding: another site's name that resolves to 127.0.0.1 would otherwise look local.
     private static bool IsFromHere(HttpContext http) => Callers.IsFromHere(http) && Callers.IsLoopback(http.Request.Host.Host);
 
-    private bool HoldsToken(HttpContext http) => (http.Request.Cookies[CookieOf(http)] is { } cookie && Same(cookie, _pass))
+    private bool HoldsToken(HttpContext http) => (http.Request.Cookies[CookieOf(http)] is { } cookie && Same(cookie, _cookieValue))
         || (http.Request.Headers.Authorization.ToString() is var given
             && given.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase) && Same(given["Bearer ".Length..].Trim(), options.Token!));
 
@@ -112,7 +112,7 @@ internal sealed class DashboardGate(DashboardOptions options)
         }
 
         // Without a path, the browser scopes the cookie to the directory of the URL as it sees it.
-        http.Response.Cookies.Append(CookieOf(http), _pass, new()
+        http.Response.Cookies.Append(CookieOf(http), _cookieValue, new()
         {
             HttpOnly = true, SameSite = SameSiteMode.Strict, Secure = http.Request.IsHttps, IsEssential = true, Path = null
         });

@@ -21,13 +21,13 @@ public sealed class DnsDiscovery : ServiceDiscovery
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
         ArgumentNullException.ThrowIfNull(lookup);
-        using CancellationTokenSource patience = new(resolveTimeout);
+        using CancellationTokenSource timeout = new(resolveTimeout);
         try
         {
-            IPAddress[] addresses = await _dns.ResolveAsync(lookup.ServiceName, patience.Token);
+            IPAddress[] addresses = await _dns.ResolveAsync(lookup.ServiceName, timeout.Token);
             return new(lookup.ServiceName, addresses.Select(static address => new ResolvedTarget(address.ToString(), port: null, address)));
         }
-        catch (OperationCanceledException late) when (patience.IsCancellationRequested)
+        catch (OperationCanceledException late) when (timeout.IsCancellationRequested)
         {
             throw new TimeoutException($"no name server has answered within {resolveTimeout.TotalSeconds:0} s", late);
         }

@@ -3,14 +3,14 @@ using Akka.Actor;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>The part of Akka.Cluster that a <see cref="SearchActor"/> needs.</summary>
+/// <summary>The part of Akka.Cluster that a <see cref="DiscoveryActor"/> needs.</summary>
 internal interface IMembership
 {
     /// <summary>This process.</summary>
     Address Self { get; }
 
     /// <summary>Whether this process is leaving or has left its cluster, so that others cannot join through it.</summary>
-    bool IsEnding { get; }
+    bool IsLeaving { get; }
 
     /// <summary>The members of this process's cluster; empty while it is in none.</summary>
     ImmutableHashSet<Address> Members { get; }
@@ -25,11 +25,11 @@ internal interface IMembership
     Address AddressOf(IActorRef actor);
 
     /// <summary>Forms a new cluster.</summary>
-    void Begin();
+    void Form();
 
     /// <summary>Joins the cluster of the given members.</summary>
     void Join(ImmutableArray<Address> members);
 
     /// <summary>Shuts down the actor system, so that it joins the other cluster after a restart.</summary>
-    void GiveWay();
+    void ShutDown();
 }

@@ -15,8 +15,8 @@ namespace PeerPigeon.Hub.Cluster;
 /// <remarks>This needs only one HTTP request, so it avoids the 27 MB client library that Akka.Discovery.KubernetesApi depends on.</remarks>
 public sealed class KubernetesDiscovery : ServiceDiscovery
 {
-    private const int MostPods = 500;
-    private const int MostBytes = 64 << 20;      // pods with many containers and annotations have some 100 kB
+    private const int MaxPods = 500;
+    private const int MaxBytes = 64 << 20;      // pods with many containers and annotations have some 100 kB
 
     private readonly KubernetesAccess _access;
 
@@ -44,12 +44,12 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
         ArgumentNullException.ThrowIfNull(lookup);
-        using CancellationTokenSource patience = new(resolveTimeout);
+        using CancellationTokenSource timeout = new(resolveTimeout);
         try
         {
-            return new(lookup.ServiceName, await ListAsync(lookup.ServiceName, patience.Token));
+            return new(lookup.ServiceName, await ListAsync(lookup.ServiceName, timeout.Token));
         }
-        catch (OperationCanceledException late) when (patience.IsCancellationRequested)
+        catch (OperationCanceledException late) when (timeout.IsCancellationRequested)
         {
             throw new TimeoutException($"{_access.Server} has not answered within {resolveTimeout.TotalSeconds:0} s", late);
         }
@@ -58,17 +58,17 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
     private async Task<List<ResolvedTarget>> ListAsync(string selector, CancellationToken stop)
     {
         // Kubernetes rotates these files, so read them for each request.
-        string token = await ReadAsync("token", stop), room = await ReadAsync("namespace", stop);
-        using HttpClient client = new(Handler()) { MaxResponseContentBufferSize = MostBytes };
+        string token = await ReadAsync("token", stop), podNamespace = await ReadAsync("namespace", stop);
+        using HttpClient client = new(Handler()) { MaxResponseContentBufferSize = MaxBytes };
         using HttpRequestMessage request = new(
             HttpMethod.Get,
-            new Uri(_access.Server, $"/api/v1/namespaces/{Uri.EscapeDataString(room)}/pods?limit={MostPods}&labelSelector={Uri.EscapeDataString(selector)}"));
+            new Uri(_access.Server, $"/api/v1/namespaces/{Uri.EscapeDataString(podNamespace)}/pods?limit={MaxPods}&labelSelector={Uri.EscapeDataString(selector)}"));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
         using HttpResponseMessage answer = await client.SendAsync(request, stop);
         if (answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
         {
             throw new HttpRequestException(
-                $"{_access.Server} answered {(int)answer.StatusCode}: give the service account of this pod the right to list pods in namespace '{room}'");
+                $"{_access.Server} answered {(int)answer.StatusCode}: give the service account of this pod the right to list pods in namespace '{podNamespace}'");
         }
 
         if (!answer.IsSuccessStatusCode)
@@ -81,7 +81,7 @@ public sealed class KubernetesDiscovery : ServiceDiscovery
     {
         if (list.TryGetProperty("metadata", out JsonElement about) && about.TryGetProperty("continue", out JsonElement rest)
             && rest.GetString() is { Length: > 0 })
-            throw new InvalidDataException($"more than {MostPods} pods have the labels '{selector}': choose labels that the pods of the hub alone have");
+            throw new InvalidDataException($"more than {MaxPods} pods have the labels '{selector}': choose labels that the pods of the hub alone have");
         return [.. list.GetProperty("items").EnumerateArray()
             .Select(AddressOf).OfType<IPAddress>().Select(static ip => new ResolvedTarget(ip.ToString(), port: null, ip))];
     }

@@ -12,8 +12,8 @@ namespace PeerPigeon.Hub.Cluster;
 /// <param name="self">This process.</param>
 internal sealed class ProcessFinder(ServiceDiscovery discovery, string service, Address self) : IProcessFinder
 {
-    private const int MostProcesses = 1_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private const int MaxProcesses = 1_000;
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
     private readonly IPAddress _own = IPAddress.Parse(self.Host);
 
@@ -21,8 +21,8 @@ internal sealed class ProcessFinder(ServiceDiscovery discovery, string service, 
 
     public async Task<ImmutableArray<Address>> FindAsync()
     {
-        ServiceDiscovery.Resolved found = await discovery.Lookup(new Lookup(service), Patience).WaitAsync(Patience * 2);
-        return [.. found.Addresses.Select(AddressOf).OfType<Address>().Distinct().Take(MostProcesses)];
+        ServiceDiscovery.Resolved found = await discovery.Lookup(new Lookup(service), LookupTimeout).WaitAsync(LookupTimeout * 2);
+        return [.. found.Addresses.Select(AddressOf).OfType<Address>().Distinct().Take(MaxProcesses)];
     }
 
     // A machine may have an address of the other family too, at which the process does not listen.

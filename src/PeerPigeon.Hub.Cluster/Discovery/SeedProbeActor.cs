@@ -15,12 +15,12 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
 
     private readonly IMembership _membership;
     private readonly ImmutableArray<Address> _seeds;
-    private readonly HubSearch _search;
+    private readonly ClusterFormation _formation;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private DateTimeOffset _probeAt;
 
     public SeedProbeActor(IMembership membership, ImmutableArray<Address> seeds, TimeSpan settle) =>
-        (_membership, _seeds, _search) = (membership, seeds, new(membership.Self, quorum: 1, settle));
+        (_membership, _seeds, _formation) = (membership, seeds, new(membership.Self, quorum: 1, settle));
 
     /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
@@ -31,7 +31,7 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
         Akka.Actor.Props.Create<SeedProbeActor>(membership, seeds, settle);
 
     /// <inheritdoc />
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Round), Round.Instance, _search.SpeakEvery);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Round), Round.Instance, _formation.StatusInterval);
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
@@ -39,7 +39,7 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Round: OnRound(); break;
-            case Presence m: _search.Hear(_membership.AddressOf(Sender), m, Now); break;
+            case ProcessStatus m: _formation.OnStatus(_membership.AddressOf(Sender), m, Now); break;
             default: Unhandled(message); break;
         }
     }
@@ -47,18 +47,18 @@ internal sealed class SeedProbeActor : UntypedActor, IWithTimers
     private void OnRound()
     {
         ImmutableHashSet<Address> members = _membership.Members;
-        if (_membership.IsEnding || members.IsEmpty)
+        if (_membership.IsLeaving || members.IsEmpty)
             return;
-        var own = Presence.OfHub(members.Except(_membership.Unreachable));
-        if (_search.Watch(own, members, Now) is SearchStep.GiveWay)
+        var own = ProcessStatus.OfHub(members.Except(_membership.Unreachable));
+        if (_formation.DecideInside(own, members, Now) is FormationStep.ShutDown)
         {
             Timers.Cancel(nameof(Round));
             HubLog.Rejoining(_log, own.Members);
-            _membership.GiveWay();
+            _membership.ShutDown();
             return;
         }
 
-        IEnumerable<Address> targets = _search.Heard;
+        IEnumerable<Address> targets = _formation.KnownProcesses;
         if (Now >= _probeAt)
             (targets, _probeAt) = (targets.Union(_seeds), Now + ProbeEvery);
         foreach (Address other in targets.Except(members))

@@ -17,7 +17,7 @@ internal sealed class IdClaim(HubSession session, DateTimeOffset askAt, DateTime
     public int Asked { get; set; }
 
     /// <summary>The actor paths of the processes that replied that they do not hold the id.</summary>
-    public HashSet<string> Strangers { get; } = [];
+    public HashSet<string> NonHolders { get; } = [];
 
     /// <summary>The process that holds the id; null until it has sent a challenge.</summary>
     public IActorRef? Holder { get; set; }

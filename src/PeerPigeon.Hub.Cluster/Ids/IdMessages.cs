@@ -2,8 +2,8 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Hub.Cluster;
 
-/// <summary>A message to the <see cref="IdBookActor"/> that is responsible for a peer id.</summary>
-internal interface IIdBookMessage : IClusterMessage
+/// <summary>A message to the <see cref="IdRegistryActor"/> that is responsible for a peer id.</summary>
+internal interface IIdRegistryMessage : IClusterMessage
 {
     PeerId Peer { get; }
 }
@@ -18,16 +18,16 @@ internal static class IdMessages
     /// <param name="Peer">The id.</param>
     /// <param name="Number">The claiming session.</param>
     /// <param name="IsSettled">Whether the claim is final, so that the current holder must give up the id.</param>
-    /// <param name="SaidAt">When it was sent, in milliseconds on the sender's clock. A message can be delayed for long while a registry is
+    /// <param name="SentAt">When it was sent, in milliseconds on the sender's clock. A message can be delayed for long while a registry is
     /// unreachable.</param>
     /// <param name="IsRepeated">Whether this answers <see cref="Repeat"/>.</param>
-    public sealed record Claim(PeerId Peer, long Number, bool IsSettled, long SaidAt, bool IsRepeated) : IIdBookMessage;
+    public sealed record Claim(PeerId Peer, long Number, bool IsSettled, long SentAt, bool IsRepeated) : IIdRegistryMessage;
 
     /// <summary>From the registry: another process holds the id. The claimant must repeat its final claim if that is still current.</summary>
-    public sealed record Repeat(PeerId Peer, long Number, long SaidAt) : IClusterMessage;
+    public sealed record Repeat(PeerId Peer, long Number, long SentAt) : IClusterMessage;
 
     /// <summary>To the registry: no session at the sender holds the id any more.</summary>
-    public sealed record Release(PeerId Peer) : IIdBookMessage;
+    public sealed record Release(PeerId Peer) : IIdRegistryMessage;
 
     /// <summary>From the registry: the receiver owns the id.</summary>
     public sealed record Granted(PeerId Peer, long Number) : IClusterMessage;

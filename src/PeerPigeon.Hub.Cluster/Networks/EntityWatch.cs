@@ -4,34 +4,34 @@ namespace PeerPigeon.Hub.Cluster;
 
 /// <summary>Tracks the sharded entity of a network, and triggers a resend of all local state when it restarts or may have missed messages.</summary>
 /// <param name="watch">Starts watching the entity.</param>
-/// <param name="tellAgain">Resends all local state.</param>
-internal sealed class EntityWatch(Action<IActorRef> watch, Action tellAgain)
+/// <param name="resend">Resends all local state.</param>
+internal sealed class EntityWatch(Action<IActorRef> watch, Action resend)
 {
     /// <summary>State is resent if the entity has not replied in this time, because it may have stopped before it could be watched.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ResendTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long two processes may both claim a member. Within this time the one with the dead session loses it, along with the id.</summary>
-    public static readonly TimeSpan Doubt = TimeSpan.FromSeconds(6);
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(6);
 
     private IActorRef? _entity;
     private bool _hasEnded;
 
     /// <summary>Whether there is an entity that knows this process.</summary>
-    public bool IsThere => _entity is not null;
+    public bool IsKnown => _entity is not null;
 
     /// <summary>An entity has acknowledged this process, possibly for the first time.</summary>
     /// <param name="entity">The entity.</param>
-    /// <param name="told">How many members were sent to it. While an entity moves, some messages are lost and others are buffered for the new
+    /// <param name="sentCount">How many members were sent to it. While an entity moves, some messages are lost and others are buffered for the new
     /// one.</param>
-    public void OnBegun(IActorRef entity, int told)
+    public void OnAcknowledged(IActorRef entity, int sentCount)
     {
         if (entity.Equals(_entity))
             return;
-        bool mayLack = _entity is not null || _hasEnded || told > 1;
+        bool mayLack = _entity is not null || _hasEnded || sentCount > 1;
         (_entity, _hasEnded) = (entity, false);
         watch(entity);
         if (mayLack)
-            tellAgain();
+            resend();
     }
 
     public void OnTerminated(IActorRef entity)
@@ -39,15 +39,15 @@ internal sealed class EntityWatch(Action<IActorRef> watch, Action tellAgain)
         if (!entity.Equals(_entity))
             return;
         (_entity, _hasEnded) = (null, true);
-        tellAgain();
+        resend();
     }
 
     /// <returns>Whether the entity may be at that address, and so may have missed messages.</returns>
-    public bool OnReunion(Address address)
+    public bool OnReconnected(Address address)
     {
         if (_entity is not null && !_entity.Path.Address.Equals(address))
             return false;
-        tellAgain();
+        resend();
         return true;
     }
 }

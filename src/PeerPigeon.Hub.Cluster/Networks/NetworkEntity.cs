@@ -55,18 +55,18 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         if (_processes.Add(Sender))
         {
             Context.Watch(Sender);
-            Sender.Tell(new NetworkMessages.Begun(network));
+            Sender.Tell(new NetworkMessages.Acknowledged(network));
         }
-        else if (message is NetworkMessages.Join { IsAgain: true } or NetworkMessages.Seat { IsAgain: true })
-            Sender.Tell(new NetworkMessages.Begun(network));      // the first one may have been lost
+        else if (message is NetworkMessages.Join { IsRejoin: true } or NetworkMessages.AddPresence { IsRejoin: true })
+            Sender.Tell(new NetworkMessages.Acknowledged(network));      // the first one may have been lost
 
         switch (message)
         {
             case NetworkMessages.Relay m: OnRelay(m); break;
             case NetworkMessages.Join m: OnJoin(network, m); break;
             case NetworkMessages.Leave m: OnLeave(m.Peer, m.Goodbye, Sender); break;
-            case NetworkMessages.Seat m: OnSeat(network, m); break;
-            case NetworkMessages.Unseat m: OnUnseat(m.Peer, Sender); break;
+            case NetworkMessages.AddPresence m: OnAddPresence(network, m); break;
+            case NetworkMessages.RemovePresence m: OnRemovePresence(m.Peer, Sender); break;
             case NetworkMessages.Roster m: OnRoster(m); break;
             default: Unhandled(message); break;
         }
@@ -77,7 +77,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         _network ??= Context.ActorOf(HubNetworkActor.Props(network, _context, NextSeed()));
         if (!_members.TryGetValue(join.Peer, out HubSession? session) || !IsAt(session, Sender))
         {
-            if (session is not null && join.IsAgain)
+            if (session is not null && join.IsRejoin)
             {
                 Sender.Tell(new NetworkMessages.Moved(join.Peer));      // the process that still has the session after the grace period wins
                 return;
@@ -85,10 +85,10 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
 
             if (session is not null)
                 OnMoved(session);
-            _members[join.Peer] = session = DistantSocket.Open(Sender, join.Peer);
+            _members[join.Peer] = session = RemoteSocket.Open(Sender, join.Peer);
         }
 
-        _network.Tell(new NetworkProtocol.Join(session, join.Announcement) { IsAgain = join.IsAgain });
+        _network.Tell(new NetworkProtocol.Join(session, join.Announcement) { IsRejoin = join.IsRejoin });
     }
 
     // Its old process has not reported the leave yet, and may be unable to.
@@ -120,49 +120,49 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         IActorRef process = Sender;
         if (!_members.TryGetValue(relay.From, out HubSession? from) || !IsAt(from, process))
         {
-            process.Tell(new NetworkMessages.Astray(relay.From, relay.Target, relay.Frame));
+            process.Tell(new NetworkMessages.Undeliverable(relay.From, relay.Target, relay.Frame));
             return;
         }
 
         _network.Tell(new NetworkProtocol.Relay(from, [new(relay.Target, relay.Frame)])
         {
-            Sent = target => ((DistantSocket)target.Socket).Process.Tell(
+            Sent = target => ((RemoteSocket)target.Socket).Process.Tell(
                 new NetworkMessages.Confirm(relay.From, relay.Target, relay.Number), process),
         });
     }
 
-    private void OnSeat(NetworkName network, NetworkMessages.Seat seat)
+    private void OnAddPresence(NetworkName network, NetworkMessages.AddPresence presence)
     {
         DateTimeOffset now = Context.System.Scheduler.Now;
         if (_counts is null)
             (_counts, _countsSince) = (Context.ActorOf(HomeCountsActor.Props(_context)), now);
-        if (seat.IsAgain && _unsettled is null && now - _countsSince < SettleTime)
+        if (presence.IsRejoin && _unsettled is null && now - _countsSince < SettleTime)
         {
             _unsettled = [];
             Timers.StartSingleTimer("settle", Settled.Instance, SettleTime);
         }
 
-        if (!_counted.TryGetValue(seat.Peer, out HubSession? session) || !IsAt(session, Sender))
+        if (!_counted.TryGetValue(presence.Peer, out HubSession? session) || !IsAt(session, Sender))
         {
-            if (session is not null && seat.IsAgain)
+            if (session is not null && presence.IsRejoin)
             {
-                Sender.Tell(new NetworkMessages.Moved(seat.Peer));
+                Sender.Tell(new NetworkMessages.Moved(presence.Peer));
                 return;
             }
 
             if (session is not null)
-                TellMoved(seat.Peer);
-            _counted[seat.Peer] = session = DistantSocket.Open(Sender, seat.Peer);
+                TellMoved(presence.Peer);
+            _counted[presence.Peer] = session = RemoteSocket.Open(Sender, presence.Peer);
         }
 
         // A member whose home is another network gets its counts from that network's entity.
-        HomeCountsProtocol.Placed place = seat.Home == network
-            ? new(session, seat.Active, network, seat.WantsCounts)
+        HomeCountsProtocol.Placed place = presence.Home == network
+            ? new(session, presence.Active, network, presence.WantsCounts)
             : new(session, network, network, WantsCounts: false);
         if (_unsettled is null)
             _counts.Tell(place);
         else
-            _unsettled[seat.Peer] = place;
+            _unsettled[presence.Peer] = place;
     }
 
     private void OnSettled()
@@ -171,7 +171,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         _unsettled = null;
     }
 
-    private void OnUnseat(PeerId peer, IActorRef process)
+    private void OnRemovePresence(PeerId peer, IActorRef process)
     {
         if (_counted.TryGetValue(peer, out HubSession? session) && IsAt(session, process))
         {
@@ -203,7 +203,7 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
         foreach (HubSession member in _members.Values.Where(IsGone).ToArray())
             OnLeave(member.Peer, goodbye: null, process);
         foreach (HubSession counted in _counted.Values.Where(IsGone).ToArray())
-            OnUnseat(counted.Peer, process);
+            OnRemovePresence(counted.Peer, process);
     }
 
     private void EndIfEmpty()
@@ -218,5 +218,5 @@ internal sealed class NetworkEntity : UntypedActor, IWithTimers
             return _context.Seeds.Next();
     }
 
-    private static bool IsAt(HubSession session, IActorRef process) => ((DistantSocket)session.Socket).Process.Equals(process);
+    private static bool IsAt(HubSession session, IActorRef process) => ((RemoteSocket)session.Socket).Process.Equals(process);
 }

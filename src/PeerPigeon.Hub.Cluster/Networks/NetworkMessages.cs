@@ -12,8 +12,8 @@ internal static class NetworkMessages
     /// <summary>The sender has a new member, or a member with a new announcement.</summary>
     /// <param name="Peer">The member.</param>
     /// <param name="Announcement">Its announcement.</param>
-    /// <param name="IsAgain">Whether an existing member is being registered again, as after a restart of the entity.</param>
-    public sealed record Join(PeerId Peer, Announcement Announcement, bool IsAgain) : IClusterMessage;
+    /// <param name="IsRejoin">Whether an existing member is being registered again, as after a restart of the entity.</param>
+    public sealed record Join(PeerId Peer, Announcement Announcement, bool IsRejoin) : IClusterMessage;
 
     /// <summary>A member of the sender has left the network.</summary>
     /// <param name="Peer">The member.</param>
@@ -27,21 +27,21 @@ internal static class NetworkMessages
     public sealed record Relay(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame, long Number) : IClusterMessage;
 
     /// <summary>Adds a peer to the network's counts, because it is in the network or has its home there.</summary>
-    public sealed record Seat(PeerId Peer, NetworkName Active, NetworkName Home, bool WantsCounts, bool IsAgain) : IClusterMessage;
+    public sealed record AddPresence(PeerId Peer, NetworkName Active, NetworkName Home, bool WantsCounts, bool IsRejoin) : IClusterMessage;
 
     /// <summary>Removes a peer from the network's counts.</summary>
-    public sealed record Unseat(PeerId Peer) : IClusterMessage;
+    public sealed record RemovePresence(PeerId Peer) : IClusterMessage;
 
     /// <summary>
     /// All peers that the sender has in the network. The entity removes the sender's other peers, whose <see cref="Leave"/> or
-    /// <see cref="Unseat"/> was lost with a connection.
+    /// <see cref="RemovePresence"/> was lost with a connection.
     /// </summary>
     public sealed record Roster(ImmutableArray<PeerId> Peers) : IClusterMessage;
 
     /// <summary>
     /// From the entity to a process that is new to it or registers members again: the entity may lack that process's other members.
     /// </summary>
-    public sealed record Begun(NetworkName Network) : IClusterMessage;
+    public sealed record Acknowledged(NetworkName Network) : IClusterMessage;
 
     /// <summary>From the entity: a frame for a session of the receiver.</summary>
     public sealed record Deliver(PeerId Peer, ReadOnlyMemory<byte> Frame) : IClusterMessage;
@@ -59,5 +59,5 @@ internal static class NetworkMessages
     public sealed record Signal(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame) : IClusterMessage;
 
     /// <summary>Returns an undeliverable signal: the process does not know its target, or the entity does not know its sender.</summary>
-    public sealed record Astray(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame) : IClusterMessage;
+    public sealed record Undeliverable(PeerId From, PeerId Target, ReadOnlyMemory<byte> Frame) : IClusterMessage;
 }

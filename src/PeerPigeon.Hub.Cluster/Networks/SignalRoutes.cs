@@ -7,22 +7,22 @@ namespace PeerPigeon.Hub.Cluster;
 /// Caches which signals can go directly to their target's process. The first signals between two members go through the network's entity, which makes
 /// them contacts. Direct routing starts only after the last of those has arrived, so signals stay in order.
 /// </summary>
-/// <param name="most">The maximum number of cached pairs and targets. Evicted ones are routed through the entity again.</param>
-internal sealed class SignalRoutes(int most)
+/// <param name="capacity">The maximum number of cached pairs and targets. Evicted ones are routed through the entity again.</param>
+internal sealed class SignalRoutes(int capacity)
 {
-    private readonly Dictionary<PeerId, IActorRef> _places = [];
+    private readonly Dictionary<PeerId, IActorRef> _processes = [];
     private readonly Dictionary<(PeerId From, PeerId Target), (long Last, bool HasArrived)> _pairs = [];
     private long _number;
 
     /// <summary>The process to send a signal to directly; null if it must go through the entity.</summary>
     public IActorRef? Find(PeerId from, PeerId target) =>
-        _pairs.TryGetValue((from, target), out (long Last, bool HasArrived) pair) && pair.HasArrived ? _places.GetValueOrDefault(target) : null;
+        _pairs.TryGetValue((from, target), out (long Last, bool HasArrived) pair) && pair.HasArrived ? _processes.GetValueOrDefault(target) : null;
 
     /// <summary>Records a signal sent through the entity.</summary>
     /// <returns>Its number.</returns>
     public long OnSent(PeerId from, PeerId target)
     {
-        if (_pairs.Count >= most)
+        if (_pairs.Count >= capacity)
             _pairs.Clear();
         _pairs[(from, target)] = (++_number, false);
         return _number;
@@ -34,18 +34,18 @@ internal sealed class SignalRoutes(int most)
         if (!_pairs.TryGetValue((from, target), out (long Last, bool HasArrived) pair) || pair.Last != number)
             return;
         _pairs[(from, target)] = (number, true);
-        if (_places.Count >= most)
-            _places.Clear();
-        _places[target] = process;
+        if (_processes.Count >= capacity)
+            _processes.Clear();
+        _processes[target] = process;
     }
 
     /// <summary>Removes the route to a member that has moved or left.</summary>
-    public void Forget(PeerId target) => _places.Remove(target);
+    public void Forget(PeerId target) => _processes.Remove(target);
 
     /// <summary>Removes all routes to a process that is gone.</summary>
     public void Forget(IActorRef process)
     {
-        foreach (PeerId peer in _places.Where(place => place.Value.Equals(process)).Select(place => place.Key).ToArray())
-            _places.Remove(peer);
+        foreach (PeerId peer in _processes.Where(place => place.Value.Equals(process)).Select(place => place.Key).ToArray())
+            _processes.Remove(peer);
     }
 }

@@ -9,7 +9,7 @@ internal sealed class RelayWindow
     public const int Bytes = 256 * 1024;
 
     private const int AckEvery = Bytes / 8;
-    private const int LeastCost = 256;
+    private const int MinCost = 256;
 
     // Acknowledgements are lost with a broken connection. One frame per interval passes a full window and requests another.
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(250);
@@ -29,7 +29,7 @@ internal sealed class RelayWindow
         bool isFull = _sent - _acknowledged >= Bytes;
         if (isFull && now - _lastSentAt < ProbeInterval)
             return false;
-        _sent += Math.Max(length, LeastCost);
+        _sent += Math.Max(length, MinCost);
         _lastSentAt = now;
         if (isFull || _sent - _requested >= AckEvery)
             position = _requested = _sent;

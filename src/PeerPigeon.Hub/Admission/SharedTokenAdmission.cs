@@ -30,12 +30,12 @@ internal sealed class SharedTokenAdmission : IHubAdmission
     {
         string given = http.Request.Headers.Authorization.ToString();
         return new(!given.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? NoToken
-            : IsOurs(Hash(given[Scheme.Length..].Trim())) ? HubVerdict.Admitted
+            : IsValid(Hash(given[Scheme.Length..].Trim())) ? HubVerdict.Admitted
             : WrongToken);
     }
 
     // Compares with every hash in constant time, to prevent timing attacks.
-    private bool IsOurs(byte[] given)
+    private bool IsValid(byte[] given)
     {
         var found = false;
         foreach (byte[] hash in _hashes)

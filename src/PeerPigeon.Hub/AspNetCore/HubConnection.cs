@@ -7,12 +7,12 @@ namespace PeerPigeon.Hub;
 
 /// <summary>The reading side of one client's WebSocket, from the upgrade to the close.</summary>
 /// <remarks>While nothing arrives it waits in a read of zero bytes, so that an idle session holds no receive buffer.</remarks>
-internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Visit visit, HubPass? pass, TimeProvider time)
+internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, ConnectionLease lease, AdmissionTicket? ticket, TimeProvider time)
 {
     private const int FirstBuffer = 4 * 1_024;
 
     // Caps a batch even if limits.inbound-messages is higher, because batched messages are not yet charged to the session's rate limit.
-    private const int MostGathered = 32;
+    private const int MaxBatch = 32;
 
     // Timers support at most 49.7 days, but the configured limit may be longer.
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(49);
@@ -20,7 +20,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
     private readonly TimeSpan _messageTime = gate.Settings.Limits.MessageTime < LongestTimer ? gate.Settings.Limits.MessageTime : LongestTimer;
 
     private HubSession _session = null!;
-    private List<byte[]>? _gathered;
+    private List<byte[]>? _batch;
     private int? _closeCode;
     private string _closeReason = "disconnected";
     private bool _discarding;
@@ -42,13 +42,13 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
     private async Task ServeAsync(HttpContext http, WatchedUpgrade upgrade)
     {
         using WebSocket web = await http.WebSockets.AcceptWebSocketAsync(new WebSocketAcceptContext { KeepAliveInterval = Timeout.InfiniteTimeSpan });
-        _session = gate.Open(http.Request.Query["peerId"], socket, visit, pass);
+        _session = gate.Open(http.Request.Query["peerId"], socket, lease, ticket);
         upgrade.Stream!.Observe(_session);
         socket.Start(upgrade.Inner!);
         try
         {
             await ReadMessagesAsync(web);
-            _session.OnHungUp();
+            _session.OnClientClosed();
             socket.Close(_closeCode ?? (int)WebSocketCloseStatus.NormalClosure, "");
         }
         catch (Exception failure) when (ConnectionFault.Is(failure))
@@ -60,17 +60,17 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         }
         finally
         {
-            HandOver();
+            FlushBatch();
             _session.OnClosed(_closeCode, _closeReason);
         }
 
         if (_isBroken)
-            await HangUpAsync(upgrade.Inner!);
+            await DrainAsync(upgrade.Inner!);
         await socket.Ended;
     }
 
     // Returning aborts the connection and drops unsent bytes. So wait, up to the close timeout, for the client to read the reason and disconnect.
-    private static async Task HangUpAsync(Stream connection)
+    private static async Task DrainAsync(Stream connection)
     {
         byte[] rest = ArrayPool<byte>.Shared.Rent(FirstBuffer);
         try
@@ -99,10 +99,10 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
                 break;
             if (await ReadMessageAsync(web, first) is not { } message)
                 continue;
-            (_gathered ??= []).Add(message);
-            if (_gathered.Count < Math.Min(_session.Room, MostGathered))
+            (_batch ??= []).Add(message);
+            if (_batch.Count < Math.Min(_session.RemainingCapacity, MaxBatch))
                 continue;
-            HandOver();
+            FlushBatch();
             await _session.MayReadAsync();
         }
 
@@ -144,15 +144,15 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
     {
         ValueTask<ValueWebSocketReceiveResult> reading = web.ReceiveAsync(buffer, CancellationToken.None);
         if (!reading.IsCompleted)
-            HandOver();
+            FlushBatch();
         return reading;
     }
 
-    private void HandOver()
+    private void FlushBatch()
     {
-        if (_gathered is not null)
-            _session.OnMessages(_gathered);
-        _gathered = null;
+        if (_batch is not null)
+            _session.OnMessages(_batch);
+        _batch = null;
     }
 
     // After an oversized message, further input is read and discarded: closing a socket with unread bytes would lose the close frame.
@@ -161,7 +161,7 @@ internal sealed class HubConnection(HubGate gate, WebSocketHubSocket socket, Vis
         if (!_discarding && length > gate.Settings.Limits.MessageBytes)
         {
             _discarding = true;
-            HandOver();
+            FlushBatch();
             _session.OnTooLarge();
         }
 

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Routing;
 namespace PeerPigeon.Hub;
 
 /// <summary>The endpoint that accepts signaling and relay WebSockets, and answers plain HTTP requests with a banner.</summary>
-internal sealed class HubEndpoint(Func<HubGate> gate, HubEntrance entrance, TimeProvider time)
+internal sealed class HubEndpoint(Func<HubGate> gate, AdmissionFilter filter, TimeProvider time)
 {
     private const string Text = "PeerPigeon WebSocket Signaling Server";
     private PendingBytes? _total;
@@ -24,7 +24,7 @@ internal sealed class HubEndpoint(Func<HubGate> gate, HubEntrance entrance, Time
 
     private RequestDelegate Relay(RequestDelegate next)
     {
-        RelayEndpoint relay = new(gate, entrance);
+        RelayEndpoint relay = new(gate, filter);
         return http => RelayEndpoint.Matches(http) ? relay.ConnectAsync(http) : next(http);
     }
 
@@ -49,19 +49,19 @@ internal sealed class HubEndpoint(Func<HubGate> gate, HubEntrance entrance, Time
 
     private async Task ConnectAsync(HttpContext http)
     {
-        if (await entrance.KnockAsync(http) is not { } visit)
+        if (await filter.TryConnectAsync(http) is not { } lease)
             return;
         try
         {
-            (bool mayEnter, HubPass? pass) = await entrance.AdmitAsync(http, visit);
+            (bool mayEnter, AdmissionTicket? ticket) = await filter.AdmitAsync(http, lease);
             if (!mayEnter)
                 return;
             HubUpgrade made = http.Features.GetRequiredFeature<HubUpgrade>();
-            await new HubConnection(gate(), made.Socket, visit, pass, time).RunAsync(http, made.Upgrade);
+            await new HubConnection(gate(), made.Socket, lease, ticket, time).RunAsync(http, made.Upgrade);
         }
         finally
         {
-            visit.End();
+            lease.Release();
         }
     }
 

@@ -55,22 +55,22 @@ public static class HubEndpointExtensions
         });
 
         services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() => OnListening(services, gate, time));
-        HubEntrance entrance = new(
+        AdmissionFilter filter = new(
             () => gate.Value, services.GetService<IHubAdmission>(),
             services.GetService<ILoggerFactory>()?.CreateLogger("PeerPigeon.Hub") ?? NullLogger.Instance, services);
         HubHttp http = new(() => gate.Value, time);
         Map(endpoints, "/health", http.HealthAsync);
         Map(endpoints, "/health/live", http.LiveAsync);
         Map(endpoints, "/health/ready", http.ReadyAsync);
-        Map(endpoints, "/hubs", entrance.Guard(http.HubsAsync));
-        Map(endpoints, "/networks", entrance.Guard(http.NetworksAsync));
-        Map(endpoints, "/networks/{name}", entrance.Guard(http.NetworkAsync));
+        Map(endpoints, "/hubs", filter.Guard(http.HubsAsync));
+        Map(endpoints, "/networks", filter.Guard(http.NetworksAsync));
+        Map(endpoints, "/networks/{name}", filter.Guard(http.NetworkAsync));
         Map(endpoints, "/metrics", http.MetricsAsync);
         if (services.GetService<IHubPage>() is { } page)
             page.Map(endpoints, PagePath, () => gate.Value);
         else if (pattern != AnyPath)
             Map(endpoints, PagePath, HubHttp.NoPageAsync);
-        return MapSockets(endpoints, pattern, new(() => gate.Value, entrance, time));
+        return MapSockets(endpoints, pattern, new(() => gate.Value, filter, time));
     }
 
     /// <summary>Maps only the hub's WebSocket endpoint. At <c>/</c>, it takes precedence over a page of the host.</summary>

@@ -107,17 +107,17 @@ internal sealed class HubHttp(Func<HubGate> gate, TimeProvider time)
             await WriteTextAsync(http, "text/plain; version=0.0.4", HubMetrics.Write(hub, snapshot));
     }
 
-    private async Task HealthAsync(HttpContext http, string well, Func<HubGate, bool> isWell)
+    private async Task HealthAsync(HttpContext http, string healthyStatus, Func<HubGate, bool> isHealthy)
     {
         HubGate hub = gate();
-        string status = isWell(hub) ? well : hub.IsStopping ? "stopping" : "joining";      // joining the cluster
-        if (status == well && !await TurnsAsync(hub))
+        string status = isHealthy(hub) ? healthyStatus : hub.IsStopping ? "stopping" : "joining";      // joining the cluster
+        if (status == healthyStatus && !await RespondsAsync(hub))
             status = "wedged";
-        http.Response.StatusCode = status == well ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        http.Response.StatusCode = status == healthyStatus ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await WriteTextAsync(http, "application/json", $$"""{"status":"{{status}}"}""");
     }
 
-    private static async Task<bool> TurnsAsync(HubGate hub)
+    private static async Task<bool> RespondsAsync(HubGate hub)
     {
         try
         {
@@ -222,35 +222,35 @@ internal static class HubMetrics
     public static string Write(HubGate hub, HubSnapshot snapshot)
     {
         StringBuilder text = new();
-        One(text, "sessions", "gauge", "Accepted sessions.", snapshot.Connections);
-        One(text, "networks", "gauge", "Networks with anybody in them.", snapshot.Networks);
-        One(text, "relayed_total", "counter", "Signals and goodbyes given to another session.", hub.Counters.Relayed);
-        One(text, "introduced_total", "counter", "Introductions sent.", hub.Counters.Introduced);
-        One(text, "taken_over_total", "counter", "Sessions replaced by a second socket with the same id.", hub.Counters.TakenOver);
-        One(text, "counts_pushed_total", "counter", "Messages network-counts sent.", hub.Counters.CountsPushed);
-        One(text, "counts_coalesced_total", "counter", "Changes of counts that waited for counts-interval.", hub.Counters.CountsCoalesced);
-        One(text, "contacts_forgotten_total", "counter", "Times that introductions.contacts was hit.", hub.Counters.ContactsForgotten);
-        One(text, "unlisted_forgotten_total", "counter", "Times that limits.unlisted-names was hit.", hub.Counters.UnlistedForgotten);
+        WriteMetric(text, "sessions", "gauge", "Accepted sessions.", snapshot.Connections);
+        WriteMetric(text, "networks", "gauge", "Networks with anybody in them.", snapshot.Networks);
+        WriteMetric(text, "relayed_total", "counter", "Signals and goodbyes given to another session.", hub.Counters.Relayed);
+        WriteMetric(text, "introduced_total", "counter", "Introductions sent.", hub.Counters.Introduced);
+        WriteMetric(text, "taken_over_total", "counter", "Sessions replaced by a second socket with the same id.", hub.Counters.TakenOver);
+        WriteMetric(text, "counts_pushed_total", "counter", "Messages network-counts sent.", hub.Counters.CountsPushed);
+        WriteMetric(text, "counts_coalesced_total", "counter", "Changes of counts that waited for counts-interval.", hub.Counters.CountsCoalesced);
+        WriteMetric(text, "contacts_forgotten_total", "counter", "Times that introductions.contacts was hit.", hub.Counters.ContactsForgotten);
+        WriteMetric(text, "unlisted_forgotten_total", "counter", "Times that limits.unlisted-names was hit.", hub.Counters.UnlistedForgotten);
         TraversalCounters traversal = hub.Counters.Traversal;
-        One(text, "stun_responses_total", "counter", "STUN requests answered.", traversal.StunResponses);
-        One(text, "relay_connections", "gauge", "Open relay connections.", traversal.RelayConnections);
-        One(text, "relay_bytes_total", "counter", "Bytes relayed.", traversal.RelayBytes);
-        One(text, "relay_throttled_total", "counter", "Relay frames that waited for a rate limit.", traversal.RelayThrottled);
-        Head(text, "relay_dropped_total", "counter", "Relay frames dropped, by reason.");
+        WriteMetric(text, "stun_responses_total", "counter", "STUN requests answered.", traversal.StunResponses);
+        WriteMetric(text, "relay_connections", "gauge", "Open relay connections.", traversal.RelayConnections);
+        WriteMetric(text, "relay_bytes_total", "counter", "Bytes relayed.", traversal.RelayBytes);
+        WriteMetric(text, "relay_throttled_total", "counter", "Relay frames that waited for a rate limit.", traversal.RelayThrottled);
+        WriteHeader(text, "relay_dropped_total", "counter", "Relay frames dropped, by reason.");
         foreach ((RelayDrop reason, string name) in TraversalCounters.DropReasons)
             text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_relay_dropped_total{{reason=\"{name}\"}} {traversal.Dropped(reason)}\n");
-        Head(text, "refused_total", "counter", "What was refused, by reason.");
+        WriteHeader(text, "refused_total", "counter", "What was refused, by reason.");
         foreach ((string reason, long count) in hub.Counters.Refused)
             text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_refused_total{{reason=\"{reason}\"}} {count}\n");
         return text.ToString();
     }
 
-    private static void One(StringBuilder text, string name, string type, string help, long value)
+    private static void WriteMetric(StringBuilder text, string name, string type, string help, long value)
     {
-        Head(text, name, type, help);
+        WriteHeader(text, name, type, help);
         text.Append(CultureInfo.InvariantCulture, $"peerpigeon_hub_{name} {value}\n");
     }
 
-    private static void Head(StringBuilder text, string name, string type, string help) =>
+    private static void WriteHeader(StringBuilder text, string name, string type, string help) =>
         text.Append(CultureInfo.InvariantCulture, $"# HELP peerpigeon_hub_{name} {help}\n# TYPE peerpigeon_hub_{name} {type}\n");
 }

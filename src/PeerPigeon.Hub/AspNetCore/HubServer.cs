@@ -107,8 +107,8 @@ public sealed class HubServer : IAsyncDisposable
     private async Task StopOnceAsync()
     {
         await Gate.StopAsync();
-        using (CancellationTokenSource patience = new(WebStop))
-            await _web.StopAsync(patience.Token);
+        using (CancellationTokenSource timeout = new(WebStop))
+            await _web.StopAsync(timeout.Token);
         await _web.DisposeAsync();
         if (_isInCluster)
             await CoordinatedShutdown.Get(System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);

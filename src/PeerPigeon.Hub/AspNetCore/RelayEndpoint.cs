@@ -5,7 +5,7 @@ using PeerPigeon.Transport;
 namespace PeerPigeon.Hub;
 
 /// <summary>Accepts relay connections. They pass the same bans and admission as sessions, and have connection limits of their own.</summary>
-internal sealed class RelayEndpoint(Func<HubGate> gate, HubEntrance entrance)
+internal sealed class RelayEndpoint(Func<HubGate> gate, AdmissionFilter filter)
 {
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(30);
 
@@ -15,23 +15,23 @@ internal sealed class RelayEndpoint(Func<HubGate> gate, HubEntrance entrance)
 
     public async Task ConnectAsync(HttpContext http)
     {
-        if (await entrance.KnockAsync(http) is not { } visit)
+        if (await filter.TryConnectAsync(http) is not { } connection)
             return;
-        (bool MayEnter, HubPass? Pass) admission;
+        (bool MayEnter, AdmissionTicket? Pass) admission;
         try
         {
-            admission = await entrance.AdmitAsync(http, visit);
+            admission = await filter.AdmitAsync(http, connection);
         }
         finally
         {
-            visit.End();
+            connection.Release();
         }
 
         if (admission.MayEnter)
-            await ServeAsync(http, gate(), visit.Address, admission.Pass);
+            await ServeAsync(http, gate(), connection.Address, admission.Pass);
     }
 
-    private static async Task ServeAsync(HttpContext http, HubGate hub, string? address, HubPass? pass)
+    private static async Task ServeAsync(HttpContext http, HubGate hub, string? address, AdmissionTicket? ticket)
     {
         if (hub.Relay is not { } relay)
         {
@@ -55,7 +55,7 @@ internal sealed class RelayEndpoint(Func<HubGate> gate, HubEntrance entrance)
         {
             OpenSocket socket = await WebSocketUpgrade.AcceptAsync(http, KeepAlive, KeepAlive);
             SocketChannel channel = new(socket.Socket, socket.Stream, RelaySession.Limits, relay.Time);
-            await relay.ServeAsync(new(relay, channel, lease, hub.RelayAccessOf(address, peer, pass)));
+            await relay.ServeAsync(new(relay, channel, lease, hub.RelayAccessOf(address, peer, ticket)));
         }
         finally
         {

@@ -104,7 +104,7 @@ internal sealed class WebSocketHubSocket(
         }
 
         _ended.TrySetResult();
-        Forget();
+        DiscardQueue();
     }
 
     private SendOutcome TryQueue(OutboundFrame frame)
@@ -135,7 +135,7 @@ internal sealed class WebSocketHubSocket(
         }
         while (Interlocked.CompareExchange(ref _newest, frame, newest) != newest);
         if (Volatile.Read(ref _released))
-            Forget();      // queued after Release, so it would count as pending forever
+            DiscardQueue();      // queued after Release, so it would count as pending forever
         else
             Wake();
     }
@@ -210,7 +210,7 @@ internal sealed class WebSocketHubSocket(
         }
         finally
         {
-            Settle(cost);
+            ReleasePending(cost);
         }
 
         if (frame is { IsClose: true })
@@ -227,9 +227,9 @@ internal sealed class WebSocketHubSocket(
         return cost;
     }
 
-    private void Forget() => Settle(CostOf(Interlocked.Exchange(ref _newest, null)));
+    private void DiscardQueue() => ReleasePending(CostOf(Interlocked.Exchange(ref _newest, null)));
 
-    private void Settle(long cost)
+    private void ReleasePending(long cost)
     {
         Interlocked.Add(ref _pending, -cost);
         total.Add(-cost);

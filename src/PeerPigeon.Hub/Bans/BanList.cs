@@ -3,8 +3,8 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Hub;
 
 /// <summary>The table of active bans. Not thread-safe: the caller must lock.</summary>
-/// <param name="most">The capacity. When it is reached, the ban that expires first is evicted.</param>
-internal sealed class BanList(int most)
+/// <param name="capacity">The capacity. When it is reached, the ban that expires first is evicted.</param>
+internal sealed class BanList(int capacity)
 {
     private readonly Dictionary<(string? Address, PeerId? Peer), HubBan> _bans = [];
 
@@ -16,19 +16,19 @@ internal sealed class BanList(int most)
     {
         if (_bans.Count == 0)
             return null;
-        return (address is null ? null : Present((address, null), now))
-            ?? (peer is null ? null : Present(Key(null, peer), now) ?? Present(Key(address, peer), now));
+        return (address is null ? null : FindActive((address, null), now))
+            ?? (peer is null ? null : FindActive(Key(null, peer), now) ?? FindActive(Key(address, peer), now));
     }
 
     /// <summary>Adds a ban, unless the same client already has a longer one.</summary>
     public void Add(HubBan ban, DateTimeOffset now)
     {
-        (string? Address, PeerId? Peer) who = Key(ban.Address, ban.PeerId);
-        if (Present(who, now) is { } present && present.Until >= ban.Until)
+        (string? Address, PeerId? Peer) key = Key(ban.Address, ban.PeerId);
+        if (FindActive(key, now) is { } present && present.Until >= ban.Until)
             return;
-        if (_bans.Count >= most && !_bans.ContainsKey(who))
+        if (_bans.Count >= capacity && !_bans.ContainsKey(key))
             MakeRoom(now);
-        _bans[who] = ban;
+        _bans[key] = ban;
     }
 
     /// <summary>The number of ids that are banned only at this address.</summary>
@@ -40,16 +40,16 @@ internal sealed class BanList(int most)
     public int Remove(Func<HubBan, bool> which)
     {
         (string? Address, PeerId? Peer)[] ended = [.. _bans.Where(ban => which(ban.Value)).Select(ban => ban.Key)];
-        foreach ((string? Address, PeerId? Peer) who in ended)
-            _bans.Remove(who);
+        foreach ((string? Address, PeerId? Peer) key in ended)
+            _bans.Remove(key);
         return ended.Length;
     }
 
-    private HubBan? Present((string? Address, PeerId? Peer) who, DateTimeOffset now)
+    private HubBan? FindActive((string? Address, PeerId? Peer) key, DateTimeOffset now)
     {
-        if (!_bans.TryGetValue(who, out HubBan? ban) || ban.Until > now)
+        if (!_bans.TryGetValue(key, out HubBan? ban) || ban.Until > now)
             return ban;
-        _bans.Remove(who);
+        _bans.Remove(key);
         return null;
     }
 

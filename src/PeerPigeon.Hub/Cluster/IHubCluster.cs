@@ -26,9 +26,9 @@ internal interface IHubCluster
     /// <summary>The replacement for the <see cref="HomeCountsActor"/>. It handles <see cref="HomeCountsProtocol"/>.</summary>
     Props HomeCounts(HubContext context);
 
-    /// <summary>The actor that carries <see cref="HubNews"/> messages between the local hub and the other processes.</summary>
-    Props News(HubContext context);
+    /// <summary>The actor that carries <see cref="HubSyncMessages"/> messages between the local hub and the other processes.</summary>
+    Props Sync(HubContext context);
 
     /// <summary>Queries the networks of the other processes, skipping those that do not reply.</summary>
-    Task<IReadOnlyList<HubNews.Networks>> AskOthersAsync();
+    Task<IReadOnlyList<HubSyncMessages.Networks>> AskOthersAsync();
 }

@@ -19,12 +19,12 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     private readonly Random _random;
     private readonly Dictionary<PeerId, DirectoryEntry> _directory = [];
     private readonly HubNetworks _networks;
-    private readonly IdContests _contests;
+    private readonly IdConflicts _conflicts;
     private readonly IActorRef? _ids;      // claims ids across the cluster; null in a single-process hub
-    private readonly SharedNews? _news;    // replicates bans and unlisted names; null in a single-process hub
-    private readonly KeepAliveTurns _keepAlive = new();
+    private readonly HubSync? _sync;    // replicates bans and unlisted names; null in a single-process hub
+    private readonly KeepAliveSchedule _keepAlive = new();
     private IActorRef? _stopper;
-    private bool _beginsAnew;
+    private bool _isRestarting;
     private long _serial;      // numbers sessions, networks and id conflicts
 
     private sealed record KeepAliveDue
@@ -43,11 +43,11 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         _random = random;
         IActorRef homeCounts = Context.ActorOf(context.Cluster?.HomeCounts(context) ?? HomeCountsActor.Props(context), "home-counts");
         _networks = new HubNetworks(context.Settings, context.Counters, homeCounts, StartNetwork);
-        _contests = new IdContests(context.Settings, () => ++_serial, (due, wait) => Timers.StartSingleTimer(due.Peer, due, wait));
+        _conflicts = new IdConflicts(context.Settings, () => ++_serial, (due, wait) => Timers.StartSingleTimer(due.Peer, due, wait));
         if (context.Cluster is not { } cluster)
             return;
         _ids = Context.ActorOf(cluster.Ids(context), "ids");
-        _news = new SharedNews(context, _networks, Context.ActorOf(cluster.News(context), "news"), ExpelAll);
+        _sync = new HubSync(context, _networks, Context.ActorOf(cluster.Sync(context), "news"), CloseAllBanned);
     }
 
     /// <inheritdoc />
@@ -59,19 +59,19 @@ internal sealed class HubActor : UntypedActor, IWithTimers
             case HubProtocol.Enter m: OnEnter(m); break;
             case HubProtocol.Leave m: OnLeave(m); break;
             case HubProtocol.Ended m: OnEnded(m); break;
-            case HubProtocol.ShowedLife m: _contests.OnShowedLife(m.Session); break;
+            case HubProtocol.Responded m: _conflicts.OnResponded(m.Session); break;
             case HubProtocol.Proved m: OnProved(m.Session); break;
             case HubProtocol.Granted m: OnGranted(m.Session); break;
-            case HubProtocol.Contend m: OnContend(m.Guest); break;
+            case HubProtocol.RemoteClaim m: OnRemoteClaim(m.Session); break;
             case HubProtocol.Flooded m: OnFlooded(m.Session); break;
             case HubProtocol.Enforce m: OnEnforce(m.Ban); break;
-            case IdContests.Due m: Settle(_contests.OnDue(m)); break;
+            case IdConflicts.Due m: ApplyResult(_conflicts.OnDue(m)); break;
             case KeepAliveDue: OnKeepAliveDue(); break;
-            case HubNews.GetNetworks: Sender.Tell(new HubNews.Networks(_networks.Listed, [.. _networks.Unlisted])); break;
-            case HubNews.Renew: _news!.Renew(); break;
-            case IClusterMessage m: _news!.Hear(m, Sender, Now); break;
+            case HubSyncMessages.GetNetworks: Sender.Tell(new HubSyncMessages.Networks(_networks.Listed, [.. _networks.Unlisted])); break;
+            case HubSyncMessages.Renew: _sync!.Renew(); break;
+            case IClusterMessage m: _sync!.Apply(m, Sender, Now); break;
             case HubProtocol.GetSnapshot: Sender.Tell(Snapshot()); break;
-            case HubProtocol.GetPeers m: Sender.Tell(Latest(m.Most)); break;
+            case HubProtocol.GetPeers m: Sender.Tell(Latest(m.MaxCount)); break;
             case HubProtocol.Stop: OnStop(); break;
             case StopOverdue: ReportStopped(); break;
             default: Unhandled(message); break;
@@ -86,7 +86,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        TimeSpan slice = Settings.KeepAlive / KeepAliveTurns.Slices;
+        TimeSpan slice = Settings.KeepAlive / KeepAliveSchedule.Slices;
         Timers.StartPeriodicTimer("keep-alive", KeepAliveDue.Instance, slice, slice);
     }
 
@@ -94,7 +94,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     /// <remarks>A restart closes all sessions. The restarted actor handles the pending ones, except the one that caused the failure.</remarks>
     protected override void PreRestart(Exception reason, object message)
     {
-        _beginsAnew = true;
+        _isRestarting = true;
         (message as HubProtocol.Open)?.Session.Refuse(1011, "Session ended");
         base.PreRestart(reason, message);
     }
@@ -103,10 +103,10 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _context.Counters.AddSessions(-_directory.Count);
-        if (_beginsAnew)
+        if (_isRestarting)
             return;
-        foreach (HubSession session in _context.Arrivals.Close())
-            _context.TurnAway(session);
+        foreach (HubSession session in _context.PendingSessions.Close())
+            _context.RefuseStopping(session);
     }
 
     /// <summary>
@@ -118,7 +118,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     private void OnOpen(HubProtocol.Open open)
     {
         HubSession session = open.Session;
-        if (!_context.Arrivals.TryTake(session))
+        if (!_context.PendingSessions.TryTake(session))
             return;
         if (_stopper is not null)
             Refuse(session, Refusal.Stopping, null, 1000, "Server shutting down");
@@ -141,7 +141,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     // Meanwhile the session may have ended, or another session may have taken its id.
     private void OnGranted(HubSession session)
     {
-        if (session.IsOver || IsPresent(session) || _stopper is not null)
+        if (session.IsFinished || IsPresent(session) || _stopper is not null)
             return;
         if (_directory.TryGetValue(session.Peer, out DirectoryEntry? entry))
             Hold(session, entry.Session, isNew: false);
@@ -152,55 +152,55 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     }
 
     // The local owner of the id may have disconnected meanwhile.
-    private void OnContend(HubSession guest)
+    private void OnRemoteClaim(HubSession remote)
     {
-        if (_directory.TryGetValue(guest.Peer, out DirectoryEntry? entry))
-            Hold(guest, entry.Session, isNew: false);
+        if (_directory.TryGetValue(remote.Peer, out DirectoryEntry? entry))
+            Hold(remote, entry.Session, isNew: false);
         else
-            Accept(guest);
+            Accept(remote);
     }
 
     private void OnProved(HubSession session)
     {
-        if (_contests.OnProved(session) is { } contest)
-            Settle(contest);
+        if (_conflicts.OnProved(session) is { } conflict)
+            ApplyResult(conflict);
         else
             _ids?.Tell(new IdProtocol.Proved(session));      // the id is in use at another process
     }
 
     // Holds a second socket for an id that is in use, until the conflict is resolved.
-    private void Hold(HubSession newcomer, HubSession present, bool isNew)
+    private void Hold(HubSession newcomer, HubSession current, bool isNew)
     {
-        bool isContested = _contests.IsContested(present.Peer);
-        if (!_contests.TryHold(newcomer, present))
+        bool hasConflict = _conflicts.HasConflict(current.Peer);
+        if (!_conflicts.TryHold(newcomer, current))
         {
             if (isNew)
-                Refuse(newcomer, Refusal.HeldConnections, present.Peer, 1008, CloseReasons.AlreadyConnected);
+                Refuse(newcomer, Refusal.HeldConnections, current.Peer, 1008, CloseReasons.AlreadyConnected);
             else
                 End(newcomer, Refusal.HeldConnections, CloseReasons.AlreadyConnected);
             return;
         }
 
         if (isNew)
-            Start(newcomer, present.Peer);
-        newcomer.Actor.Tell(new SessionProtocol.Contest(Nonce()));
-        if (!isContested)
-            present.AskForLife(Self);
+            Start(newcomer, current.Peer);
+        newcomer.Actor.Tell(new SessionProtocol.Challenge(Nonce()));
+        if (!hasConflict)
+            current.Probe(Self);
     }
 
-    private void Settle(IdContests.Result? contest)
+    private void ApplyResult(IdConflicts.Result? conflict)
     {
-        if (contest is null)
+        if (conflict is null)
             return;
-        Timers.Cancel(contest.Peer);
-        if (contest.Heir is { } heir)
+        Timers.Cancel(conflict.Peer);
+        if (conflict.Winner is { } winner)
         {
-            if (_directory.TryGetValue(contest.Peer, out DirectoryEntry? entry))
+            if (_directory.TryGetValue(conflict.Peer, out DirectoryEntry? entry))
                 Replace(entry);
-            Accept(heir);
+            Accept(winner);
         }
 
-        foreach (HubSession loser in contest.Losers)
+        foreach (HubSession loser in conflict.Losers)
             End(loser, Refusal.PeerAlreadyConnected, CloseReasons.AlreadyConnected);
     }
 
@@ -231,7 +231,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
 
     private void Accept(HubSession session)
     {
-        if (session.IsGuest)
+        if (session.IsRemote)
         {
             session.Actor.Tell(SessionProtocol.Accept.Instance);      // its own process registers the id
             return;
@@ -244,37 +244,37 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         session.Actor.Tell(SessionProtocol.Accept.Instance);
         _context.Counters.AddSessions(1);
         Publish(new SessionOpened(now, session.Peer));
-        if (_context.Door.IsBanned(session.Visit?.Address, session.Peer, now))      // banned while it waited
-            Expel(session);
+        if (_context.Limiter.IsBanned(session.Lease?.Address, session.Peer, now))      // banned while it waited
+            CloseBanned(session);
     }
 
     private void OnFlooded(HubSession session)
     {
-        foreach (HubBan ban in _context.Door.OnFlood(session.Visit?.Address, session.Peer, Now))
+        foreach (HubBan ban in _context.Limiter.OnFlood(session.Lease?.Address, session.Peer, Now))
             OnEnforce(ban);
     }
 
     private void OnEnforce(HubBan ban)
     {
-        _news?.Tell(ban);
-        ExpelAll(ban);
+        _sync?.Publish(ban);
+        CloseAllBanned(ban);
     }
 
-    private void ExpelAll(HubBan ban)
+    private void CloseAllBanned(HubBan ban)
     {
         Publish(new ClientBanned(Now, ban));
-        foreach (DirectoryEntry entry in _directory.Values.Where(entry => ban.Covers(entry.Session.Visit?.Address, entry.Session.Peer)))
-            Expel(entry.Session);
+        foreach (DirectoryEntry entry in _directory.Values.Where(entry => ban.Covers(entry.Session.Lease?.Address, entry.Session.Peer)))
+            CloseBanned(entry.Session);
     }
 
-    private static void Expel(HubSession session) => session.Actor.Tell(new SessionProtocol.End(1008, "Banned"));
+    private static void CloseBanned(HubSession session) => session.Actor.Tell(new SessionProtocol.End(1008, "Banned"));
 
     private void OnEnter(HubProtocol.Enter enter)
     {
         DateTimeOffset now = Now;
         if (!IsPresent(enter.Session))
             return;
-        _news?.Tell(enter.Announcement);
+        _sync?.Publish(enter.Announcement);
         if (_networks.Enter(enter.Session, enter.Announcement, now))
             Publish(new SessionEntered(now, enter.Session.Peer, _networks.VisibleOf(enter.Session.Peer)));
     }
@@ -289,7 +289,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
     {
         if (_directory.TryGetValue(ended.Session.Peer, out DirectoryEntry? entry) && entry.Session == ended.Session)
             Remove(entry, ended.Reason);
-        Settle(_contests.OnEnded(ended.Session));
+        ApplyResult(_conflicts.OnEnded(ended.Session));
         _ids?.Tell(new IdProtocol.Ended(ended.Session));      // after the conflict is resolved, so that a local winner keeps the id
         if (_stopper is not null && _directory.Count == 0)
             ReportStopped();
@@ -365,7 +365,7 @@ internal sealed class HubActor : UntypedActor, IWithTimers
         Publish(new ClientRejected(Now, reason, peer));
     }
 
-    private static void Publish(HubEvent happened) => Context.System.EventStream.Publish(happened);
+    private static void Publish(HubEvent hubEvent) => Context.System.EventStream.Publish(hubEvent);
 
     private string Nonce()
     {

@@ -8,7 +8,7 @@ internal static class HubProtocol
     public sealed record Ended(HubSession Session, string Reason);
 
     /// <summary>The first of two sockets with one id has answered the ping.</summary>
-    public sealed record ShowedLife(HubSession Session);
+    public sealed record Responded(HubSession Session);
 
     /// <summary>The second of two sockets has proved the id's key.</summary>
     public sealed record Proved(HubSession Session);
@@ -17,7 +17,7 @@ internal static class HubProtocol
     public sealed record Granted(HubSession Session);
 
     /// <summary>A session at another process claims an id that is in use here.</summary>
-    public sealed record Contend(HubSession Guest);
+    public sealed record RemoteClaim(HubSession Session);
 
     /// <summary>A session sent an announce that passed the session-level checks.</summary>
     public sealed record Enter(HubSession Session, Announcement Announcement);
@@ -37,7 +37,7 @@ internal static class HubProtocol
     }
 
     /// <summary>Requests the connected peers.</summary>
-    public sealed record GetPeers(int Most);
+    public sealed record GetPeers(int MaxCount);
 
     public sealed record Stop
     {

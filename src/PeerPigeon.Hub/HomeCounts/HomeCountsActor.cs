@@ -13,7 +13,7 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
     public static Props Props(HubContext context) => Akka.Actor.Props.Create<HomeCountsActor>(context);
 
     private readonly HubContext _context;
-    private readonly PopulationBook _book = new();
+    private readonly PopulationTable _populations = new();
 
     private sealed record PushDue(NetworkName Network);
 
@@ -28,8 +28,8 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
         switch (message)
         {
             case HomeCountsProtocol.Placed m: OnPlaced(m); break;
-            case HomeCountsProtocol.AllPlaced m: Publish([.. m.Places.SelectMany(place => _book.Place(place)).Distinct()]); break;
-            case HomeCountsProtocol.Gone gone: Publish(_book.Remove(gone.Peer)); break;
+            case HomeCountsProtocol.AllPlaced m: Publish([.. m.Places.SelectMany(place => _populations.Place(place)).Distinct()]); break;
+            case HomeCountsProtocol.Gone gone: Publish(_populations.Remove(gone.Peer)); break;
             case PushDue m: OnPushDue(m); break;
             default: Unhandled(message); break;
         }
@@ -41,8 +41,8 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
 
     private void OnPlaced(HomeCountsProtocol.Placed placed)
     {
-        bool told = Publish(_book.Place(placed)).Contains(placed.Home);
-        if (placed.WantsCounts && !told && _book.Find(placed.Home) is { } home)
+        bool wasPushed = Publish(_populations.Place(placed)).Contains(placed.Home);
+        if (placed.WantsCounts && !wasPushed && _populations.Find(placed.Home) is { } home)
             Send(placed.Session, Encode(home));      // a joining session always gets the current counts
     }
 
@@ -90,7 +90,7 @@ internal sealed class HomeCountsActor : UntypedActor, IWithTimers
 
     private void OnPushDue(PushDue due)
     {
-        if (_book.Find(due.Network) is { IsWaiting: true } network)
+        if (_populations.Find(due.Network) is { IsWaiting: true } network)
             Push(network);
     }
 

@@ -18,19 +18,19 @@ internal sealed class IntroductionPlan(SortedIds everyone, SortedIds native)
     /// Only the peer with the greater id can send an offer, and a full legacy peer accepts only greater ids. So where possible, at least a quarter of
     /// the sample is greater than the newcomer's id and a quarter is smaller.
     /// </remarks>
-    public List<PeerId> Sample(PeerId newcomer, bool isOurs, IntroductionRules rules, Random random)
+    public List<PeerId> Sample(PeerId newcomer, bool isNative, IntroductionRules rules, Random random)
     {
         List<PeerId> chosen = [];
         if (everyone.Count - 1 <= rules.Sample)
         {
-            if (!isOurs)
+            if (!isNative)
                 Take(native, 0, native.Count, newcomer, rules.Sample, chosen);
             Take(everyone, 0, everyone.Count, newcomer, rules.Sample, chosen);
             return chosen;
         }
 
         int quarter = Math.Max(1, rules.Sample / 4);
-        if (!isOurs)
+        if (!isNative)
         {
             Draw(native, native.RankOf(newcomer), native.Count, newcomer, quarter, chosen, random);
             Draw(native, 0, native.RankOf(newcomer), newcomer, quarter, chosen, random);

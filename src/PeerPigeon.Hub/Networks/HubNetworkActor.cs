@@ -18,7 +18,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
     private readonly SortedIds _everyone = new();
     private readonly SortedIds _native = new();
     private readonly IntroductionPlan _plan;
-    private readonly IntroductionPost _post;
+    private readonly IntroductionBatcher _batcher;
     private readonly Queue<(Member Member, DateTimeOffset Due)> _rounds = new();
 
     private sealed record RoundDue
@@ -26,9 +26,9 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         public static readonly RoundDue Instance = new();
     }
 
-    private sealed record PostDue
+    private sealed record BatchDue
     {
-        public static readonly PostDue Instance = new();
+        public static readonly BatchDue Instance = new();
     }
 
     public HubNetworkActor(NetworkName network, HubContext context, int seed)
@@ -38,7 +38,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         _rules = context.Settings.Introductions;
         _random = new Random(seed);
         _plan = new IntroductionPlan(_everyone, _native);
-        _post = new IntroductionPost(wait => Timers.StartSingleTimer("post", PostDue.Instance, wait));
+        _batcher = new IntroductionBatcher(wait => Timers.StartSingleTimer("post", BatchDue.Instance, wait));
     }
 
     /// <inheritdoc />
@@ -50,7 +50,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
             case NetworkProtocol.Join m: OnJoin(m); break;
             case NetworkProtocol.Leave m: OnLeave(m); break;
             case RoundDue: OnRoundDue(); break;
-            case PostDue: _post.OnDue(Now); break;
+            case BatchDue: _batcher.OnDue(Now); break;
             default: Unhandled(message); break;
         }
     }
@@ -70,7 +70,7 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         }
 
         member.Announcement = join.Announcement;
-        if (!join.IsAgain)
+        if (!join.IsRejoin)
             member.ToppedUp = 0;
         if (join.Announcement.IsNative)
             _native.Add(member.Peer);
@@ -78,14 +78,14 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
             _native.Remove(member.Peer);
 
         member.Session.Actor.Tell(new SessionProtocol.Entered(_network, Self));
-        if (!join.IsAgain)
+        if (!join.IsRejoin)
         {
             foreach (PeerId id in _plan.Sample(member.Peer, join.Announcement.IsNative, _rules, _random))
                 Introduce(member, _members[id]);
         }
 
         member.SendIntroductions();      // the joining member has no links yet, so it does not wait for the batch
-        _post.Deliver(Now);
+        _batcher.Deliver(Now);
         AwaitRound(member);
     }
 
@@ -98,14 +98,14 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
         _everyone.Remove(member.Peer);
         _native.Remove(member.Peer);
         long now = Now.ToUnixTimeMilliseconds();
-        foreach (Member other in member.Acquaintances)
+        foreach (Member other in member.Contacts)
         {
             if (leave.Goodbye is { } goodbye)
                 other.Send(goodbye);
             other.Send(HubFrames.PeerDisconnected(member.Peer, member.Announcement.IsHub, _network, other.Peer, now));
         }
 
-        member.ForgetEverybody();
+        member.RemoveAllContacts();
         member.Introductions.Clear();      // it may already be in another network, and must get nothing more from this one
     }
 
@@ -120,8 +120,8 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
                 _context.Counters.Refuse(Refusal.UnknownTarget);      // no error, as in 1.1.3
             else
             {
-                Acquaint(from, target);
-                from.SignalledTo(target);
+                AddContact(from, target);
+                from.SignaledTo(target);
                 _context.Counters.AddRelayed();
                 target.Send(signal.Frame);
                 relay.Sent?.Invoke(target.Session);
@@ -148,14 +148,14 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
             AwaitRound(member);
         }
 
-        _post.Deliver(now);
+        _batcher.Deliver(now);
         if (_rounds.TryPeek(out (Member Member, DateTimeOffset Due) next))
             Timers.StartSingleTimer("round", RoundDue.Instance, next.Due - now);
     }
 
     private void AwaitRound(Member member)
     {
-        if (member.AwaitsTopUp || _rules.TopUp == 0 || member.SignalledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
+        if (member.AwaitsTopUp || _rules.TopUp == 0 || member.SignaledWith >= _rules.Enough || member.ToppedUp >= _rules.TopUpLimit)
             return;
         member.AwaitsTopUp = true;
         _rounds.Enqueue((member, Now + _rules.TopUpInterval));
@@ -165,20 +165,20 @@ internal sealed class HubNetworkActor : UntypedActor, IWithTimers
 
     private void Introduce(Member left, Member right)
     {
-        Acquaint(left, right);
-        Tell(left, right);
-        Tell(right, left);
+        AddContact(left, right);
+        QueueIntroduction(left, right);
+        QueueIntroduction(right, left);
     }
 
-    private void Tell(Member listener, Member subject)
+    private void QueueIntroduction(Member listener, Member subject)
     {
         _context.Counters.AddIntroduced();
-        _post.Add(listener, HubFrames.PeerDiscovered(subject.Announcement.Public, _network, listener.Peer, Now.ToUnixTimeMilliseconds()));
+        _batcher.Add(listener, HubFrames.PeerDiscovered(subject.Announcement.Public, _network, listener.Peer, Now.ToUnixTimeMilliseconds()));
     }
 
-    private void Acquaint(Member left, Member right)
+    private void AddContact(Member left, Member right)
     {
-        for (int i = Member.Acquaint(left, right, _rules.Contacts); i > 0; i--)
+        for (int i = Member.AddContact(left, right, _rules.Contacts); i > 0; i--)
             _context.Counters.AddContactForgotten();
     }
 

@@ -11,7 +11,7 @@ namespace PeerPigeon.Hub;
 /// <param name="start">Starts the actor of a network.</param>
 internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IActorRef homeCounts, Func<NetworkName, IActorRef> start)
 {
-    private readonly int _most = settings.Limits.Networks;
+    private readonly int _maxNetworks = settings.Limits.Networks;
     private readonly UnlistedNames _unlisted = new(settings.UnlistedMemory, settings.Limits.UnlistedNames);
     private readonly NetworkCensus _census = new();
     private readonly Dictionary<NetworkName, IActorRef> _actors = [];
@@ -42,7 +42,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         if (!HasRoom(active))
         {
             session.Actor.Tell(new SessionProtocol.EntryRefused(
-                Refusal.Networks, $"the hub knows {Count} networks, limit networks allows {_most}; join an existing one"));
+                Refusal.Networks, $"the hub knows {Count} networks, limit networks allows {_maxNetworks}; join an existing one"));
             return false;
         }
 
@@ -57,12 +57,12 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         }
 
         if (before is not null && isMove)
-            Vacate(before, goodbye: null, now);
+            RemoveFromNetwork(before, goodbye: null, now);
         else if (before is not null)
-            Uncount(before, now);
+            RemovePlacement(before, now);
 
         Placement placement = new(session, announcement, HomeOf(announcement), now);
-        Tally(placement);
+        AddPlacement(placement);
         homeCounts.Tell(new HomeCountsProtocol.Placed(session, active, placement.Home, announcement.WantsCounts));
         ActorOf(active).Tell(new NetworkProtocol.Join(session, announcement));
         return isMove;
@@ -77,19 +77,19 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         if (!_placements.TryGetValue(peer, out Placement? placement))
             return;
         homeCounts.Tell(new HomeCountsProtocol.Gone(peer));
-        Vacate(placement, goodbye, now);
+        RemoveFromNetwork(placement, goodbye, now);
     }
 
     /// <summary>The unlisted network names.</summary>
     public IEnumerable<NetworkName> Unlisted => _unlisted.All;
 
     /// <summary>The names that a local session currently wants unlisted.</summary>
-    public IEnumerable<NetworkName> AskedUnlisted => _unlisted.Asked;
+    public IEnumerable<NetworkName> RequestedUnlisted => _unlisted.Requested;
 
     /// <summary>Unlists a name on behalf of another process. It expires as if its last requester had just left.</summary>
     public void Hide(NetworkName name, DateTimeOffset now)
     {
-        if (!_unlisted.Ask(name, now))
+        if (!_unlisted.Request(name, now))
             counters.AddUnlistedForgotten();
         _unlisted.Release(name, now);
         _listed = null;
@@ -105,9 +105,9 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
     }
 
     // Does not notify the counts actor, which learns of a move from the announce that follows.
-    private void Vacate(Placement placement, ReadOnlyMemory<byte>? goodbye, DateTimeOffset now)
+    private void RemoveFromNetwork(Placement placement, ReadOnlyMemory<byte>? goodbye, DateTimeOffset now)
     {
-        Uncount(placement, now);
+        RemovePlacement(placement, now);
         IActorRef network = _actors[placement.Active];
         network.Tell(new NetworkProtocol.Leave(placement.Session, goodbye));
         if (_census.ActiveIn(placement.Active) > 0)
@@ -116,7 +116,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         network.Tell(PoisonPill.Instance);      // queued behind the Leave; the next member gets a new actor
     }
 
-    private void Tally(Placement placement)
+    private void AddPlacement(Placement placement)
     {
         _placements.Add(placement.Session.Peer, placement);
         _census.Enter(placement.Active, placement.Home);
@@ -124,14 +124,14 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
             _hubs.Add(placement.Session.Peer);
         foreach (NetworkName name in placement.Unlisted)
         {
-            if (!_unlisted.Ask(name, placement.AnnouncedAt))
+            if (!_unlisted.Request(name, placement.AnnouncedAt))
                 counters.AddUnlistedForgotten();
         }
 
         _listed = null;
     }
 
-    private void Uncount(Placement placement, DateTimeOffset now)
+    private void RemovePlacement(Placement placement, DateTimeOffset now)
     {
         _placements.Remove(placement.Session.Peer);
         _census.Leave(placement.Active, placement.Home);
@@ -148,7 +148,7 @@ internal sealed class HubNetworks(HubSettings settings, HubCounters counters, IA
         return announcement.Home is { } home && HasRoom(home, taken) ? home : announcement.Network;
     }
 
-    private bool HasRoom(NetworkName name, int taken = 0) => _census.Knows(name) || _census.Count + taken < _most;
+    private bool HasRoom(NetworkName name, int taken = 0) => _census.Knows(name) || _census.Count + taken < _maxNetworks;
 
     private IActorRef ActorOf(NetworkName name)
     {

@@ -23,7 +23,7 @@ internal sealed class NetworkCensus
         [.. _networks.Values.Where(network => !isUnlisted(network.Name)).OrderBy(network => network.Name)];
 
     /// <summary>Adds up the listings of several processes. A name that is unlisted at any of them is left out.</summary>
-    public static ImmutableArray<NetworkListing> Sum(IReadOnlyList<HubNews.Networks> processes)
+    public static ImmutableArray<NetworkListing> Sum(IReadOnlyList<HubSyncMessages.Networks> processes)
     {
         HashSet<NetworkName> unlisted = [.. processes.SelectMany(process => process.Unlisted)];
         return

@@ -10,7 +10,7 @@ internal static class NetworkProtocol
         /// <summary>
         /// Whether an existing member is being registered again, as after an actor restart. It gets only top-up rounds, not the initial sample.
         /// </summary>
-        public bool IsAgain { get; init; }
+        public bool IsRejoin { get; init; }
     }
 
     /// <summary>Removes a member from the network.</summary>

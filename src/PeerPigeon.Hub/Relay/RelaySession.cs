@@ -22,7 +22,7 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
     private const int PolicyViolation = 1008;
 
     // The minimum charge per frame, because small frames cost more CPU than bandwidth. A bind is sent to every process of a cluster.
-    private const int LeastCost = 256;
+    private const int MinCost = 256;
     private const int BindCost = 4096;
 
     private readonly HashSet<UInt128> _keys = [];
@@ -73,7 +73,7 @@ internal sealed class RelaySession(RelayServer server, SocketChannel socket, Rel
         RelayFrameType type = isBinary ? RelayFrame.TypeOf(frame.Span) : RelayFrameType.Invalid;
         if (Volatile.Read(ref _isClosed) == 0)
         {
-            await ThrottleAsync(type == RelayFrameType.Bind ? BindCost : Math.Max(frame.Length, LeastCost));
+            await ThrottleAsync(type == RelayFrameType.Bind ? BindCost : Math.Max(frame.Length, MinCost));
             if (_isAdmitted)
                 await HandleAdmittedAsync(type, frame);
             else

@@ -17,7 +17,7 @@ internal static class AnnounceFilter
     };
 
     // Peers limit the number of fields in an object, and the hub adds two.
-    private static readonly int MostMembers = ProtocolLimits.Default.MaxMembers - 2;
+    private static readonly int MaxFields = ProtocolLimits.Default.MaxMembers - 2;
 
     public static RawJson Publish(RawJson announced, PeerId peer, bool isHub)
     {
@@ -36,7 +36,7 @@ internal static class AnnounceFilter
                 var start = (int)reader.TokenStartIndex;
                 reader.Read();
                 reader.Skip();
-                if (!keep || kept == MostMembers)
+                if (!keep || kept == MaxFields)
                     continue;
                 kept++;
                 output.Write(utf8[start..(int)reader.BytesConsumed]);

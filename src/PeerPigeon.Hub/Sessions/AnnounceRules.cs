@@ -49,13 +49,13 @@ internal static class AnnounceRules
                 data is { Agent: not null } or { Capabilities.Length: > 0 },
                 data?.Capabilities.Contains(Capabilities.Counts) == true,
                 AnnounceFilter.Publish(message.Data, self, isHub));
-            int told = HubFrames.PeerDiscovered(announcement.Public, network, self, AnyTime).Length;
-            if (told > limits.MessageBytes)
+            int frameLength = HubFrames.PeerDiscovered(announcement.Public, network, self, AnyTime).Length;
+            if (frameLength > limits.MessageBytes)
             {
                 announcement = null;
                 refused = Refuse(
                     Refusal.AnnounceBytes,
-                    $"others would be told of it in {told} bytes, which exceeds message-bytes {limits.MessageBytes}; shorten the data");
+                    $"others would be told of it in {frameLength} bytes, which exceeds message-bytes {limits.MessageBytes}; shorten the data");
             }
         }
 

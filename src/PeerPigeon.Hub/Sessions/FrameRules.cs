@@ -31,7 +31,7 @@ internal static class FrameRules
     /// <param name="network">The network that it is in; null before it announced and after its goodbye.</param>
     /// <param name="announced">Every name that it has announced.</param>
     /// <param name="isHub">It has proved to be a hub of our federation.</param>
-    public static FrameVerdict Judge(SignalMessage message, PeerId self, NetworkName? network, IReadOnlyList<NetworkName> announced, bool isHub)
+    public static FrameVerdict Evaluate(SignalMessage message, PeerId self, NetworkName? network, IReadOnlyList<NetworkName> announced, bool isHub)
     {
         if (message.FromSystem || (message.From is { } from && from != self))
             return Refuse(Refusal.ForgedSender, $"fromPeerId is not this session's id {self}; leave it out, the hub fills it in");
@@ -41,7 +41,7 @@ internal static class FrameRules
             SignalKind.Announce => new(FrameAction.Announce),
             SignalKind.Offer or SignalKind.Answer or SignalKind.IceCandidate => Route(message, self, network, announced),
             SignalKind.ConnectionRejected when MayReject(message.Data) => Route(message, self, network, announced),
-            SignalKind.Goodbye => JudgeGoodbye(message, self, network, announced),
+            SignalKind.Goodbye => EvaluateGoodbye(message, self, network, announced),
             SignalKind.Ping => new(FrameAction.Pong),
             SignalKind.IceServers => new(FrameAction.IceServers),
             SignalKind.Cleanup or SignalKind.CleanupAll or SignalKind.Proof => new(FrameAction.Ignore),
@@ -55,22 +55,22 @@ internal static class FrameRules
         if (network is not { } own)
             return Refuse(Refusal.NotAnnounced, $"'{message.Type}' before 'announce'; announce a network first");
         if (message.Network is { } named && named != own)
-            return Foreign(named, announced);
+            return RefuseOtherNetwork(named, announced);
         return message.Target is not { } target || target == self ? Refuse(Refusal.NoTarget, error: null) : new(FrameAction.Relay);
     }
 
-    private static FrameVerdict JudgeGoodbye(SignalMessage message, PeerId self, NetworkName? network, IReadOnlyList<NetworkName> announced)
+    private static FrameVerdict EvaluateGoodbye(SignalMessage message, PeerId self, NetworkName? network, IReadOnlyList<NetworkName> announced)
     {
         if (message.Data.TryGetMember("peerId", out RawJson id) && id.Kind != RawJsonKind.Null
             && !(id.TryGetString(out string? text) && PeerId.TryParse(text, out PeerId named) && named == self))
             return Refuse(Refusal.ForgedId, $"goodbye for another id than this session's {self}; a session speaks for itself alone");
         if (network is not { } own)
             return new(FrameAction.Ignore);      // legacy peers send goodbye up to three times
-        return message.Network is { } given && given != own ? Foreign(given, announced) : new(FrameAction.Goodbye);
+        return message.Network is { } given && given != own ? RefuseOtherNetwork(given, announced) : new(FrameAction.Goodbye);
     }
 
     // An ICE candidate may still be in flight when its sender changes network, which is not a forgery.
-    private static FrameVerdict Foreign(NetworkName named, IReadOnlyList<NetworkName> announced) => announced.Contains(named)
+    private static FrameVerdict RefuseOtherNetwork(NetworkName named, IReadOnlyList<NetworkName> announced) => announced.Contains(named)
         ? Refuse(Refusal.LeftNetwork, error: null)
         : Refuse(Refusal.ForgedNetwork, "networkName is not a network that this session has announced; announce it first");
 

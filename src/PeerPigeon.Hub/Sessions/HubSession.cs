@@ -13,13 +13,13 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     private readonly Lock _attaching = new();
     private List<object>? _early = [];
     private IActorRef? _actor;
-    private IActorRef? _lifeObserver;
+    private IActorRef? _probeObserver;
     private TaskCompletionSource? _reader;
     private int _unhandled;
     private bool _paused;
     private bool _finished;
     private bool _active;
-    private bool _hasHungUp;
+    private bool _isClientClosed;
 
     public IHubSocket Socket { get; } = socket;
 
@@ -30,27 +30,27 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     public long Number { get; init; }
 
     /// <summary>Whether this is a placeholder for a session whose socket is at another process of the hub.</summary>
-    public bool IsGuest { get; init; }
+    public bool IsRemote { get; init; }
 
     /// <summary>Its actor is gone, or it never had one.</summary>
-    public bool IsOver => Volatile.Read(ref _finished);
+    public bool IsFinished => Volatile.Read(ref _finished);
 
     /// <summary>Whether the client has closed its socket. Set at once, before the session actor notifies the hub actor.</summary>
-    public bool HasHungUp => Volatile.Read(ref _hasHungUp);
+    public bool IsClientClosed => Volatile.Read(ref _isClientClosed);
 
     /// <summary>The peer id from the query string; set by the hub before any other actor sees the session.</summary>
     public PeerId Peer { get; set; }
 
     /// <summary>The ticket for entering networks; null if all are open.</summary>
-    public HubPass? Pass { get; init; }
+    public AdmissionTicket? Ticket { get; init; }
 
     /// <summary>The lease that counts the connection against its address; null if it is not counted.</summary>
-    public Visit? Visit { get; init; }
+    public ConnectionLease? Lease { get; init; }
 
     public IActorRef Actor => _actor ?? throw new InvalidOperationException($"session of {Peer} has no actor yet");
 
     /// <summary>How many more messages the reader may batch before it must pass them on.</summary>
-    public int Room => Volatile.Read(ref _paused) ? 0 : unhandledLimit - Volatile.Read(ref _unhandled);
+    public int RemainingCapacity => Volatile.Read(ref _paused) ? 0 : unhandledLimit - Volatile.Read(ref _unhandled);
 
     public ValueTask OnMessageAsync(ReadOnlyMemory<byte> utf8, bool isBinary)
     {
@@ -72,8 +72,8 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     {
         if (!Volatile.Read(ref _active))
             Volatile.Write(ref _active, true);
-        if (Volatile.Read(ref _lifeObserver) is not null && Interlocked.Exchange(ref _lifeObserver, null) is { } hub)
-            hub.Tell(new HubProtocol.ShowedLife(this));
+        if (Volatile.Read(ref _probeObserver) is not null && Interlocked.Exchange(ref _probeObserver, null) is { } hub)
+            hub.Tell(new HubProtocol.Responded(this));
     }
 
     public void OnTooLarge() => Post(SessionProtocol.TooLarge.Instance);
@@ -81,15 +81,15 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     public void OnTooSlow() => Post(SessionProtocol.TooSlow.Instance);
 
     /// <summary>The client has closed its side. Called before the close frame is answered, because the client may then reconnect at once.</summary>
-    public void OnHungUp()
+    public void OnClientClosed()
     {
-        Volatile.Write(ref _hasHungUp, true);
-        Visit?.End();
+        Volatile.Write(ref _isClientClosed, true);
+        Lease?.Release();
     }
 
     public void OnClosed(int? code, string reason)
     {
-        OnHungUp();
+        OnClientClosed();
         Post(new SessionProtocol.SocketClosed(reason));
     }
 
@@ -97,9 +97,9 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
     public bool TakeActivity() => Interlocked.Exchange(ref _active, false);
 
     /// <summary>Pings the client; the next byte that arrives is reported to <paramref name="hub"/>, once.</summary>
-    public void AskForLife(IActorRef hub)
+    public void Probe(IActorRef hub)
     {
-        Volatile.Write(ref _lifeObserver, hub);
+        Volatile.Write(ref _probeObserver, hub);
         Socket.Ping();
     }
 
@@ -138,11 +138,11 @@ internal sealed class HubSession(IHubSocket socket, int unhandledLimit) : IHubSe
         WakeReader();
     }
 
-    /// <summary>Nothing more is read until <see cref="LetOn"/>.</summary>
+    /// <summary>Nothing more is read until <see cref="Resume"/>.</summary>
     public void Pause() => Volatile.Write(ref _paused, true);
 
     /// <summary>Ends a pause.</summary>
-    public void LetOn()
+    public void Resume()
     {
         Volatile.Write(ref _paused, false);
         WakeReader();

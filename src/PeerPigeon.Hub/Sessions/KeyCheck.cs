@@ -7,7 +7,7 @@ namespace PeerPigeon.Hub;
 /// <summary>Verifies that the response to a challenge is signed with the key behind a peer id.</summary>
 internal static class KeyCheck
 {
-    public static bool Holds(ISignatureVerifier verifier, RawJson data, string nonce, PeerId peer) =>
+    public static bool Verify(ISignatureVerifier verifier, RawJson data, string nonce, PeerId peer) =>
         KeyProof.TryRead(data, out KeyProof? proof, out _)
         && verifier.TryGetId(proof.Key, out PeerId id) && id.SameBytes(peer)
         && Base64Url.IsValid(proof.Signature)      // decoding throws otherwise

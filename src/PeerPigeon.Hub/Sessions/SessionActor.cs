@@ -25,7 +25,7 @@ internal sealed class SessionActor : UntypedActor
     private readonly IActorRef _hub = Context.Parent;
     private readonly List<NetworkName> _announced = new(1);
     private TokenBucket _bucket;
-    private FloodWatch _flood;
+    private FloodDetector _flood;
     private Queue<byte[]>? _held;
     private List<NetworkProtocol.Signal>? _signals;
     private Phase _phase = Phase.Waiting;
@@ -61,9 +61,9 @@ internal sealed class SessionActor : UntypedActor
             case SessionProtocol.Received received: OnReceived(received.Messages); break;
             case SessionProtocol.Entered entered: OnEntered(entered); break;
             case SessionProtocol.EntryRefused refused: OnEntryRefused(refused); break;
-            case SessionProtocol.Judged judged: OnJudged(judged); break;
+            case SessionProtocol.AdmissionResult result: OnAdmissionResult(result); break;
             case SessionProtocol.Accept: OnAccepted(); break;
-            case SessionProtocol.Contest contest: OnContested(contest.Nonce); break;
+            case SessionProtocol.Challenge contest: OnChallenge(contest.Nonce); break;
             case SessionProtocol.KeepAlive: OnKeepAlive(); break;
             case SessionProtocol.Resume: OnResume(); break;
             case SessionProtocol.End end: End(end.Code, end.Reason); break;
@@ -89,7 +89,7 @@ internal sealed class SessionActor : UntypedActor
         Open();
     }
 
-    private void OnContested(string nonce)
+    private void OnChallenge(string nonce)
     {
         _nonce = nonce;
         _session.Send(HubFrames.Challenge(nonce, Timestamp));
@@ -110,7 +110,7 @@ internal sealed class SessionActor : UntypedActor
                 break;
         }
 
-        PassSignalsOn();
+        FlushSignals();
         _session.Handled(handled);
     }
 
@@ -120,7 +120,7 @@ internal sealed class SessionActor : UntypedActor
         while (_held is not null && _held.TryPeek(out byte[]? utf8) && TryHandle(utf8, Now))
         {
             _held.Dequeue();
-            PassSignalsOn();
+            FlushSignals();
             _session.Handled();
         }
 
@@ -136,12 +136,12 @@ internal sealed class SessionActor : UntypedActor
         if (!SignalCodec.TryDecode(utf8, _context.Limits, out SignalMessage? message, out Rejection rejection))
             OnUnreadable(rejection);
         else
-            Obey(FrameRules.Judge(message, _session.Peer, _network, _announced, _isHub), message, now);
+            Apply(FrameRules.Evaluate(message, _session.Peer, _network, _announced, _isHub), message, now);
         return true;
     }
 
     // Sends a batch of signals as one actor message, because sending one costs as much as processing a signal.
-    private void PassSignalsOn()
+    private void FlushSignals()
     {
         if (_signals is not null)
             _networkActor!.Tell(new NetworkProtocol.Relay(_session, _signals));
@@ -165,10 +165,10 @@ internal sealed class SessionActor : UntypedActor
         }
     }
 
-    private void Obey(FrameVerdict verdict, SignalMessage message, DateTimeOffset now)
+    private void Apply(FrameVerdict verdict, SignalMessage message, DateTimeOffset now)
     {
         if (verdict.Action != FrameAction.Relay)
-            PassSignalsOn();      // they precede this message, which may leave their network
+            FlushSignals();      // they precede this message, which may leave their network
         switch (verdict.Action)
         {
             case FrameAction.Relay:
@@ -226,23 +226,23 @@ internal sealed class SessionActor : UntypedActor
 
         _phase = Phase.Entering;
         // The home network needs admission too, because its counts reveal member ids.
-        if (_session.Pass is { } pass && Foreign(_entering) is [_, ..] networks)
-            _ = pass.AskAsync(_entering, networks, Self);
+        if (_session.Ticket is { } ticket && NetworksToAdmit(_entering) is [_, ..] networks)
+            _ = ticket.AdmitAsync(_entering, networks, Self);
         else
             _hub.Tell(new HubProtocol.Enter(_session, _entering));
     }
 
-    private List<NetworkName> Foreign(Announcement entering) =>
+    private List<NetworkName> NetworksToAdmit(Announcement entering) =>
         [.. new[] { entering.Network, entering.Home ?? entering.Network }.Distinct().Where(name => name != _network && name != _home)];
 
-    private void OnJudged(SessionProtocol.Judged judged)
+    private void OnAdmissionResult(SessionProtocol.AdmissionResult result)
     {
-        if (judged.Verdict.IsAdmitted)
-            _hub.Tell(new HubProtocol.Enter(_session, judged.Announcement));
+        if (result.Verdict.IsAdmitted)
+            _hub.Tell(new HubProtocol.Enter(_session, result.Announcement));
         else if (_context.Settings.IsForNewcomers)
-            Drop(Refusal.NetworkNotAdmitted, 1008, judged.Verdict.Reason);      // this hub serves no other network, and the client may know another hub
+            Drop(Refusal.NetworkNotAdmitted, 1008, result.Verdict.Reason);      // this hub serves no other network, and the client may know another hub
         else
-            OnEntryRefused(new(Refusal.NetworkNotAdmitted, judged.Verdict.Reason));
+            OnEntryRefused(new(Refusal.NetworkNotAdmitted, result.Verdict.Reason));
     }
 
     private void OnEntered(SessionProtocol.Entered entered)
@@ -269,7 +269,7 @@ internal sealed class SessionActor : UntypedActor
     {
         if (_nonce is null || !SignalCodec.TryDecode(utf8, _context.Limits, out SignalMessage? message, out _) || message.Kind != SignalKind.Proof)
             return false;
-        if (KeyCheck.Holds(_context.Verifier, message.Data, _nonce, _session.Peer))
+        if (KeyCheck.Verify(_context.Verifier, message.Data, _nonce, _session.Peer))
             _hub.Tell(new HubProtocol.Proved(_session));
         else
             Refuse(Refusal.BadProof, $"the proof does not show the key behind id {_session.Peer}; wait, or use another id");
@@ -279,7 +279,7 @@ internal sealed class SessionActor : UntypedActor
 
     private void OnKeepAlive()
     {
-        if (_session.Pass?.HasEnded(Now) == true)
+        if (_session.Ticket?.HasExpired(Now) == true)
         {
             Drop(Refusal.AdmissionEnded, 1008, "Token has ended");
             return;
@@ -295,11 +295,11 @@ internal sealed class SessionActor : UntypedActor
 
     private void Charge(DateTimeOffset now, int messages)
     {
-        TimeSpan own = _bucket.Charge(now, messages), shared = _session.Visit?.Charge(now, messages) ?? TimeSpan.Zero;
+        TimeSpan own = _bucket.Charge(now, messages), shared = _session.Lease?.Charge(now, messages) ?? TimeSpan.Zero;
         TimeSpan wait = own > shared ? own : shared;
         if (wait <= TimeSpan.Zero || _hasEnded)
             return;
-        if (_flood.Note(now, wait) >= _context.Settings.Bans.FloodTime && _context.Settings.Bans.Automatic)
+        if (_flood.Record(now, wait) >= _context.Settings.Bans.FloodTime && _context.Settings.Bans.Automatic)
         {
             _hub.Tell(new HubProtocol.Flooded(_session));
             Drop(Refusal.Flood, 1008, "Sends too fast for too long");
@@ -325,7 +325,7 @@ internal sealed class SessionActor : UntypedActor
         }
 
         _resumeAt = null;
-        _session.LetOn();
+        _session.Resume();
     }
 
     // Not IWithTimers: its table would cost memory in every idle session, and few sessions ever pause. At most one Resume is pending, for at most one

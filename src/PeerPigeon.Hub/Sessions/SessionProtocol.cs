@@ -30,7 +30,7 @@ internal static class SessionProtocol
     }
 
     /// <summary>The id is in use. The session challenges the client to prove that it holds the id's key.</summary>
-    public sealed record Contest(string Nonce);
+    public sealed record Challenge(string Nonce);
 
     public sealed record Entered(NetworkName Network, IActorRef Actor);
 
@@ -50,7 +50,7 @@ internal static class SessionProtocol
     }
 
     /// <summary>The result of the admission check for the networks of an announcement.</summary>
-    public sealed record Judged(Announcement Announcement, HubVerdict Verdict);
+    public sealed record AdmissionResult(Announcement Announcement, HubVerdict Verdict);
 
     public sealed record Resume
     {

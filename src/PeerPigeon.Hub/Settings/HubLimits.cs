@@ -77,7 +77,7 @@ public sealed record HubLimits
     public ProtocolLimits Protocol => ProtocolLimits.Default with { MaxMessageBytes = MessageBytes, MaxDepth = JsonDepth };
 
     /// <summary>These limits without the per-address ones.</summary>
-    internal HubLimits Boundless => this with
+    internal HubLimits WithoutAddressLimits => this with
     {
         ConnectionsPerAddress = int.MaxValue, ConnectsPerAddress = int.MaxValue, MessagesPerAddress = int.MaxValue,
     };

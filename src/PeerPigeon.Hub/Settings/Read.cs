@@ -12,18 +12,18 @@ internal static class Read
     public static HoconSettings Section(HoconSettings config, string key) =>
         config.GetSection(key) ?? throw new ConfigurationException($"peerpigeon.hub: the section '{key}' is missing, or is not a section");
 
-    public static int Count(HoconSettings config, string key, int least, int most = int.MaxValue)
+    public static int Count(HoconSettings config, string key, int min, int max = int.MaxValue)
     {
         int value = config.GetInt(key);
-        return value >= least && value <= most ? value : throw Refuse(key, value, most == int.MaxValue ? $"at least {least}" : $"{least} to {most}");
+        return value >= min && value <= max ? value : throw Refuse(key, value, max == int.MaxValue ? $"at least {min}" : $"{min} to {max}");
     }
 
-    public static long Bytes(HoconSettings config, string key, long least, long most)
+    public static long Bytes(HoconSettings config, string key, long min, long max)
     {
         long value = config.GetByteSize(key) ?? throw new ConfigurationException($"peerpigeon.hub: '{key}' is missing; give a size such as 1MiB");
-        return value >= least && value <= most
+        return value >= min && value <= max
             ? value
-            : throw Refuse(key, value, string.Create(CultureInfo.InvariantCulture, $"{least} to {most} bytes"));
+            : throw Refuse(key, value, string.Create(CultureInfo.InvariantCulture, $"{min} to {max} bytes"));
     }
 
     /// <summary>Reads on, off or auto.</summary>

@@ -6,16 +6,16 @@ namespace PeerPigeon.Hub;
 /// The network names that are kept out of listings. A name is unlisted while a session requests it and for some time afterwards, so that a later peer
 /// that does not request it cannot reveal the name. "global" is always listed.
 /// </summary>
-/// <param name="memory">How long a name stays unlisted after its last requester has left.</param>
+/// <param name="retention">How long a name stays unlisted after its last requester has left.</param>
 /// <param name="capacity">The maximum number of names.</param>
-internal sealed class UnlistedNames(TimeSpan memory, int capacity)
+internal sealed class UnlistedNames(TimeSpan retention, int capacity)
 {
     private readonly Dictionary<NetworkName, Entry> _names = [];
     private readonly SortedSet<(DateTimeOffset Until, NetworkName Name)> _expiries = [];
 
     private sealed class Entry
     {
-        public int Askers;
+        public int Requesters;
         public DateTimeOffset Until;
     }
 
@@ -25,25 +25,25 @@ internal sealed class UnlistedNames(TimeSpan memory, int capacity)
     public IEnumerable<NetworkName> All => _names.Keys;
 
     /// <summary>The names that a session currently wants unlisted.</summary>
-    public IEnumerable<NetworkName> Asked => _names.Where(name => name.Value.Askers > 0).Select(name => name.Key);
+    public IEnumerable<NetworkName> Requested => _names.Where(name => name.Value.Requesters > 0).Select(name => name.Key);
 
     public bool Contains(NetworkName name) => _names.ContainsKey(name);
 
     /// <summary>Registers a session's request to unlist a name.</summary>
     /// <returns>False when another name had to be forgotten to make room.</returns>
-    public bool Ask(NetworkName name, DateTimeOffset now)
+    public bool Request(NetworkName name, DateTimeOffset now)
     {
         if (name.IsGlobal)
             return true;
         Expire(now);
         if (_names.TryGetValue(name, out Entry? known))
         {
-            if (known.Askers++ == 0)
+            if (known.Requesters++ == 0)
                 _expiries.Remove((known.Until, name));
             return true;
         }
 
-        _names.Add(name, new Entry { Askers = 1 });
+        _names.Add(name, new Entry { Requesters = 1 });
         if (_names.Count <= capacity || _expiries.Count == 0)
             return true;
         Forget(_expiries.Min);
@@ -53,9 +53,9 @@ internal sealed class UnlistedNames(TimeSpan memory, int capacity)
     /// <summary>Withdraws a session's request.</summary>
     public void Release(NetworkName name, DateTimeOffset now)
     {
-        if (!_names.TryGetValue(name, out Entry? known) || known.Askers == 0 || --known.Askers > 0)
+        if (!_names.TryGetValue(name, out Entry? known) || known.Requesters == 0 || --known.Requesters > 0)
             return;
-        known.Until = now + memory;
+        known.Until = now + retention;
         _expiries.Add((known.Until, name));
     }
 

@@ -11,13 +11,13 @@ internal static class ClientsVerb
 
     private const int SpareFiles = 200;     // for the program's own files, and for clients that reconnect
 
-    public static async Task<int> RunAsync(IReadOnlyList<Uri> hubs, int count, int networks, Surroundings around)
+    public static async Task<int> RunAsync(IReadOnlyList<Uri> hubs, int count, int networks, CliEnvironment env)
     {
         OpenFiles.Ensure("lab", count + SpareFiles);
         using SyntheticClientPool pool = new(hubs, count, networks);
-        using StopSignals signals = new(around.Time);
-        await using LineWriter output = new(around.Out);
+        using StopSignals signals = new(env.Time);
+        await using LineWriter output = new(env.Out);
         await pool.RunAsync(output, signals.Stopping);
-        return signals.ExitCode ?? ExitCodes.Done;
+        return signals.ExitCode ?? ExitCodes.Success;
     }
 }

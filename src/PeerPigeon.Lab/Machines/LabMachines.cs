@@ -52,7 +52,7 @@ internal sealed class LabMachines : IAsyncDisposable
             string remedy = plan.Routers.IsEmpty
                 ? "has machines; run it on Linux, as root and with iproute2, or leave out 'machines'"
                 : "has routers; run it on Linux, as root and with iproute2 and nftables, and with conntrack if it has a renumber step";
-            throw new CliException(ExitCodes.Unusable, Printable.Of($"pigeon lab: {plan.Name} {remedy}: {fault.Message}"));
+            throw new CliException(ExitCodes.UsageError, Printable.Of($"pigeon lab: {plan.Name} {remedy}: {fault.Message}"));
         }
     }
 

@@ -18,14 +18,14 @@ internal static class LabReport
             string full = Directory.CreateDirectory(path).FullName;
             return Directory.EnumerateFileSystemEntries(full).Any()
                 ? throw new CliException(
-                    ExitCodes.Unusable,
+                    ExitCodes.UsageError,
                     $"pigeon lab: --report '{Printable.Brief(path)}' is not empty; name a new directory, or empty it (see pigeon lab --help)")
                 : full;
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                ExitCodes.Unusable, Printable.Of($"pigeon lab: --report '{Printable.Brief(path)}' cannot be made: {refused.Message}"), refused);
+                ExitCodes.UsageError, Printable.Of($"pigeon lab: --report '{Printable.Brief(path)}' cannot be made: {refused.Message}"), refused);
         }
     }
 

@@ -22,7 +22,7 @@ public sealed record BridgeTrail(FrameId Message, PeerId Origin, NetworkName Net
     /// <summary>The maximum number of bridges that a message may pass. A longer trail is rejected.</summary>
     public const int MostBridges = 8;
 
-    private static readonly MemberNames Names = new("message", "origin", "network", "proven", "bridges", "grant");
+    private static readonly JsonFieldNames Names = new("message", "origin", "network", "proven", "bridges", "grant");
 
     /// <summary>Parses the value of the <c>bridge</c> field.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out BridgeTrail? trail, out Rejection rejection)
@@ -34,19 +34,19 @@ public sealed record BridgeTrail(FrameId Message, PeerId Origin, NetworkName Net
             return false;
         }
 
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        if (!FrameId.TryParse(Encoding.UTF8.GetBytes(members.Text("message", FrameId.TextLength)), out FrameId message))
-            members.Refuse(RejectReason.BadValue, $"message must be {FrameId.TextLength} lower-case hexadecimal characters");
-        PeerId origin = members.Peer("origin");
-        NetworkName? network = members.OptionalNetwork("network");
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        if (!FrameId.TryParse(Encoding.UTF8.GetBytes(fields.Text("message", FrameId.TextLength)), out FrameId message))
+            fields.Refuse(RejectReason.BadValue, $"message must be {FrameId.TextLength} lower-case hexadecimal characters");
+        PeerId origin = fields.Peer("origin");
+        NetworkName? network = fields.OptionalNetwork("network");
         if (network is null)
-            members.Refuse(RejectReason.MissingMember, "network is missing");
-        bool proven = members.IsTrue("proven");
-        ImmutableArray<PeerId> bridges = members.Peers("bridges", MostBridges);
+            fields.Refuse(RejectReason.MissingMember, "network is missing");
+        bool proven = fields.IsTrue("proven");
+        ImmutableArray<PeerId> bridges = fields.Peers("bridges", MostBridges);
         if (bridges.IsEmpty)
-            members.Refuse(RejectReason.MissingMember, "bridges is missing or empty");
-        string grant = members.Text("grant", BridgeGrant.MaxLength);
-        if (!members.Done(out rejection))
+            fields.Refuse(RejectReason.MissingMember, "bridges is missing or empty");
+        string grant = fields.Text("grant", BridgeGrant.MaxLength);
+        if (!fields.Done(out rejection))
             return false;
         trail = new(message, origin, network!.Value, proven, bridges, grant);
         return true;

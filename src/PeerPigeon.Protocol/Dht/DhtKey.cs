@@ -61,7 +61,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     {
         ArgumentNullException.ThrowIfNull(name);
         key = null;
-        error = Fault(name);
+        error = Validate(name);
         if (error is not null)
             return false;
         if (name[0] is not (OwnedMark or FrozenMark) || name.Length < PrefixLength || name[PrefixLength - 1] != OwnerEnd
@@ -95,7 +95,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
 
     /// <summary>A key that everybody may write.</summary>
     /// <exception cref="ArgumentException">The label is no key, or spelled as an owned one.</exception>
-    public static DhtKey Plain(NetworkName network, string label) => Made(network, label) is { IsOwned: false } key
+    public static DhtKey Plain(NetworkName network, string label) => Create(network, label) is { IsOwned: false } key
         ? key
         : throw new ArgumentException("key is spelled as an owned one; ask for it as such", nameof(label));
 
@@ -108,7 +108,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     public static DhtKey Owned(NetworkName network, PeerId owner, string label, bool frozen = false)
     {
         ArgumentException.ThrowIfNullOrEmpty(label);
-        return Made(network, $"{(frozen ? FrozenMark : OwnedMark)}{Lower(owner)}{OwnerEnd}{label}");
+        return Create(network, $"{(frozen ? FrozenMark : OwnedMark)}{Lower(owner)}{OwnerEnd}{label}");
     }
 
     /// <inheritdoc />
@@ -123,10 +123,10 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <inheritdoc />
     public override string ToString() => Stored;
 
-    private static DhtKey Made(NetworkName network, string name) =>
+    private static DhtKey Create(NetworkName network, string name) =>
         TryName(network, name, out DhtKey? key, out string? error) ? key : throw new ArgumentException(error, nameof(name));
 
-    private static string? Fault(string name)
+    private static string? Validate(string name)
     {
         if (name.Length == 0)
             return "key is empty";

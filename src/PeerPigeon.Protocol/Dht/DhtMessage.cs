@@ -8,8 +8,8 @@ public abstract record DhtMessage
     /// <summary>Longest request id that is taken, in UTF-16 units; 1.1.3's are short, and may be empty.</summary>
     public const int MaxRequestLength = ProtocolLimits.MaxNameLength;
 
-    private static readonly MemberNames Names = new("type", "messageType", "data", "from", "timestamp");
-    private static readonly MemberNames DataNames = new("key", "requestId", "found", "data");
+    private static readonly JsonFieldNames Names = new("type", "messageType", "data", "from", "timestamp");
+    private static readonly JsonFieldNames DataNames = new("key", "requestId", "found", "data");
 
     private DhtMessage()
     {
@@ -85,10 +85,10 @@ public abstract record DhtMessage
     public static bool TryRead(RawJson frame, out DhtMessage? message, out Rejection rejection)
     {
         message = null;
-        var members = new MemberReader(frame, Names, stackalloc JsonSlice[Names.Count]);
-        string kind = members.NonEmptyText("messageType", ProtocolLimits.MaxNameLength);
-        RawJson data = members.Raw("data");
-        if (!members.Done(out rejection))
+        var fields = new JsonFieldReader(frame, Names, stackalloc JsonSlice[Names.Count]);
+        string kind = fields.NonEmptyText("messageType", ProtocolLimits.MaxNameLength);
+        RawJson data = fields.Raw("data");
+        if (!fields.Done(out rejection))
             return false;
         switch (kind)
         {
@@ -107,10 +107,10 @@ public abstract record DhtMessage
 
     private static bool TryReadQuery(RawJson data, out DhtMessage? message, out Rejection rejection)
     {
-        var members = new MemberReader(data, DataNames, stackalloc JsonSlice[DataNames.Count]);
-        DhtKey? key = DhtRecord.ReadKey(ref members, "key");
-        string request = members.Text("requestId", MaxRequestLength);
-        bool read = members.Done(out rejection);
+        var fields = new JsonFieldReader(data, DataNames, stackalloc JsonSlice[DataNames.Count]);
+        DhtKey? key = DhtRecord.ReadKey(ref fields, "key");
+        string request = fields.Text("requestId", MaxRequestLength);
+        bool read = fields.Done(out rejection);
         message = read ? new Query(key!, request) : null;
         return read;
     }
@@ -119,11 +119,11 @@ public abstract record DhtMessage
     private static bool TryReadResponse(RawJson data, out DhtMessage? message, out Rejection rejection)
     {
         message = null;
-        var members = new MemberReader(data, DataNames, stackalloc JsonSlice[DataNames.Count]);
-        string request = members.Text("requestId", MaxRequestLength);
-        bool found = members.IsTrue("found");
-        RawJson held = members.Raw("data");
-        if (!members.Done(out rejection))
+        var fields = new JsonFieldReader(data, DataNames, stackalloc JsonSlice[DataNames.Count]);
+        string request = fields.Text("requestId", MaxRequestLength);
+        bool found = fields.IsTrue("found");
+        RawJson held = fields.Raw("data");
+        if (!fields.Done(out rejection))
             return false;
         DhtRecord? record = null;
         if (found && held.Kind != RawJsonKind.Null && !DhtRecord.TryRead(held, out record, out rejection))

@@ -7,10 +7,10 @@ public sealed partial class DhtRecord
     // The list of numbers is left out where the record would no longer fit into a frame.
     private const int MaxListedBytes = 192 * 1024;
 
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("key", "value", "networkName", "timestamp", "publisher", "space", "version", "created", "expires", "sig", "numbers");
 
-    private static readonly MemberNames TombstoneNames = new("deleted", "deletedAt", "deletedBy");
+    private static readonly JsonFieldNames TombstoneNames = new("deleted", "deletedAt", "deletedBy");
 
     /// <summary>The JSON form; 1.1.3 understands it as <c>data</c> of its messages.</summary>
     public RawJson Encode()
@@ -34,39 +34,39 @@ public sealed partial class DhtRecord
             return false;
         }
 
-        var members = new MemberReader(json, Names, stackalloc JsonSlice[Names.Count]);
-        DhtKey? key = ReadKey(ref members, "key");
-        if (members.OptionalNetwork("networkName") is { } network && key is not null && network != key.Network)
-            members.Refuse(RejectReason.BadNetworkName, "networkName is another network than the key's");
-        RawJson value = ExactNumbers.Restore(members.Raw("value"), members.Raw("numbers"));
+        var fields = new JsonFieldReader(json, Names, stackalloc JsonSlice[Names.Count]);
+        DhtKey? key = ReadKey(ref fields, "key");
+        if (fields.OptionalNetwork("networkName") is { } network && key is not null && network != key.Network)
+            fields.Refuse(RejectReason.BadNetworkName, "networkName is another network than the key's");
+        RawJson value = ExactNumbers.Restore(fields.Raw("value"), fields.Raw("numbers"));
         if (value.IsAbsent)
-            members.Refuse(RejectReason.MissingMember, "value is missing");
-        long timestamp = members.Integer("timestamp", 0, JsonNumber.MaxSafeInteger - LifetimeMs);
-        PeerId publisher = members.Peer("publisher");
-        FrameSignature? signature = FrameSignature.Read(members.Raw("sig"));
-        RecordSpace space = ReadSpace(ref members, signature is not null);
-        long version = members.OptionalInteger("version", 1) ?? 1;
-        long created = members.OptionalInteger("created", 0) ?? timestamp;
-        long expires = members.OptionalInteger("expires", 0) ?? timestamp + LifetimeMs;
-        if (!members.Done(out rejection))
+            fields.Refuse(RejectReason.MissingMember, "value is missing");
+        long timestamp = fields.Integer("timestamp", 0, JsonNumber.MaxSafeInteger - LifetimeMs);
+        PeerId publisher = fields.Peer("publisher");
+        FrameSignature? signature = FrameSignature.Read(fields.Raw("sig"));
+        RecordSpace space = ReadSpace(ref fields, signature is not null);
+        long version = fields.OptionalInteger("version", 1) ?? 1;
+        long created = fields.OptionalInteger("created", 0) ?? timestamp;
+        long expires = fields.OptionalInteger("expires", 0) ?? timestamp + LifetimeMs;
+        if (!fields.Done(out rejection))
             return false;
         bool deleted = IsDeletion(value, publisher, timestamp);
         var read = new DhtRecord(key!, deleted ? default : new(value.Utf8.ToArray()), publisher, timestamp)
         {
             Version = version, Created = created, Expires = expires, Space = space, Signature = signature,
         };
-        rejection = read.Fault();
+        rejection = read.Validate();
         if (rejection.Reason == RejectReason.None)
             record = read;
         return record is not null;
     }
 
     /// <summary>Reads a stored key.</summary>
-    internal static DhtKey? ReadKey(ref MemberReader members, string member)
+    internal static DhtKey? ReadKey(ref JsonFieldReader fields, string fieldName)
     {
-        string text = members.NonEmptyText(member, NetworkName.MaxLength + 1 + DhtKey.MaxNameLength);
+        string text = fields.NonEmptyText(fieldName, NetworkName.MaxLength + 1 + DhtKey.MaxNameLength);
         if (!DhtKey.TryParse(text, out DhtKey? key, out string? error))
-            members.Refuse(RejectReason.BadValue, error);
+            fields.Refuse(RejectReason.BadValue, error);
         return key;
     }
 
@@ -109,17 +109,17 @@ public sealed partial class DhtRecord
     {
         if (value.Kind != RawJsonKind.Object)
             return false;
-        var members = new MemberReader(value, TombstoneNames, stackalloc JsonSlice[TombstoneNames.Count]);
-        return members.IsTrue("deleted") && members.OptionalInteger("deletedAt") == timestamp && members.OptionalPeer("deletedBy") == publisher
-            && members.Extra().IsEmpty && members.Done(out _);
+        var fields = new JsonFieldReader(value, TombstoneNames, stackalloc JsonSlice[TombstoneNames.Count]);
+        return fields.IsTrue("deleted") && fields.OptionalInteger("deletedAt") == timestamp && fields.OptionalPeer("deletedBy") == publisher
+            && fields.Extra().IsEmpty && fields.Done(out _);
     }
 
-    private static RecordSpace ReadSpace(ref MemberReader members, bool signed)
+    private static RecordSpace ReadSpace(ref JsonFieldReader fields, bool signed)
     {
-        RawJson name = members.Raw("space");
+        RawJson name = fields.Raw("space");
         RecordSpace space = name.TryGetString(out string? text) ? RecordSpaces.Find(text) : RecordSpace.None;
         if (space == RecordSpace.None && signed && name.Kind is not (RawJsonKind.Absent or RawJsonKind.Null))
-            members.Refuse(RejectReason.BadValue, "space is not one of private, public, frozen");
+            fields.Refuse(RejectReason.BadValue, "space is not one of private, public, frozen");
         return space;
     }
 }

@@ -136,12 +136,12 @@ public sealed partial class DhtRecord
 
     private static DhtRecord Checked(DhtRecord record)
     {
-        Rejection rejection = record.Fault();
+        Rejection rejection = record.Validate();
         return rejection.Reason == RejectReason.None ? record : throw new ArgumentException(rejection.Detail, nameof(record));
     }
 
     // Checks the invariants of every record, local or received.
-    private Rejection Fault()
+    private Rejection Validate()
     {
         if (Timestamp is < 0 or > JsonNumber.MaxSafeInteger - LifetimeMs)
             return new(RejectReason.BadNumber, $"timestamp must be 0 to {JsonNumber.MaxSafeInteger - LifetimeMs}");

@@ -13,7 +13,7 @@ public sealed record RecordEntry(string Key, long Timestamp, PeerId Publisher, U
 {
     private const int MarkLength = 32;
 
-    private static readonly MemberNames Names = new("key", "timestamp", "publisher", "mark");
+    private static readonly JsonFieldNames Names = new("key", "timestamp", "publisher", "mark");
 
     internal void Write(ref JsonOutput output)
     {
@@ -25,19 +25,19 @@ public sealed record RecordEntry(string Key, long Timestamp, PeerId Publisher, U
         output.Close('}');
     }
 
-    internal static ImmutableArray<RecordEntry> ReadAll(ref MemberReader members, string member, int most)
+    internal static ImmutableArray<RecordEntry> ReadAll(ref JsonFieldReader fields, string fieldName, int most)
     {
         ImmutableArray<RecordEntry>.Builder entries = ImmutableArray.CreateBuilder<RecordEntry>();
         Span<JsonSlice> slots = stackalloc JsonSlice[Names.Count];
-        foreach (RawJson value in members.Values(member, most))
+        foreach (RawJson value in fields.Values(fieldName, most))
         {
-            var entry = new MemberReader(value, Names, slots);
+            var entry = new JsonFieldReader(value, Names, slots);
             string key = entry.NonEmptyText("key", RecordMessage.MaxKeyLength);
             if (!UInt128.TryParse(entry.Text("mark", MarkLength), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out UInt128 mark))
                 entry.Refuse(RejectReason.BadValue, $"mark must be {MarkLength} hexadecimal characters");
             entries.Add(new(key, entry.Integer("timestamp"), entry.Peer("publisher"), mark));
             if (!entry.Done(out Rejection fault))
-                members.Refuse(fault.Reason, fault.Detail);
+                fields.Refuse(fault.Reason, fault.Detail);
         }
 
         return entries.DrainToImmutable();

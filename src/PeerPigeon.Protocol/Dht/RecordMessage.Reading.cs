@@ -4,7 +4,7 @@ namespace PeerPigeon.Protocol;
 
 public abstract partial record RecordMessage
 {
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("kind", "request", "key", "record", "nearer", "records", "kept", "refused", "entries", "wanted", "lease", "causes", "messages", "after",
             "said");
 
@@ -14,36 +14,36 @@ public abstract partial record RecordMessage
     /// <param name="rejection">The reason for failure; empty if the kind is unknown.</param>
     public static bool TryRead(RawJson content, [NotNullWhen(true)] out RecordMessage? message, out Rejection rejection)
     {
-        var members = new MemberReader(content, Names, stackalloc JsonSlice[Names.Count]);
-        message = Read(ref members);
-        if (!members.Done(out rejection))
+        var fields = new JsonFieldReader(content, Names, stackalloc JsonSlice[Names.Count]);
+        message = Read(ref fields);
+        if (!fields.Done(out rejection))
             message = null;
         return message is not null;
     }
 
-    private static RecordMessage? Read(ref MemberReader members)
+    private static RecordMessage? Read(ref JsonFieldReader fields)
     {
-        string kind = members.NonEmptyText("kind", ProtocolLimits.MaxNameLength);
-        long request = members.Integer("request", min: 0);
+        string kind = fields.NonEmptyText("kind", ProtocolLimits.MaxNameLength);
+        long request = fields.Integer("request", min: 0);
         return kind switch
         {
-            "find" => new Find(request, members.NonEmptyText("key", MaxKeyLength)),
-            "found" => new Found(request, members.Raw("record"), members.Peers("nearer", MaxNearer)),
-            "store" => new Store(request, members.Values("records", MaxEntries)),
+            "find" => new Find(request, fields.NonEmptyText("key", MaxKeyLength)),
+            "found" => new Found(request, fields.Raw("record"), fields.Peers("nearer", MaxNearer)),
+            "store" => new Store(request, fields.Values("records", MaxEntries)),
             "stored" => new Stored(
-                request, members.Indices("kept", MaxEntries), members.Indices("refused", MaxEntries), members.Values("records", MaxEntries))
+                request, fields.Indices("kept", MaxEntries), fields.Indices("refused", MaxEntries), fields.Values("records", MaxEntries))
             {
-                Causes = members.Texts("causes", MaxEntries, ProtocolLimits.MaxNameLength),
+                Causes = fields.Texts("causes", MaxEntries, ProtocolLimits.MaxNameLength),
             },
-            "digest" => new Digest(request, RecordEntry.ReadAll(ref members, "entries", MaxEntries)),
+            "digest" => new Digest(request, RecordEntry.ReadAll(ref fields, "entries", MaxEntries)),
             "lacking" => new Lacking(
-                request, members.Indices("kept", MaxEntries), members.Indices("wanted", MaxEntries), members.Values("records", MaxEntries)),
-            "watch" => new Watch(request, members.NonEmptyText("key", MaxKeyLength), members.Integer("lease", min: 0)),
-            "changed" => new Changed(members.Values("records", MaxEntries)),
-            "batch" => new Batch(members.Values("messages", MaxEntries)),
-            "busy" => new Busy(request, members.Integer("after", min: 0)),
-            "documents" => new Documents(members.Raw("said")),
-            "signal" => new Signal(members.Raw("said")),
+                request, fields.Indices("kept", MaxEntries), fields.Indices("wanted", MaxEntries), fields.Values("records", MaxEntries)),
+            "watch" => new Watch(request, fields.NonEmptyText("key", MaxKeyLength), fields.Integer("lease", min: 0)),
+            "changed" => new Changed(fields.Values("records", MaxEntries)),
+            "batch" => new Batch(fields.Values("messages", MaxEntries)),
+            "busy" => new Busy(request, fields.Integer("after", min: 0)),
+            "documents" => new Documents(fields.Raw("said")),
+            "signal" => new Signal(fields.Raw("said")),
             _ => null,
         };
     }

@@ -10,7 +10,7 @@ namespace PeerPigeon.Protocol;
 public readonly record struct RingPosition : IComparable<RingPosition>
 {
     // A cache: the same ids recur often, and hashing dominates their cost. Entries are immutable, so threads can share them.
-    private static readonly Known?[] Recent = new Known?[16384];
+    private static readonly CacheEntry?[] Cache = new CacheEntry?[16384];
 
     private readonly UInt128 _high;
     private readonly UInt128 _low;
@@ -32,8 +32,8 @@ public readonly record struct RingPosition : IComparable<RingPosition>
     /// <remarks>The positions of several thousand recently used peers are cached.</remarks>
     public static RingPosition OfPeer(PeerId peer)
     {
-        ref Known? recent = ref Recent[(uint)peer.GetHashCode() % Recent.Length];
-        Known? known = Volatile.Read(ref recent);
+        ref CacheEntry? recent = ref Cache[(uint)peer.GetHashCode() % Cache.Length];
+        CacheEntry? known = Volatile.Read(ref recent);
         if (known is null || known.Peer != peer)
             Volatile.Write(ref recent, known = new(peer, Hash(peer)));
         return known.Position;
@@ -102,5 +102,5 @@ public readonly record struct RingPosition : IComparable<RingPosition>
     }
 
     /// <summary>The cached position of one peer.</summary>
-    private sealed record Known(PeerId Peer, RingPosition Position);
+    private sealed record CacheEntry(PeerId Peer, RingPosition Position);
 }

@@ -14,7 +14,7 @@ internal sealed record Causality(Dot Dot, long Clock)
 
     public const long MaxClock = JsonNumber.MaxSafeInteger;
 
-    private static readonly MemberNames Names = new("dot", "clock", "seen", "origins", "since", "provisional", "expires", "sig");
+    private static readonly JsonFieldNames Names = new("dot", "clock", "seen", "origins", "since", "provisional", "expires", "sig");
 
     /// <summary>A version vector of the writes that this one replaces.</summary>
     public ImmutableArray<Dot> Seen { get; init; } = [];
@@ -66,30 +66,30 @@ internal sealed record Causality(Dot Dot, long Clock)
     {
         if (json.Kind != RawJsonKind.Object)
             return null;
-        var members = new MemberReader(json, Names, stackalloc JsonSlice[Names.Count]);
-        if (!Dot.TryParse(members.Text("dot", ProtocolLimits.MaxNameLength), out Dot dot))
+        var fields = new JsonFieldReader(json, Names, stackalloc JsonSlice[Names.Count]);
+        if (!Dot.TryParse(fields.Text("dot", ProtocolLimits.MaxNameLength), out Dot dot))
             return null;
-        var read = new Causality(dot, members.Integer("clock", 0))
+        var read = new Causality(dot, fields.Integer("clock", 0))
         {
-            Seen = ReadDots(ref members, "seen", MaxSeen),
-            Origins = ReadDots(ref members, "origins", MaxOrigins),
-            Since = members.OptionalInteger("since", 1) ?? 1,
-            IsProvisional = members.IsTrue("provisional"),
-            Expires = members.OptionalInteger("expires", 1) ?? 0,
-            Signature = members.OptionalText("sig", ProtocolLimits.MaxKeyLength),
+            Seen = ReadDots(ref fields, "seen", MaxSeen),
+            Origins = ReadDots(ref fields, "origins", MaxOrigins),
+            Since = fields.OptionalInteger("since", 1) ?? 1,
+            IsProvisional = fields.IsTrue("provisional"),
+            Expires = fields.OptionalInteger("expires", 1) ?? 0,
+            Signature = fields.OptionalText("sig", ProtocolLimits.MaxKeyLength),
         };
-        return members.Done(out _) ? read : null;
+        return fields.Done(out _) ? read : null;
     }
 
-    private static ImmutableArray<Dot> ReadDots(ref MemberReader members, string name, int most)
+    private static ImmutableArray<Dot> ReadDots(ref JsonFieldReader fields, string name, int most)
     {
         ImmutableArray<Dot>.Builder dots = ImmutableArray.CreateBuilder<Dot>();
-        foreach (string text in members.Texts(name, most, ProtocolLimits.MaxNameLength))
+        foreach (string text in fields.Texts(name, most, ProtocolLimits.MaxNameLength))
         {
             if (Dot.TryParse(text, out Dot dot))
                 dots.Add(dot);
             else
-                members.Refuse(RejectReason.BadValue, $"{name} holds something other than dots");
+                fields.Refuse(RejectReason.BadValue, $"{name} holds something other than dots");
         }
 
         return dots.DrainToImmutable();

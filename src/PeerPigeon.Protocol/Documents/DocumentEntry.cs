@@ -37,7 +37,7 @@ public sealed class DocumentEntry
 
     private const string PrivateSpace = "private";
 
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("key", "value", "writer", "time", "life", "space", "kind", "item", "parts", "past", "sig", "causal");
 
     private static readonly string[] Kinds = ["", "map", "set", "counter", "part", "removal", "cleared", "note"];
@@ -137,7 +137,7 @@ public sealed class DocumentEntry
         {
             IsPrivate = isPrivate, Kind = kind, Item = item, Parts = parts, Past = past.IsDefault ? [] : past,
         };
-        Rejection rejection = entry.Fault();
+        Rejection rejection = entry.Validate();
         return rejection.Reason == RejectReason.None ? entry : throw new ArgumentException(rejection.Detail, nameof(value));
     }
 
@@ -203,22 +203,22 @@ public sealed class DocumentEntry
             return false;
         }
 
-        var members = new MemberReader(json, Names, stackalloc JsonSlice[Names.Count]);
-        DhtKey? key = DhtRecord.ReadKey(ref members, "key");
-        RawJson value = members.Raw("value");
-        PeerId writer = members.Peer("writer");
-        long time = members.Integer("time", 0), life = members.Integer("life", 1);
-        long parts = members.OptionalInteger("parts", 1) ?? 0;
-        ImmutableArray<PastVersion> past = ReadPast(ref members);
-        FrameSignature? signature = FrameSignature.Read(members.Raw("sig"));
-        string? space = ReadText(ref members, "space"), kind = ReadText(ref members, "kind"), item = ReadText(ref members, "item");
+        var fields = new JsonFieldReader(json, Names, stackalloc JsonSlice[Names.Count]);
+        DhtKey? key = DhtRecord.ReadKey(ref fields, "key");
+        RawJson value = fields.Raw("value");
+        PeerId writer = fields.Peer("writer");
+        long time = fields.Integer("time", 0), life = fields.Integer("life", 1);
+        long parts = fields.OptionalInteger("parts", 1) ?? 0;
+        ImmutableArray<PastVersion> past = ReadPast(ref fields);
+        FrameSignature? signature = FrameSignature.Read(fields.Raw("sig"));
+        string? space = ReadText(ref fields, "space"), kind = ReadText(ref fields, "kind"), item = ReadText(ref fields, "item");
         int known = Array.IndexOf(Kinds, kind ?? "");
         if (known < 0 || space is not (null or PrivateSpace))
-            members.Refuse(RejectReason.BadValue, "space or kind is not one that this version knows");
-        Causality? causality = Causality.Read(members.Raw("causal"));
-        if (causality is null && !members.Raw("causal").IsAbsent)
-            members.Refuse(RejectReason.BadValue, "causal is malformed");
-        if (!members.Done(out rejection))
+            fields.Refuse(RejectReason.BadValue, "space or kind is not one that this version knows");
+        Causality? causality = Causality.Read(fields.Raw("causal"));
+        if (causality is null && !fields.Raw("causal").IsAbsent)
+            fields.Refuse(RejectReason.BadValue, "causal is malformed");
+        if (!fields.Done(out rejection))
             return false;
 
         var read = new DocumentEntry(key!, value.IsAbsent ? default : new(value.Utf8.ToArray()), writer, time, life)
@@ -226,7 +226,7 @@ public sealed class DocumentEntry
             IsPrivate = space is not null, Kind = (DocumentKind)known, Item = item ?? "",
             Parts = (int)Math.Min(parts, int.MaxValue), Past = past, Signature = signature, Causality = causality,
         };
-        rejection = read.Fault();
+        rejection = read.Validate();
         if (rejection.Reason == RejectReason.None)
             entry = read;
         return entry is not null;
@@ -265,33 +265,33 @@ public sealed class DocumentEntry
         return output.WrittenSpan.ToArray();
     }
 
-    private static ImmutableArray<PastVersion> ReadPast(ref MemberReader members)
+    private static ImmutableArray<PastVersion> ReadPast(ref JsonFieldReader fields)
     {
         ImmutableArray<PastVersion>.Builder past = ImmutableArray.CreateBuilder<PastVersion>();
-        foreach (string text in members.Texts("past", MaxPast, ProtocolLimits.MaxNameLength))
+        foreach (string text in fields.Texts("past", MaxPast, ProtocolLimits.MaxNameLength))
         {
             if (PastVersion.TryParse(text, out PastVersion version))
                 past.Add(version);
             else
-                members.Refuse(RejectReason.BadValue, "past holds something else than 'PEER TIME'");
+                fields.Refuse(RejectReason.BadValue, "past holds something else than 'PEER TIME'");
         }
 
         return past.DrainToImmutable();
     }
 
-    private static string? ReadText(ref MemberReader members, string name)
+    private static string? ReadText(ref JsonFieldReader fields, string name)
     {
-        RawJson value = members.Raw(name);
+        RawJson value = fields.Raw(name);
         if (value.Kind is RawJsonKind.Absent)
             return null;
         if (value.TryGetString(out string? text))
             return text;
-        members.Refuse(RejectReason.WrongType, $"{name} is no text");
+        fields.Refuse(RejectReason.WrongType, $"{name} is no text");
         return null;
     }
 
     // Checks the invariants of every entry, local or received.
-    private Rejection Fault()
+    private Rejection Validate()
     {
         if (Time is < 0 or > JsonNumber.MaxSafeInteger - 1)
             return new(RejectReason.BadNumber, $"time must be 0 to {JsonNumber.MaxSafeInteger - 1}");

@@ -31,7 +31,7 @@ public sealed record DocumentMessage(
 
     private const int MaxPlaces = 4096;
 
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("step", "places", "numbers", "entries", "causal", "more", "without", "now", "settled", "request");
 
     private static readonly string[] Steps = ["branches", "leaves", "versions", "entries", "confirm", "confirmed"];
@@ -90,20 +90,20 @@ public sealed record DocumentMessage(
             return false;
         }
 
-        var members = new MemberReader(json, Names, stackalloc JsonSlice[Names.Count]);
-        int step = Array.IndexOf(Steps, members.NonEmptyText("step", ProtocolLimits.MaxNameLength));
-        ImmutableArray<int> places = members.Indices("places", MaxPlaces);
+        var fields = new JsonFieldReader(json, Names, stackalloc JsonSlice[Names.Count]);
+        int step = Array.IndexOf(Steps, fields.NonEmptyText("step", ProtocolLimits.MaxNameLength));
+        ImmutableArray<int> places = fields.Indices("places", MaxPlaces);
         ImmutableArray<ulong> numbers = [], without = [];
-        if (step < 0 || !TryReadNumbers(members.Raw("numbers"), out numbers) || !TryReadNumbers(members.Raw("without"), out without))
-            members.Refuse(RejectReason.BadValue, "the step is unknown, or numbers is not base64url of numbers");
-        ImmutableArray<RawJson> entries = members.Values("entries", MaxEntries), more = members.Values("more", MaxEntries);
-        long? now = members.OptionalInteger("now");
-        int? request = members.OptionalInt("request");
-        if (!members.Done(out rejection))
+        if (step < 0 || !TryReadNumbers(fields.Raw("numbers"), out numbers) || !TryReadNumbers(fields.Raw("without"), out without))
+            fields.Refuse(RejectReason.BadValue, "the step is unknown, or numbers is not base64url of numbers");
+        ImmutableArray<RawJson> entries = fields.Values("entries", MaxEntries), more = fields.Values("more", MaxEntries);
+        long? now = fields.OptionalInteger("now");
+        int? request = fields.OptionalInt("request");
+        if (!fields.Done(out rejection))
             return false;
         message = new((DocumentStep)step, places, numbers, entries)
         {
-            IsCausal = members.IsTrue("causal"), More = more, Without = without, Now = now, IsSettled = members.IsTrue("settled"),
+            IsCausal = fields.IsTrue("causal"), More = more, Without = without, Now = now, IsSettled = fields.IsTrue("settled"),
             Request = request,
         };
         return true;

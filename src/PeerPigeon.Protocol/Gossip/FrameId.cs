@@ -41,7 +41,7 @@ public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
     public static FrameId FromText(ReadOnlySpan<byte> utf8)
     {
         Span<byte> bytes = stackalloc byte[SHA256.HashSizeInBytes];
-        if (!IsOurs(utf8) || Convert.FromHexString(utf8, bytes, out _, out _) != System.Buffers.OperationStatus.Done)
+        if (!IsUsualForm(utf8) || Convert.FromHexString(utf8, bytes, out _, out _) != System.Buffers.OperationStatus.Done)
             SHA256.HashData(utf8, bytes);
         return new(bytes);
     }
@@ -50,7 +50,7 @@ public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
     public static bool TryParse(ReadOnlySpan<byte> utf8, out FrameId id)
     {
         Span<byte> bytes = stackalloc byte[ByteLength];
-        bool read = IsOurs(utf8) && Convert.FromHexString(utf8, bytes, out _, out _) == System.Buffers.OperationStatus.Done;
+        bool read = IsUsualForm(utf8) && Convert.FromHexString(utf8, bytes, out _, out _) == System.Buffers.OperationStatus.Done;
         id = read ? new(bytes) : default;
         return read;
     }
@@ -101,5 +101,5 @@ public readonly struct FrameId : IEquatable<FrameId>, IComparable<FrameId>
     /// <summary>Order of the bytes.</summary>
     public static bool operator >=(FrameId left, FrameId right) => left.CompareTo(right) >= 0;
 
-    private static bool IsOurs(ReadOnlySpan<byte> utf8) => utf8.Length == TextLength && !utf8.ContainsAnyInRange((byte)'A', (byte)'F');
+    private static bool IsUsualForm(ReadOnlySpan<byte> utf8) => utf8.Length == TextLength && !utf8.ContainsAnyInRange((byte)'A', (byte)'F');
 }

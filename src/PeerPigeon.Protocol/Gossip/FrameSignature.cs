@@ -7,7 +7,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FrameSignature(string Key, string Value)
 {
-    private static readonly MemberNames Names = new("key", "value", "tree", "leaf", "path");
+    private static readonly JsonFieldNames Names = new("key", "value", "tree", "leaf", "path");
 
     /// <summary>The frame's position in a batch that shares one signature over the root of a <see cref="SignatureTree"/>.</summary>
     /// <value>Null: the signature is the frame's own.</value>
@@ -20,13 +20,13 @@ public sealed record FrameSignature(string Key, string Value)
     {
         if (value.Kind != RawJsonKind.Object)
             return null;
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        bool isShared = mayShare && members.Raw("value").IsAbsent;
-        var signature = new FrameSignature(members.Key("key"), members.Key(isShared ? "tree" : "value"))
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        bool isShared = mayShare && fields.Raw("value").IsAbsent;
+        var signature = new FrameSignature(fields.Key("key"), fields.Key(isShared ? "tree" : "value"))
         {
-            Place = isShared ? new(members.Int("leaf"), members.Text("path", TreePlace.MostText)) : null,
+            Place = isShared ? new(fields.Int("leaf"), fields.Text("path", TreePlace.MaxPathLength)) : null,
         };
-        return members.Done(out _) ? signature : null;
+        return fields.Done(out _) ? signature : null;
     }
 
     /// <summary>Writes the field and returns the location of its value.</summary>

@@ -9,7 +9,7 @@ internal static class GossipFrameReader
 {
     public const int TypeSlot = 1;
 
-    public static readonly MemberNames Names = new(
+    public static readonly JsonFieldNames Names = new(
         "id", "type", "subtype", "content", "from", "to", "networkName", "timestamp", "ttl", "path", "sig", "message", "bridge", "numbers", "salt",
         "seq");
 
@@ -122,7 +122,7 @@ internal static class GossipFrameReader
             return true;
         if (slice.Kind != RawJsonKind.String)
             rejection = new(RejectReason.WrongType, $"networkName is a JSON {slice.Kind}, not a string");
-        else if (KnownNetworks.TryRead(slice.BodyOf(utf8), slice.Escaped, out network, out string? error))
+        else if (NetworkNameCache.TryRead(slice.BodyOf(utf8), slice.Escaped, out network, out string? error))
             return true;
         else
             rejection = new(RejectReason.BadNetworkName, error);
@@ -130,15 +130,15 @@ internal static class GossipFrameReader
     }
 
     private static bool TryInteger(
-        string member, JsonSlice slice, ReadOnlySpan<byte> utf8, long min, long max, out long value, ref Rejection rejection)
+        string fieldName, JsonSlice slice, ReadOnlySpan<byte> utf8, long min, long max, out long value, ref Rejection rejection)
     {
         value = 0;
         if (slice.Kind is RawJsonKind.Absent or RawJsonKind.Null)
-            rejection = new(RejectReason.MissingMember, $"{member} is missing");
+            rejection = new(RejectReason.MissingMember, $"{fieldName} is missing");
         else if (slice.Kind != RawJsonKind.Number)
-            rejection = new(RejectReason.WrongType, $"{member} is a JSON {slice.Kind}, not a number");
+            rejection = new(RejectReason.WrongType, $"{fieldName} is a JSON {slice.Kind}, not a number");
         else if (!JsonNumber.TryInteger(slice.Of(utf8), min, max, out value))
-            rejection = new(RejectReason.BadNumber, $"{member} must be an integer from {min} to {max}");
+            rejection = new(RejectReason.BadNumber, $"{fieldName} must be an integer from {min} to {max}");
         else
             return true;
         return false;
@@ -181,24 +181,24 @@ internal static class GossipFrameReader
         return true;
     }
 
-    private static bool TryName(string member, JsonSlice slice, ReadOnlySpan<byte> utf8, ProtocolLimits limits, ref Rejection rejection)
+    private static bool TryName(string fieldName, JsonSlice slice, ReadOnlySpan<byte> utf8, ProtocolLimits limits, ref Rejection rejection)
     {
         if (JsonRules.IsFalsy(slice, utf8))
-            rejection = new(RejectReason.MissingMember, $"{member} is missing or empty");
+            rejection = new(RejectReason.MissingMember, $"{fieldName} is missing or empty");
         else if (slice.Kind != RawJsonKind.String)
-            rejection = new(RejectReason.WrongType, $"{member} is a JSON {slice.Kind}, not a string");
+            rejection = new(RejectReason.WrongType, $"{fieldName} is a JSON {slice.Kind}, not a string");
         else if (slice.Length - 2 > limits.MaxIdLength * 6L)
-            rejection = new(RejectReason.StringTooLong, $"{member} of {slice.Length - 2} bytes exceeds {limits.MaxIdLength}");
+            rejection = new(RejectReason.StringTooLong, $"{fieldName} of {slice.Length - 2} bytes exceeds {limits.MaxIdLength}");
         else
             return true;
         return false;
     }
 
-    private static bool TryLength(string member, int length, ProtocolLimits limits, ref Rejection rejection)
+    private static bool TryLength(string fieldName, int length, ProtocolLimits limits, ref Rejection rejection)
     {
         if (length <= limits.MaxIdLength)
             return true;
-        rejection = new(RejectReason.StringTooLong, $"{member} of {length} bytes exceeds {limits.MaxIdLength}");
+        rejection = new(RejectReason.StringTooLong, $"{fieldName} of {length} bytes exceeds {limits.MaxIdLength}");
         return false;
     }
 

@@ -7,7 +7,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RouteNotice
 {
-    private static readonly MemberNames Names = new("message", "handed", "search", "found");
+    private static readonly JsonFieldNames Names = new("message", "handed", "search", "found");
 
     private RouteNotice()
     {
@@ -58,14 +58,14 @@ public abstract record RouteNotice
     public static bool TryRead(RawJson content, [NotNullWhen(true)] out RouteNotice? notice)
     {
         notice = null;
-        var members = new MemberReader(content, Names, stackalloc JsonSlice[Names.Count]);
-        string? message = members.OptionalText("message", FrameId.TextLength), search = members.OptionalText("search", FrameId.TextLength);
-        PeerId? handed = members.OptionalPeer("handed"), found = members.OptionalPeer("found");
+        var fields = new JsonFieldReader(content, Names, stackalloc JsonSlice[Names.Count]);
+        string? message = fields.OptionalText("message", FrameId.TextLength), search = fields.OptionalText("search", FrameId.TextLength);
+        PeerId? handed = fields.OptionalPeer("handed"), found = fields.OptionalPeer("found");
         if (message is not null)
             notice = handed is { } to ? new Handed(FrameId.FromText(message), to) : new Arrived(FrameId.FromText(message));
         else if (search is not null && found is { } peer)
             notice = new Found(FrameId.FromText(search), peer);
-        return members.Done(out _) && notice is not null;
+        return fields.Done(out _) && notice is not null;
     }
 
     private protected abstract void Write(ref JsonOutput output);

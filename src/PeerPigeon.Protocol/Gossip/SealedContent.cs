@@ -14,8 +14,8 @@ public sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long 
     /// <summary>Characters of a key's name: the first 12 bytes of the SHA-256 of its point, base64url.</summary>
     public const int NameLength = 16;
 
-    private const string Member = "sealed";
-    private static readonly MemberNames Outer = new(Member), Names = new("key", "share", "number", "data", "packed");
+    private const string FieldName = "sealed";
+    private static readonly JsonFieldNames Outer = new(FieldName), Names = new("key", "share", "number", "data", "packed");
 
     /// <summary>Whether the content was compressed (raw deflate, RFC 1951) before it was encrypted.</summary>
     public bool IsPacked { get; init; }
@@ -44,16 +44,16 @@ public sealed record SealedContent(string Key, ReadOnlyMemory<byte> Share, long 
         read = null;
         if (content.Kind != RawJsonKind.Object || !content.Utf8.Span.StartsWith("{\"sealed\":{"u8))
             return false;
-        var outer = new MemberReader(content, Outer, stackalloc JsonSlice[Outer.Count]);
-        RawJson inner = outer.Raw(Member);
+        var outer = new JsonFieldReader(content, Outer, stackalloc JsonSlice[Outer.Count]);
+        RawJson inner = outer.Raw(FieldName);
         if (!outer.Done(out _) || inner.Kind != RawJsonKind.Object)
             return false;
-        var members = new MemberReader(inner, Names, stackalloc JsonSlice[Names.Count]);
-        string key = members.Text("key", NameLength), share = members.Text("share", ProtocolLimits.MaxKeyLength);
-        string data = members.Text("data", ProtocolLimits.Default.MaxFrameBytes);
-        long number = members.Integer("number", 0);
-        bool isPacked = members.IsTrue("packed");
-        if (!members.Done(out _) || key.Length != NameLength || !Base64Url.IsValid(share) || !Base64Url.IsValid(data))
+        var fields = new JsonFieldReader(inner, Names, stackalloc JsonSlice[Names.Count]);
+        string key = fields.Text("key", NameLength), share = fields.Text("share", ProtocolLimits.MaxKeyLength);
+        string data = fields.Text("data", ProtocolLimits.Default.MaxFrameBytes);
+        long number = fields.Integer("number", 0);
+        bool isPacked = fields.IsTrue("packed");
+        if (!fields.Done(out _) || key.Length != NameLength || !Base64Url.IsValid(share) || !Base64Url.IsValid(data))
             return false;
         read = new(key, Base64Url.DecodeFromChars(share), number, Base64Url.DecodeFromChars(data)) { IsPacked = isPacked };
         return true;

@@ -61,7 +61,7 @@ public static class Subtypes
     /// <summary>Native: changed documents, broadcast by their writer: <c>{"entries":[…]}</c> of <see cref="DocumentEntry"/>.</summary>
     public const string Document = "pigeon-document";
 
-    internal static readonly MemberNames Known = new(
+    internal static readonly JsonFieldNames Known = new(
         Chat, DirectMessage, Beacon, Ack, Encrypted, KeyExchange, KeyExchangeResponse, PeerAnnouncement, MediaEvent, StreamChunk, StreamControl,
         DhtRouting, Member, Dht, Search, Confirm, Document);
 

@@ -11,17 +11,17 @@ namespace PeerPigeon.Protocol;
 public sealed record TreePlace(int Leaf, string Path)
 {
     // More levels than current trees have, so that larger future trees are accepted.
-    private const int MostLevels = 16;
+    private const int MaxLevels = 16;
 
     /// <summary>Longest path that is read, in characters.</summary>
-    internal const int MostText = (((MostLevels * SignatureTree.NodeBytes) + 2) / 3) * 4;
+    internal const int MaxPathLength = (((MaxLevels * SignatureTree.NodeBytes) + 2) / 3) * 4;
 
     /// <summary>Computes the bytes that the signature must cover if this frame is in the tree; false if the proof is malformed.</summary>
     public bool TryGetSignedBytes(GossipFrame frame, [NotNullWhen(true)] out byte[]? covered)
     {
         ArgumentNullException.ThrowIfNull(frame);
         covered = null;
-        Span<byte> path = stackalloc byte[MostLevels * SignatureTree.NodeBytes];
+        Span<byte> path = stackalloc byte[MaxLevels * SignatureTree.NodeBytes];
         if (Base64Url.DecodeFromChars(Path, path, out _, out int length) != OperationStatus.Done)
             return false;
         (int levels, int rest) = Math.DivRem(length, SignatureTree.NodeBytes);

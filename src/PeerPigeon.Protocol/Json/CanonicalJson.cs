@@ -86,27 +86,27 @@ public static class CanonicalJson
     private static bool TryWriteObject(RawJson value, ref JsonOutput output, ref Rejection rejection)
     {
         ReadOnlySpan<byte> utf8 = value.Utf8.Span;
-        var members = new List<Member>();
+        var fields = new List<Field>();
         JsonScanner scanner = value.Scan('{');
-        while (scanner.TryNextMember(out JsonSlice name, out JsonSlice member))
-            members.Add(new(name, member, !name.Escaped && Ascii.IsValid(name.Of(utf8))));
+        while (scanner.TryNextField(out JsonSlice name, out JsonSlice member))
+            fields.Add(new(name, member, !name.Escaped && Ascii.IsValid(name.Of(utf8))));
         var order = new NameOrder(value.Utf8);
-        CollectionsMarshal.AsSpan(members).Sort(order);
+        CollectionsMarshal.AsSpan(fields).Sort(order);
 
         output.Open('{');
-        for (var i = 0; i < members.Count; i++)
+        for (var i = 0; i < fields.Count; i++)
         {
-            if (i > 0 && order.Compare(members[i], members[i - 1]) == 0)
+            if (i > 0 && order.Compare(fields[i], fields[i - 1]) == 0)
             {
                 rejection = new(RejectReason.DuplicateMember, "a name stands twice in one object");
                 return false;
             }
 
             output.Separate();
-            if (!TryWriteText(members[i].Name.Of(utf8), members[i].Name.Escaped, ref output, ref rejection))
+            if (!TryWriteText(fields[i].Name.Of(utf8), fields[i].Name.Escaped, ref output, ref rejection))
                 return false;
             output.Open(':');
-            if (!TryWrite(value.At(members[i].Value), ref output, ref rejection))
+            if (!TryWrite(value.At(fields[i].Value), ref output, ref rejection))
                 return false;
         }
 
@@ -139,15 +139,15 @@ public static class CanonicalJson
     /// <param name="Value">Its value.</param>
     /// <param name="IsPlain">Whether the name is ASCII without escapes, whose bytes are in UTF-16 order.</param>
     [StructLayout(LayoutKind.Auto)]
-    private readonly record struct Member(JsonSlice Name, JsonSlice Value, bool IsPlain);
+    private readonly record struct Field(JsonSlice Name, JsonSlice Value, bool IsPlain);
 
     /// <summary>Orders fields by the UTF-16 code units of their names.</summary>
-    private readonly struct NameOrder(ReadOnlyMemory<byte> utf8) : IComparer<Member>
+    private readonly struct NameOrder(ReadOnlyMemory<byte> utf8) : IComparer<Field>
     {
-        public int Compare(Member x, Member y) => x.IsPlain && y.IsPlain
+        public int Compare(Field x, Field y) => x.IsPlain && y.IsPlain
             ? x.Name.BodyOf(utf8.Span).SequenceCompareTo(y.Name.BodyOf(utf8.Span))
             : string.CompareOrdinal(Text(x), Text(y));
 
-        private string Text(Member member) => JsonText.ToText(member.Name.BodyOf(utf8.Span), member.Name.Escaped);
+        private string Text(Field member) => JsonText.ToText(member.Name.BodyOf(utf8.Span), member.Name.Escaped);
     }
 }

@@ -122,11 +122,11 @@ internal static class ExactNumbers
         }
         else if (slice.Kind == RawJsonKind.Object)
         {
-            SortedDictionary<string, JsonSlice> members = new(StringComparer.Ordinal);
+            SortedDictionary<string, JsonSlice> fields = new(StringComparer.Ordinal);
             JsonScanner scanner = value.Scan('{');
-            while (scanner.TryNextMember(out JsonSlice name, out JsonSlice member))
-                members[JsonText.ToText(name.BodyOf(value.Utf8.Span), name.Escaped)] = member with { Start = slice.Start + member.Start };
-            foreach (JsonSlice member in members.Values)
+            while (scanner.TryNextField(out JsonSlice name, out JsonSlice member))
+                fields[JsonText.ToText(name.BodyOf(value.Utf8.Span), name.Escaped)] = member with { Start = slice.Start + member.Start };
+            foreach (JsonSlice member in fields.Values)
                 Collect(root, member, positions);
         }
     }

@@ -53,7 +53,7 @@ internal ref partial struct JsonOutput(int capacity)
     }
 
     /// <summary>Appends already encoded, comma-separated fields.</summary>
-    public void Members(ReadOnlySpan<byte> extra)
+    public void RawFields(ReadOnlySpan<byte> extra)
     {
         if (extra.IsEmpty)
             return;

@@ -40,7 +40,7 @@ internal ref partial struct JsonScanner(ReadOnlySpan<byte> utf8, int maxDepth)
     }
 
     /// <summary>Reads the next field of the opened object; false at its end or on an error.</summary>
-    public bool TryNextMember(out JsonSlice name, out JsonSlice value)
+    public bool TryNextField(out JsonSlice name, out JsonSlice value)
     {
         name = value = default;
         return TryStep((byte)'}') && TryName(out name) && TryValue(depth: 1, out value);

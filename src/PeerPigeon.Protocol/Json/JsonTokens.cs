@@ -16,11 +16,11 @@ internal static class JsonTokens
         {
             case RawJsonKind.Object:
             {
-                var members = new JObject();
+                var fields = new JObject();
                 JsonScanner scanner = value.Scan('{');
-                while (scanner.TryNextMember(out JsonSlice name, out JsonSlice member))
-                    members[JsonText.ToText(name.BodyOf(value.Utf8.Span), name.Escaped)] = Read(value.At(member));
-                return members;
+                while (scanner.TryNextField(out JsonSlice name, out JsonSlice member))
+                    fields[JsonText.ToText(name.BodyOf(value.Utf8.Span), name.Escaped)] = Read(value.At(member));
+                return fields;
             }
 
             case RawJsonKind.Array:
@@ -69,9 +69,9 @@ internal static class JsonTokens
             case JContainer when depth > MaxOwnDepth:
                 throw new ArgumentException(
                     $"value is nested deeper than {MaxOwnDepth} levels, more than a frame carries; flatten it", nameof(token));
-            case JObject members:
+            case JObject fields:
                 output.Open('{');
-                foreach (JProperty member in members.Properties())
+                foreach (JProperty member in fields.Properties())
                 {
                     if (member.Value.Type is JTokenType.Undefined or JTokenType.Comment)
                         continue;

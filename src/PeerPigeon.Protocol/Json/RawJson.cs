@@ -111,7 +111,7 @@ public readonly struct RawJson : IEquatable<RawJson>
             return false;
         ReadOnlySpan<byte> utf8 = Utf8.Span;
         JsonScanner scanner = Scan('{');
-        while (scanner.TryNextMember(out JsonSlice key, out JsonSlice member))
+        while (scanner.TryNextField(out JsonSlice key, out JsonSlice member))
         {
             if (JsonText.ToText(key.BodyOf(utf8), key.Escaped) == name)
                 value = At(member);

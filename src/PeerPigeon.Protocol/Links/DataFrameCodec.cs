@@ -7,8 +7,8 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class DataFrameCodec
 {
-    private static readonly MemberNames SignalingNames = new("type", "data", "originalMessage", "fromPeerId", "targetPeerId", "timestamp");
-    private static readonly MemberNames BinaryNames = new("type", "size");
+    private static readonly JsonFieldNames SignalingNames = new("type", "data", "originalMessage", "fromPeerId", "targetPeerId", "timestamp");
+    private static readonly JsonFieldNames BinaryNames = new("type", "size");
 
     /// <summary>Reads one frame; never throws, whatever the bytes.</summary>
     /// <param name="utf8">The frame. It is referred to from then on, so its buffer must not be used again.</param>
@@ -34,7 +34,7 @@ public static class DataFrameCodec
         }
 
         Span<JsonSlice> slots = stackalloc JsonSlice[GossipFrameReader.Names.Count];
-        if (!MemberScan.TryRun(text, GossipFrameReader.Names, slots, limits.MaxDepth, limits.MaxMembers, out _, out rejection)
+        if (!JsonFieldScan.TryRun(text, GossipFrameReader.Names, slots, limits.MaxDepth, limits.MaxMembers, out _, out rejection)
             || !TryType(text, slots[GossipFrameReader.TypeSlot], limits, out string type, out DataFrameKind kind, out rejection))
             return false;
 
@@ -117,11 +117,11 @@ public static class DataFrameCodec
         DataFrameKind kind, RawJson raw, ProtocolLimits limits, [NotNullWhen(true)] out SignalMessage? message, out Rejection rejection)
     {
         message = null;
-        var members = new MemberReader(raw, SignalingNames, stackalloc JsonSlice[SignalingNames.Count]);
-        RawJson inner = members.Raw(kind == DataFrameKind.CrossBootstrapSignaling ? "originalMessage" : "data");
-        PeerId? from = members.OptionalPeer("fromPeerId");
-        PeerId? target = members.OptionalPeer("targetPeerId");
-        if (!members.Done(out rejection) || !SignalCodec.TryRead(inner, limits, out message, out rejection))
+        var fields = new JsonFieldReader(raw, SignalingNames, stackalloc JsonSlice[SignalingNames.Count]);
+        RawJson inner = fields.Raw(kind == DataFrameKind.CrossBootstrapSignaling ? "originalMessage" : "data");
+        PeerId? from = fields.OptionalPeer("fromPeerId");
+        PeerId? target = fields.OptionalPeer("targetPeerId");
+        if (!fields.Done(out rejection) || !SignalCodec.TryRead(inner, limits, out message, out rejection))
             return false;
         message = message with { From = message.From ?? from, Target = message.Target ?? target };
         return true;
@@ -129,9 +129,9 @@ public static class DataFrameCodec
 
     private static bool TryReadBinary(RawJson raw, out BinaryHeader? binary, out Rejection rejection)
     {
-        var members = new MemberReader(raw, BinaryNames, stackalloc JsonSlice[BinaryNames.Count]);
-        binary = new(members.OptionalInteger("size", 0));
-        return members.Done(out rejection);
+        var fields = new JsonFieldReader(raw, BinaryNames, stackalloc JsonSlice[BinaryNames.Count]);
+        binary = new(fields.OptionalInteger("size", 0));
+        return fields.Done(out rejection);
     }
 
     private static ReadOnlyMemory<byte> Trim(ReadOnlyMemory<byte> utf8) => utf8.Trim(" \t\r\n"u8);

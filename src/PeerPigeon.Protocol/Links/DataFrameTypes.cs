@@ -4,7 +4,7 @@ namespace PeerPigeon.Protocol;
 internal static class DataFrameTypes
 {
     // In the order of the enum, which starts with Unknown.
-    private static readonly MemberNames Names = new(
+    private static readonly JsonFieldNames Names = new(
         "gossip", "dht", "eviction", "signaling", "signaling-relay", "cross-bootstrap-signaling", "renegotiation-offer", "renegotiation-answer",
         "client-peer-announcement", "peer-announce-relay", "bootstrap-keepalive", "__BINARY__", "__STREAM_INIT__", "__STREAM_CHUNK__",
         "__STREAM_END__",

@@ -11,7 +11,7 @@ public sealed record EvictionNotice(PeerId From, string Reason)
     /// <summary>The reason that 1.1.3 gives.</summary>
     public const string CloserPeer = "incoming closer peer";
 
-    private static readonly MemberNames Names = new("type", "reason", "from");
+    private static readonly JsonFieldNames Names = new("type", "reason", "from");
 
     /// <summary>The frame.</summary>
     public byte[] Encode()
@@ -27,8 +27,8 @@ public sealed record EvictionNotice(PeerId From, string Reason)
 
     internal static bool TryRead(RawJson raw, [NotNullWhen(true)] out EvictionNotice? notice, out Rejection rejection)
     {
-        var members = new MemberReader(raw, Names, stackalloc JsonSlice[Names.Count]);
-        notice = new(members.Peer("from"), members.OptionalText("reason", ProtocolLimits.MaxTextLength) ?? "");
-        return members.Done(ref notice, out rejection);
+        var fields = new JsonFieldReader(raw, Names, stackalloc JsonSlice[Names.Count]);
+        notice = new(fields.Peer("from"), fields.OptionalText("reason", ProtocolLimits.MaxTextLength) ?? "");
+        return fields.Done(ref notice, out rejection);
     }
 }

@@ -25,15 +25,15 @@ public abstract partial record LinkControl
         }
     }
 
-    private static Skipped ReadSkipped(ref MemberReader members)
+    private static Skipped ReadSkipped(ref JsonFieldReader fields)
     {
         ImmutableArray<BroadcastRange>.Builder ranges = ImmutableArray.CreateBuilder<BroadcastRange>();
-        foreach (string text in members.Texts("ranges", Skipped.MaxRanges, ProtocolLimits.MaxNameLength))
+        foreach (string text in fields.Texts("ranges", Skipped.MaxRanges, ProtocolLimits.MaxNameLength))
         {
             if (BroadcastRange.Parse(text) is { } range)
                 ranges.Add(range);
             else
-                members.Refuse(RejectReason.BadValue, "ranges holds something other than 'ORIGIN COUNT' or 'ORIGIN COUNT FIRST'");
+                fields.Refuse(RejectReason.BadValue, "ranges holds something other than 'ORIGIN COUNT' or 'ORIGIN COUNT FIRST'");
         }
 
         return new(ranges.DrainToImmutable());

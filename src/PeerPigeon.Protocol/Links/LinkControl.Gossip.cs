@@ -83,12 +83,12 @@ public abstract partial record LinkControl
         }
     }
 
-    private static Have ReadHave(ref MemberReader members)
+    private static Have ReadHave(ref JsonFieldReader fields)
     {
-        ImmutableArray<FrameId> ids = members.FrameIds("ids", ProtocolLimits.MaxFrameIds);
-        ImmutableArray<int> hops = members.Ints("hops", ProtocolLimits.MaxFrameIds), ages = members.Ints("ages", ProtocolLimits.MaxFrameIds);
+        ImmutableArray<FrameId> ids = fields.FrameIds("ids", ProtocolLimits.MaxFrameIds);
+        ImmutableArray<int> hops = fields.Ints("hops", ProtocolLimits.MaxFrameIds), ages = fields.Ints("ages", ProtocolLimits.MaxFrameIds);
         if ((!hops.IsEmpty && hops.Length != ids.Length) || (!ages.IsEmpty && ages.Length != ids.Length))
-            members.Refuse(
+            fields.Refuse(
                 RejectReason.BadValue, $"{ids.Length} ids with {hops.Length} hops and {ages.Length} ages; each list has one for each id, or none");
         return new(ids, hops, ages);
     }

@@ -106,26 +106,26 @@ public abstract partial record LinkControl
         }
     }
 
-    private static Transfer? ReadTransfer(string kind, ref MemberReader members)
+    private static Transfer? ReadTransfer(string kind, ref JsonFieldReader fields)
     {
         if (!kind.StartsWith("transfer-", StringComparison.Ordinal))
             return null;
         const int MaxText = ProtocolLimits.MaxTextLength;
-        string id = members.NonEmptyText("stream", ProtocolLimits.MaxNameLength);
-        string? sha256 = members.OptionalText("sha256", 64);
+        string id = fields.NonEmptyText("stream", ProtocolLimits.MaxNameLength);
+        string? sha256 = fields.OptionalText("sha256", 64);
         return kind switch
         {
-            "transfer-data" => new TransferData(id, members.Integer("offset", 0)),
-            "transfer-ack" => new TransferAck(id, members.Integer("offset", 0)),
+            "transfer-data" => new TransferData(id, fields.Integer("offset", 0)),
+            "transfer-ack" => new TransferAck(id, fields.Integer("offset", 0)),
             "transfer-open" => new TransferOpen(
-                id, members.OptionalText("name", MaxText), members.OptionalText("mimeType", MaxText), members.OptionalInteger("size", 0))
+                id, fields.OptionalText("name", MaxText), fields.OptionalText("mimeType", MaxText), fields.OptionalInteger("size", 0))
             {
-                IsRestartable = members.IsTrue("restartable"), Continues = members.IsTrue("continues"), HasChecksum = members.IsTrue("checksum"),
+                IsRestartable = fields.IsTrue("restartable"), Continues = fields.IsTrue("continues"), HasChecksum = fields.IsTrue("checksum"),
             },
-            "transfer-accept" => new TransferAccept(id, members.Integer("offset", 0), sha256),
-            "transfer-end" => new TransferEnd(id, members.Integer("size", 0), sha256),
+            "transfer-accept" => new TransferAccept(id, fields.Integer("offset", 0), sha256),
+            "transfer-end" => new TransferEnd(id, fields.Integer("size", 0), sha256),
             "transfer-done" => new TransferDone(id, sha256),
-            "transfer-abort" => new TransferAbort(id, members.Text("reason", MaxText)),
+            "transfer-abort" => new TransferAbort(id, fields.Text("reason", MaxText)),
             _ => null,
         };
     }

@@ -6,7 +6,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public abstract partial record LinkControl
 {
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("type", "kind", "agent", "capabilities", "links", "maxPeers", "nonce", "reason", "peers", "ids", "hops", "ages", "graft", "origin", "here", "frame",
             "known", "gone", "announcements", "content", "ranges", "stream", "offset", "size", "sha256", "name", "mimeType", "restartable", "continues",
             "checksum");
@@ -164,35 +164,35 @@ public abstract partial record LinkControl
     /// <summary>Parses a control frame. For an unknown kind it returns true and null.</summary>
     internal static bool TryRead(RawJson raw, out LinkControl? control, out Rejection rejection)
     {
-        var members = new MemberReader(raw, Names, stackalloc JsonSlice[Names.Count]);
-        control = members.NonEmptyText("kind", ProtocolLimits.MaxNameLength) switch
+        var fields = new JsonFieldReader(raw, Names, stackalloc JsonSlice[Names.Count]);
+        control = fields.NonEmptyText("kind", ProtocolLimits.MaxNameLength) switch
         {
             "hello" => new Hello(
-                members.Text("agent", ProtocolLimits.MaxNameLength),
-                members.Capabilities(),
-                members.Int("links"),
-                members.Int("maxPeers")),
-            "ping" => new Ping(members.Integer("nonce")),
-            "pong" => new Pong(members.Integer("nonce")),
-            "goodbye" => new Goodbye(members.Text("reason", ProtocolLimits.MaxTextLength)),
-            "handover" => new Handover(members.Peers("peers", ProtocolLimits.MaxPeerList)),
-            "have" => ReadHave(ref members),
-            "want" => new Want(members.FrameIds("ids", ProtocolLimits.MaxFrameIds), members.IsTrue("graft")),
-            "dont-want" => new DontWant(members.FrameIds("ids", ProtocolLimits.MaxFrameIds)),
-            "prune" => new Prune(members.Peer("origin")),
-            "graft" => new Graft(members.Peer("origin")),
-            "sync" => new Sync(members.Integer("here", 0)),
-            "taken" => new Taken(FrameId.FromText(members.NonEmptyText("frame", FrameId.TextLength))),
-            "no-way" => new NoWay(FrameId.FromText(members.NonEmptyText("frame", FrameId.TextLength))),
+                fields.Text("agent", ProtocolLimits.MaxNameLength),
+                fields.Capabilities(),
+                fields.Int("links"),
+                fields.Int("maxPeers")),
+            "ping" => new Ping(fields.Integer("nonce")),
+            "pong" => new Pong(fields.Integer("nonce")),
+            "goodbye" => new Goodbye(fields.Text("reason", ProtocolLimits.MaxTextLength)),
+            "handover" => new Handover(fields.Peers("peers", ProtocolLimits.MaxPeerList)),
+            "have" => ReadHave(ref fields),
+            "want" => new Want(fields.FrameIds("ids", ProtocolLimits.MaxFrameIds), fields.IsTrue("graft")),
+            "dont-want" => new DontWant(fields.FrameIds("ids", ProtocolLimits.MaxFrameIds)),
+            "prune" => new Prune(fields.Peer("origin")),
+            "graft" => new Graft(fields.Peer("origin")),
+            "sync" => new Sync(fields.Integer("here", 0)),
+            "taken" => new Taken(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
+            "no-way" => new NoWay(FrameId.FromText(fields.NonEmptyText("frame", FrameId.TextLength))),
             "key-missing" => new KeyMissing(),
-            "members" => new KnownMembers(members.KnownMembers("known"), members.KnownMembers("gone")),
-            "announcements" => new Announcements(members.HandedAnnouncements("announcements")),
-            "records" => new Records(members.Raw("content")),
+            "members" => new KnownMembers(fields.KnownMembers("known"), fields.KnownMembers("gone")),
+            "announcements" => new Announcements(fields.HandedAnnouncements("announcements")),
+            "records" => new Records(fields.Raw("content")),
             "behind" => new Behind(),
-            "skipped" => ReadSkipped(ref members),
-            var other => ReadTransfer(other, ref members),
+            "skipped" => ReadSkipped(ref fields),
+            var other => ReadTransfer(other, ref fields),
         };
-        if (members.Done(out rejection))
+        if (fields.Done(out rejection))
             return true;
         control = null;
         return false;

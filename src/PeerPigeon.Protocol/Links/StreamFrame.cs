@@ -12,9 +12,9 @@ public abstract record StreamFrame(string StreamId)
     /// <summary>Smallest and largest chunk that 1.1.3 sends, in bytes.</summary>
     public const int MinChunkBytes = 4096, MaxChunkBytes = 65_536;
 
-    private static readonly MemberNames Names = new(
+    private static readonly JsonFieldNames Names = new(
         "type", "streamId", "metadata", "chunkIndex", "size", "encoding", "data", "totalChunks", "reason");
-    private static readonly MemberNames MetadataNames = new("streamId", "type", "filename", "mimeType", "totalSize", "chunkSize", "timestamp");
+    private static readonly JsonFieldNames MetadataNames = new("streamId", "type", "filename", "mimeType", "totalSize", "chunkSize", "timestamp");
 
     /// <summary>A stream begins.</summary>
     /// <param name="StreamId">Its name.</param>
@@ -106,25 +106,25 @@ public abstract record StreamFrame(string StreamId)
 
     internal static bool TryRead(DataFrameKind kind, RawJson raw, [NotNullWhen(true)] out StreamFrame? frame, out Rejection rejection)
     {
-        var members = new MemberReader(raw, Names, stackalloc JsonSlice[Names.Count]);
-        string id = members.NonEmptyText("streamId", ProtocolLimits.MaxNameLength);
+        var fields = new JsonFieldReader(raw, Names, stackalloc JsonSlice[Names.Count]);
+        string id = fields.NonEmptyText("streamId", ProtocolLimits.MaxNameLength);
         frame = null;
         switch (kind)
         {
-            case DataFrameKind.StreamInit when members.Done(out rejection):
-                return TryReadInit(id, members.Raw("metadata"), out frame, out rejection);
+            case DataFrameKind.StreamInit when fields.Done(out rejection):
+                return TryReadInit(id, fields.Raw("metadata"), out frame, out rejection);
             case DataFrameKind.StreamChunk:
-                frame = ReadChunk(id, ref members);
+                frame = ReadChunk(id, ref fields);
                 break;
             case DataFrameKind.StreamEnd:
-                frame = new End(id, members.OptionalInteger("totalChunks", 0));
+                frame = new End(id, fields.OptionalInteger("totalChunks", 0));
                 break;
             case DataFrameKind.StreamAbort:
-                frame = new Abort(id, members.OptionalText("reason", ProtocolLimits.MaxTextLength) ?? "");
+                frame = new Abort(id, fields.OptionalText("reason", ProtocolLimits.MaxTextLength) ?? "");
                 break;
         }
 
-        return members.Done(ref frame, out rejection);
+        return fields.Done(ref frame, out rejection);
     }
 
     private static bool TryReadInit(string id, RawJson metadata, [NotNullWhen(true)] out StreamFrame? frame, out Rejection rejection)
@@ -136,27 +136,27 @@ public abstract record StreamFrame(string StreamId)
             return true;
         }
 
-        var members = new MemberReader(metadata, MetadataNames, stackalloc JsonSlice[MetadataNames.Count]);
-        frame = new Init(id, members.OptionalText("type", ProtocolLimits.MaxNameLength) ?? "binary", members.OptionalInteger("timestamp") ?? 0)
+        var fields = new JsonFieldReader(metadata, MetadataNames, stackalloc JsonSlice[MetadataNames.Count]);
+        frame = new Init(id, fields.OptionalText("type", ProtocolLimits.MaxNameLength) ?? "binary", fields.OptionalInteger("timestamp") ?? 0)
         {
-            FileName = members.OptionalText("filename", ProtocolLimits.MaxTextLength),
-            MimeType = members.OptionalText("mimeType", ProtocolLimits.MaxTextLength),
-            TotalSize = members.OptionalInteger("totalSize", 0),
-            ChunkSize = members.OptionalInt("chunkSize"),
+            FileName = fields.OptionalText("filename", ProtocolLimits.MaxTextLength),
+            MimeType = fields.OptionalText("mimeType", ProtocolLimits.MaxTextLength),
+            TotalSize = fields.OptionalInteger("totalSize", 0),
+            ChunkSize = fields.OptionalInt("chunkSize"),
         };
-        return members.Done(ref frame, out rejection);
+        return fields.Done(ref frame, out rejection);
     }
 
-    private static Chunk ReadChunk(string id, ref MemberReader members)
+    private static Chunk ReadChunk(string id, ref JsonFieldReader fields)
     {
-        long index = members.OptionalInteger("chunkIndex", 0) ?? 0;
-        long? size = members.OptionalInteger("size", 0);
-        if (members.OptionalText("encoding", ProtocolLimits.MaxNameLength) == "binary")
+        long index = fields.OptionalInteger("chunkIndex", 0) ?? 0;
+        long? size = fields.OptionalInteger("size", 0);
+        if (fields.OptionalText("encoding", ProtocolLimits.MaxNameLength) == "binary")
             return new(id, index, size);
-        RawJson data = members.Raw("data");
+        RawJson data = fields.Raw("data");
         if (data.Kind != RawJsonKind.Array || data.ToToken() is not JArray numbers || !TryBytes(numbers, out ImmutableArray<byte> bytes))
         {
-            members.Refuse(RejectReason.BadValue, "a chunk without encoding must carry its bytes as numbers from 0 to 255 in data");
+            fields.Refuse(RejectReason.BadValue, "a chunk without encoding must carry its bytes as numbers from 0 to 255 in data");
             return new(id, index, size);
         }
 

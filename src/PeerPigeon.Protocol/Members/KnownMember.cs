@@ -44,7 +44,7 @@ public readonly record struct HandedAnnouncement(RawJson Frame, long Left)
     /// <summary>Announcements in one <see cref="LinkControl.Announcements"/>.</summary>
     public const int MaxCount = 32;
 
-    private static readonly MemberNames Names = new("left", "frame");
+    private static readonly JsonFieldNames Names = new("left", "frame");
 
     internal void Write(ref JsonOutput output)
     {
@@ -56,8 +56,8 @@ public readonly record struct HandedAnnouncement(RawJson Frame, long Left)
 
     internal static bool TryRead(RawJson raw, out HandedAnnouncement handed)
     {
-        var members = new MemberReader(raw, Names, stackalloc JsonSlice[Names.Count]);
-        handed = new(members.Raw("frame"), members.Integer("left", 0, MemberNotice.MaxLease));
-        return members.Done(out _) && handed.Frame.Kind == RawJsonKind.Object;
+        var fields = new JsonFieldReader(raw, Names, stackalloc JsonSlice[Names.Count]);
+        handed = new(fields.Raw("frame"), fields.Integer("left", 0, MemberNotice.MaxLease));
+        return fields.Done(out _) && handed.Frame.Kind == RawJsonKind.Object;
     }
 }

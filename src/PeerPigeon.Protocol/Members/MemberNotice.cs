@@ -20,7 +20,7 @@ public abstract record MemberNotice
     /// <value>Milliseconds: a day.</value>
     public const long MaxLease = 24L * 3600 * 1000;
 
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("kind", "incarnation", "sequence", "lease", "capabilities", "agent", "peer", "encryptionKey", "superseding");
 
     private MemberNotice(long incarnation, long sequence)
@@ -52,7 +52,7 @@ public abstract record MemberNotice
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "alive");
-            WriteAge(ref output);
+            WriteVersion(ref output);
             output.Integer("lease"u8, Lease);
             output.Texts("capabilities"u8, Capabilities);
             output.Text("agent"u8, Agent);
@@ -77,7 +77,7 @@ public abstract record MemberNotice
         {
             output.Text("kind"u8, "suspect");
             output.Peer("peer"u8, Peer);
-            WriteAge(ref output);
+            WriteVersion(ref output);
             if (!Superseding.IsAbsent)
                 output.Value("superseding"u8, Superseding);
         }
@@ -91,7 +91,7 @@ public abstract record MemberNotice
         private protected override void Write(ref JsonOutput output)
         {
             output.Text("kind"u8, "gone");
-            WriteAge(ref output);
+            WriteVersion(ref output);
         }
     }
 
@@ -108,26 +108,26 @@ public abstract record MemberNotice
     /// <summary>Parses the content of a frame. For an unknown kind it returns true and null.</summary>
     public static bool TryRead(RawJson content, out MemberNotice? notice, out Rejection rejection)
     {
-        var members = new MemberReader(content, Names, stackalloc JsonSlice[Names.Count]);
-        notice = members.NonEmptyText("kind", ProtocolLimits.MaxNameLength) switch
+        var fields = new JsonFieldReader(content, Names, stackalloc JsonSlice[Names.Count]);
+        notice = fields.NonEmptyText("kind", ProtocolLimits.MaxNameLength) switch
         {
             "alive" => new Alive(
-                members.Integer("incarnation", 0),
-                members.Integer("sequence", 1),
-                members.Integer("lease", 1, MaxLease),
-                members.Capabilities(),
-                members.OptionalText("agent", ProtocolLimits.MaxNameLength))
+                fields.Integer("incarnation", 0),
+                fields.Integer("sequence", 1),
+                fields.Integer("lease", 1, MaxLease),
+                fields.Capabilities(),
+                fields.OptionalText("agent", ProtocolLimits.MaxNameLength))
             {
-                EncryptionKey = members.OptionalText("encryptionKey", ProtocolLimits.MaxKeyLength),
+                EncryptionKey = fields.OptionalText("encryptionKey", ProtocolLimits.MaxKeyLength),
             },
-            "suspect" => new Suspect(members.Peer("peer"), members.Integer("incarnation", 0), members.Integer("sequence", 1))
+            "suspect" => new Suspect(fields.Peer("peer"), fields.Integer("incarnation", 0), fields.Integer("sequence", 1))
             {
-                Superseding = members.Raw("superseding"),
+                Superseding = fields.Raw("superseding"),
             },
-            "gone" => new Gone(members.Integer("incarnation", 0), members.Integer("sequence", 1)),
+            "gone" => new Gone(fields.Integer("incarnation", 0), fields.Integer("sequence", 1)),
             _ => null,
         };
-        if (members.Done(out rejection))
+        if (fields.Done(out rejection))
             return true;
         notice = null;
         return false;
@@ -135,7 +135,7 @@ public abstract record MemberNotice
 
     private protected abstract void Write(ref JsonOutput output);
 
-    private protected void WriteAge(ref JsonOutput output)
+    private protected void WriteVersion(ref JsonOutput output)
     {
         output.Integer("incarnation"u8, Incarnation);
         output.Integer("sequence"u8, Sequence);

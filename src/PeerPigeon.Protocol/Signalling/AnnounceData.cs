@@ -10,7 +10,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AnnounceData(PeerId? PeerId) : SignalData
 {
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("peerId", "isHub", "agent", "capabilities", "unlisted", "homeNetwork", "proof", "hubProof", "sighting");
 
     /// <summary>Whether it claims to be a hub; only <c>true</c> itself counts, as in 1.1.3.</summary>
@@ -43,25 +43,25 @@ public sealed record AnnounceData(PeerId? PeerId) : SignalData
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out AnnounceData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         KeyProof? proof = null;
-        RawJson rawProof = members.Raw("proof");
+        RawJson rawProof = fields.Raw("proof");
         if (rawProof.Kind is not (RawJsonKind.Absent or RawJsonKind.Null) && !KeyProof.TryRead(rawProof, out proof, out Rejection fault))
-            members.Refuse(fault.Reason, $"proof: {fault.Detail}");
-        data = new(members.OptionalPeer("peerId"))
+            fields.Refuse(fault.Reason, $"proof: {fault.Detail}");
+        data = new(fields.OptionalPeer("peerId"))
         {
-            IsHub = members.IsTrue("isHub"),
-            Agent = members.OptionalText("agent", ProtocolLimits.MaxNameLength),
-            Capabilities = members.Capabilities(),
-            Unlisted = members.OptionalBoolean("unlisted") ?? false,
-            HomeNetwork = members.OptionalNetwork("homeNetwork"),
+            IsHub = fields.IsTrue("isHub"),
+            Agent = fields.OptionalText("agent", ProtocolLimits.MaxNameLength),
+            Capabilities = fields.Capabilities(),
+            Unlisted = fields.OptionalBoolean("unlisted") ?? false,
+            HomeNetwork = fields.OptionalNetwork("homeNetwork"),
             Proof = proof,
-            HubProof = members.OptionalText("hubProof", ProtocolLimits.MaxKeyLength),
-            Sighting = Protocol.Sighting.TryRead(members.Raw("sighting"), out Sighting? sighting, out _) ? sighting : null,
+            HubProof = fields.OptionalText("hubProof", ProtocolLimits.MaxKeyLength),
+            Sighting = Protocol.Sighting.TryRead(fields.Raw("sighting"), out Sighting? sighting, out _) ? sighting : null,
             Raw = value,
-            Extra = members.Extra(),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

@@ -77,7 +77,7 @@ public static class Capabilities
     /// <summary>A hub: relays the encrypted packets of links that have no direct path.</summary>
     public const string Relay = "relay/1";
 
-    internal static readonly MemberNames Known = new(
+    internal static readonly JsonFieldNames Known = new(
         Direct, Signatures, Topology, Probe, Introductions, TakeOver, Counts, Members, LazyGossip, Dht, Routing, DhtBatches, SharedSignatures,
         LinkRecords, Hpke, Documents, Newcomers, IceServers, Relay, Backlog, Streams, CausalDocuments);
 }

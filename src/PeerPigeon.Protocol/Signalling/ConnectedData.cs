@@ -9,18 +9,18 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : SignalData
 {
-    private static readonly MemberNames Names = new("peerId", "hub");
+    private static readonly JsonFieldNames Names = new("peerId", "hub");
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out ConnectedData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         HubDescription? hub = null;
-        RawJson rawHub = members.Raw("hub");
+        RawJson rawHub = fields.Raw("hub");
         if (rawHub.Kind is not (RawJsonKind.Absent or RawJsonKind.Null) && !HubDescription.TryRead(rawHub, out hub, out Rejection fault))
-            members.Refuse(fault.Reason, $"hub: {fault.Detail}");
-        data = new(members.Peer("peerId"), hub) { Extra = members.Extra() };
-        return members.Done(ref data, out rejection);
+            fields.Refuse(fault.Reason, $"hub: {fault.Detail}");
+        data = new(fields.Peer("peerId"), hub) { Extra = fields.Extra() };
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)
@@ -38,21 +38,21 @@ public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : 
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData
 {
-    private static readonly MemberNames Names = new("name", "version", "epoch", "capabilities");
+    private static readonly JsonFieldNames Names = new("name", "version", "epoch", "capabilities");
 
     /// <summary>Reads the value of <c>hub</c>.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out HubDescription? hub, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         hub = new(
-            members.Text("name", ProtocolLimits.MaxNameLength),
-            members.Text("version", ProtocolLimits.MaxNameLength),
-            members.Text("epoch", ProtocolLimits.MaxNameLength),
-            members.Capabilities())
+            fields.Text("name", ProtocolLimits.MaxNameLength),
+            fields.Text("version", ProtocolLimits.MaxNameLength),
+            fields.Text("epoch", ProtocolLimits.MaxNameLength),
+            fields.Capabilities())
         {
-            Extra = members.Extra(),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref hub, out rejection);
+        return fields.Done(ref hub, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

@@ -13,7 +13,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
     /// <summary>The value of <c>type</c>.</summary>
     public const string TypeName = "direct-offer";
 
-    private static readonly MemberNames Names = new("type", "attempt", "token", "urls", "component", "need");
+    private static readonly JsonFieldNames Names = new("type", "attempt", "token", "urls", "component", "need");
 
     /// <summary>The leader id of the offerer's connected component. Different ids mean that the link merges two components.</summary>
     public PeerId? Component { get; init; }
@@ -28,16 +28,16 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out DirectOffer? offer, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        if (members.Text("type", ProtocolLimits.MaxNameLength) != TypeName)
-            members.Refuse(RejectReason.BadValue, $"type must be {TypeName}");
-        offer = new(members.Token("attempt"), members.Token("token"), members.Urls("urls"))
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        if (fields.Text("type", ProtocolLimits.MaxNameLength) != TypeName)
+            fields.Refuse(RejectReason.BadValue, $"type must be {TypeName}");
+        offer = new(fields.Token("attempt"), fields.Token("token"), fields.Urls("urls"))
         {
-            Component = members.OptionalPeer("component"),
-            Need = members.OptionalText("need", ProtocolLimits.MaxNameLength),
-            Extra = members.Extra(),
+            Component = fields.OptionalPeer("component"),
+            Need = fields.OptionalText("need", ProtocolLimits.MaxNameLength),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref offer, out rejection);
+        return fields.Done(ref offer, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)
@@ -60,7 +60,7 @@ public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
     /// <summary>The value of <c>type</c>.</summary>
     public const string TypeName = "direct-answer";
 
-    private static readonly MemberNames Names = new("type", "attempt", "accepted", "reason", "token", "urls", "component", "try");
+    private static readonly JsonFieldNames Names = new("type", "attempt", "accepted", "reason", "token", "urls", "component", "try");
 
     /// <summary>The reason for a refusal.</summary>
     public string? Reason { get; init; }
@@ -84,19 +84,19 @@ public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out DirectAnswer? answer, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        if (members.Text("type", ProtocolLimits.MaxNameLength) != TypeName)
-            members.Refuse(RejectReason.BadValue, $"type must be {TypeName}");
-        answer = new(members.Token("attempt"), members.OptionalBoolean("accepted") ?? false)
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        if (fields.Text("type", ProtocolLimits.MaxNameLength) != TypeName)
+            fields.Refuse(RejectReason.BadValue, $"type must be {TypeName}");
+        answer = new(fields.Token("attempt"), fields.OptionalBoolean("accepted") ?? false)
         {
-            Reason = members.OptionalText("reason", ProtocolLimits.MaxTextLength),
-            Token = members.OptionalToken("token"),
-            Urls = members.Urls("urls"),
-            Component = members.OptionalPeer("component"),
-            Try = members.Peers("try", ProtocolLimits.MaxPeerList),
-            Extra = members.Extra(),
+            Reason = fields.OptionalText("reason", ProtocolLimits.MaxTextLength),
+            Token = fields.OptionalToken("token"),
+            Urls = fields.Urls("urls"),
+            Component = fields.OptionalPeer("component"),
+            Try = fields.Peers("try", ProtocolLimits.MaxPeerList),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref answer, out rejection);
+        return fields.Done(ref answer, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

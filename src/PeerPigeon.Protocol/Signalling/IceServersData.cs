@@ -16,7 +16,7 @@ public sealed record IceServersData : SignalData
     private const int MaxHostLength = 253;
     private const int MaxPorts = 2;
 
-    private static readonly MemberNames Names = new("address", "stunHost", "stunPorts", "servers", "refreshAfter");
+    private static readonly JsonFieldNames Names = new("address", "stunHost", "stunPorts", "servers", "refreshAfter");
 
     /// <summary>The peer's IP address as the hub sees it.</summary>
     public string? Address { get; init; }
@@ -36,19 +36,19 @@ public sealed record IceServersData : SignalData
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out IceServersData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         data = new()
         {
-            Address = members.OptionalText("address", ProtocolLimits.MaxNameLength),
-            StunHost = members.OptionalText("stunHost", MaxHostLength),
-            StunPorts = members.Ints("stunPorts", MaxPorts),
-            Servers = members.Texts("servers", MaxServers, MaxServerLength),
-            RefreshAfter = members.OptionalInt("refreshAfter", min: 1),
-            Extra = members.Extra(),
+            Address = fields.OptionalText("address", ProtocolLimits.MaxNameLength),
+            StunHost = fields.OptionalText("stunHost", MaxHostLength),
+            StunPorts = fields.Ints("stunPorts", MaxPorts),
+            Servers = fields.Texts("servers", MaxServers, MaxServerLength),
+            RefreshAfter = fields.OptionalInt("refreshAfter", min: 1),
+            Extra = fields.Extra(),
         };
         if (data.StunPorts.Any(port => port is < 1 or > ushort.MaxValue))
-            members.Refuse(RejectReason.BadNumber, "stunPorts holds something else than ports from 1 to 65535");
-        return members.Done(ref data, out rejection);
+            fields.Refuse(RejectReason.BadNumber, "stunPorts holds something else than ports from 1 to 65535");
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

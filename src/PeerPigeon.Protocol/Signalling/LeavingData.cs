@@ -9,17 +9,17 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason = null) : SignalData
 {
-    private static readonly MemberNames Names = new("peerId", "timestamp", "reason");
+    private static readonly JsonFieldNames Names = new("peerId", "timestamp", "reason");
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out GoodbyeData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        data = new(members.Peer("peerId"), members.Integer("timestamp"), members.OptionalText("reason", ProtocolLimits.MaxTextLength))
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        data = new(fields.Peer("peerId"), fields.Integer("timestamp"), fields.OptionalText("reason", ProtocolLimits.MaxTextLength))
         {
-            Extra = members.Extra(),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)
@@ -38,21 +38,21 @@ public sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason =
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerDisconnectedData(PeerId PeerId, bool IsHub = false, string? Reason = null, long? Timestamp = null) : SignalData
 {
-    private static readonly MemberNames Names = new("peerId", "isHub", "reason", "timestamp");
+    private static readonly JsonFieldNames Names = new("peerId", "isHub", "reason", "timestamp");
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out PeerDisconnectedData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         data = new(
-            members.Peer("peerId"),
-            members.IsTrue("isHub"),
-            members.OptionalText("reason", ProtocolLimits.MaxTextLength),
-            members.OptionalInteger("timestamp"))
+            fields.Peer("peerId"),
+            fields.IsTrue("isHub"),
+            fields.OptionalText("reason", ProtocolLimits.MaxTextLength),
+            fields.OptionalInteger("timestamp"))
         {
-            Extra = members.Extra(),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

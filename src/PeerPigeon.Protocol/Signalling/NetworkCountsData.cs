@@ -11,7 +11,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NetworkCountsData(int Active, int Away) : SignalData
 {
-    private static readonly MemberNames Names = new("active", "away", "ids", "awayIds");
+    private static readonly JsonFieldNames Names = new("active", "away", "ids", "awayIds");
 
     /// <summary>Ids of some in the network, at most <see cref="ProtocolLimits.MaxPeerList"/>: all of them if there are no more.</summary>
     public ImmutableArray<PeerId> Ids { get; init; } = [];
@@ -22,14 +22,14 @@ public sealed record NetworkCountsData(int Active, int Away) : SignalData
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out NetworkCountsData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        data = new(members.Int("active"), members.Int("away"))
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        data = new(fields.Int("active"), fields.Int("away"))
         {
-            Ids = members.Peers("ids", ProtocolLimits.MaxPeerList),
-            AwayIds = members.Peers("awayIds", ProtocolLimits.MaxPeerList),
-            Extra = members.Extra(),
+            Ids = fields.Peers("ids", ProtocolLimits.MaxPeerList),
+            AwayIds = fields.Peers("awayIds", ProtocolLimits.MaxPeerList),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

@@ -7,7 +7,7 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
 {
-    private static readonly MemberNames Names = new("peerId", "isHub", "agent", "capabilities", "sighting");
+    private static readonly JsonFieldNames Names = new("peerId", "isHub", "agent", "capabilities", "sighting");
 
     /// <summary>Whether it is a hub.</summary>
     public bool IsHub { get; init; }
@@ -37,18 +37,18 @@ public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out PeerDiscoveredData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        data = new(members.Peer("peerId"))
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        data = new(fields.Peer("peerId"))
         {
-            IsHub = members.IsTrue("isHub"),
-            Agent = members.OptionalText("agent", ProtocolLimits.MaxNameLength),
-            Capabilities = members.Capabilities(),
-            Sighting = members.Raw("sighting") is { IsAbsent: false } raw && Protocol.Sighting.TryRead(raw, out Sighting? sighting, out _)
+            IsHub = fields.IsTrue("isHub"),
+            Agent = fields.OptionalText("agent", ProtocolLimits.MaxNameLength),
+            Capabilities = fields.Capabilities(),
+            Sighting = fields.Raw("sighting") is { IsAbsent: false } raw && Protocol.Sighting.TryRead(raw, out Sighting? sighting, out _)
                 ? sighting
                 : null,
-            Extra = members.Extra(),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

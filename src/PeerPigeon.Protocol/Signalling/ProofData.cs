@@ -8,14 +8,14 @@ namespace PeerPigeon.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChallengeData(string Nonce) : SignalData
 {
-    private static readonly MemberNames Names = new("nonce");
+    private static readonly JsonFieldNames Names = new("nonce");
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out ChallengeData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        data = new(members.Token("nonce")) { Extra = members.Extra() };
-        return members.Done(ref data, out rejection);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        data = new(fields.Token("nonce")) { Extra = fields.Extra() };
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output) => output.Text("nonce"u8, Nonce);
@@ -27,7 +27,7 @@ public sealed record ChallengeData(string Nonce) : SignalData
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyProof(string Key, string Signature) : SignalData
 {
-    private static readonly MemberNames Names = new("key", "signature");
+    private static readonly JsonFieldNames Names = new("key", "signature");
 
     /// <summary>What the signature covers: <c>peerpigeon-proof:NONCE:ID</c>.</summary>
     public static byte[] SignedBytes(string nonce, PeerId peer) => Encoding.UTF8.GetBytes($"peerpigeon-proof:{nonce}:{peer}");
@@ -35,9 +35,9 @@ public sealed record KeyProof(string Key, string Signature) : SignalData
     /// <summary>Reads a proof.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out KeyProof? proof, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        proof = new(members.Key("key"), members.Key("signature")) { Extra = members.Extra() };
-        return members.Done(ref proof, out rejection);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        proof = new(fields.Key("key"), fields.Key("signature")) { Extra = fields.Extra() };
+        return fields.Done(ref proof, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

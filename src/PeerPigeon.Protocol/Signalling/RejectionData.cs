@@ -21,22 +21,22 @@ public sealed record RejectionData(
     /// <summary>The handshake failed. 1.1.3 does not define this reason, but discards its side of the connection for any reason.</summary>
     public const string Failed = "handshake_failed";
 
-    private static readonly MemberNames Names = new("reason", "details", "currentCount", "maxPeers", "shouldInitiate");
+    private static readonly JsonFieldNames Names = new("reason", "details", "currentCount", "maxPeers", "shouldInitiate");
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out RejectionData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         data = new(
-            members.Text("reason", ProtocolLimits.MaxTextLength),
-            members.OptionalText("details", ProtocolLimits.MaxTextLength),
-            members.OptionalInt("currentCount"),
-            members.OptionalInt("maxPeers"),
-            members.OptionalBoolean("shouldInitiate"))
+            fields.Text("reason", ProtocolLimits.MaxTextLength),
+            fields.OptionalText("details", ProtocolLimits.MaxTextLength),
+            fields.OptionalInt("currentCount"),
+            fields.OptionalInt("maxPeers"),
+            fields.OptionalBoolean("shouldInitiate"))
         {
-            Extra = members.Extra(),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

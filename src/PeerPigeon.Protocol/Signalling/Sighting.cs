@@ -18,7 +18,7 @@ public sealed record Sighting(string Salt, string Tag) : SignalData
     /// <summary>Bytes of salt.</summary>
     public const int SaltBytes = 16;
 
-    private static readonly MemberNames Names = new("salt", "tag");
+    private static readonly JsonFieldNames Names = new("salt", "tag");
 
     /// <summary>Makes one for a peer's own announcement.</summary>
     /// <param name="home">The home network.</param>
@@ -37,9 +37,9 @@ public sealed record Sighting(string Salt, string Tag) : SignalData
     /// <summary>Reads the value of <c>sighting</c>.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out Sighting? sighting, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        sighting = new(members.Token("salt"), members.Token("tag"));
-        return members.Done(ref sighting, out rejection);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        sighting = new(fields.Token("salt"), fields.Token("tag"));
+        return fields.Done(ref sighting, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

@@ -15,7 +15,7 @@ public static class SignalCodec
 {
     private const string System = "system";
 
-    private static readonly MemberNames Names =
+    private static readonly JsonFieldNames Names =
         new("type", "data", "fromPeerId", "targetPeerId", "networkName", "timestamp", "maxPeers", "error");
 
     /// <summary>Reads one message; never throws, whatever the bytes.</summary>
@@ -36,7 +36,7 @@ public static class SignalCodec
             rejection = new(RejectReason.NotJson, "message is empty");
         else
             return TryRead(
-                new MemberReader(utf8, Names, stackalloc JsonSlice[Names.Count], limits.MaxDepth, limits.MaxMembers), limits, out message,
+                new JsonFieldReader(utf8, Names, stackalloc JsonSlice[Names.Count], limits.MaxDepth, limits.MaxMembers), limits, out message,
                 out rejection);
         return false;
     }
@@ -59,30 +59,30 @@ public static class SignalCodec
 
     /// <summary>Reads a message that is nested in an already validated value.</summary>
     internal static bool TryRead(RawJson value, ProtocolLimits limits, [NotNullWhen(true)] out SignalMessage? message, out Rejection rejection) =>
-        TryRead(new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]), limits, out message, out rejection);
+        TryRead(new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]), limits, out message, out rejection);
 
     private static bool TryRead(
-        MemberReader members, ProtocolLimits limits, [NotNullWhen(true)] out SignalMessage? message, out Rejection rejection)
+        JsonFieldReader fields, ProtocolLimits limits, [NotNullWhen(true)] out SignalMessage? message, out Rejection rejection)
     {
-        string type = members.NonEmptyText("type", limits.MaxIdLength, SignalTypes.Names);
-        RawJson from = members.Raw("fromPeerId");
+        string type = fields.NonEmptyText("type", limits.MaxIdLength, SignalTypes.Names);
+        RawJson from = fields.Raw("fromPeerId");
         bool fromSystem = from.IsText(System);
-        RawJson maxPeers = members.Raw("maxPeers");
+        RawJson maxPeers = fields.Raw("maxPeers");
         message = new(type, SignalTypes.KindOf(type))
         {
-            Data = members.Raw("data"),
-            From = fromSystem ? null : members.OptionalPeer("fromPeerId"),
+            Data = fields.Raw("data"),
+            From = fromSystem ? null : fields.OptionalPeer("fromPeerId"),
             FromSystem = fromSystem,
-            Target = members.OptionalPeer("targetPeerId"),
-            Network = members.OptionalNetwork("networkName"),
-            Timestamp = members.OptionalInteger("timestamp"),
+            Target = fields.OptionalPeer("targetPeerId"),
+            Network = fields.OptionalNetwork("networkName"),
+            Timestamp = fields.OptionalInteger("timestamp"),
             MaxPeers = maxPeers.Kind == RawJsonKind.Number && JsonNumber.TryInteger(maxPeers.Utf8.Span, 0, int.MaxValue, out long links)
                 ? (int)links
                 : null,
-            Error = members.OptionalText("error", ProtocolLimits.MaxTextLength),
-            Extra = members.Extra(),
+            Error = fields.OptionalText("error", ProtocolLimits.MaxTextLength),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref message, out rejection);
+        return fields.Done(ref message, out rejection);
     }
 
     private static JsonOutput Write(SignalMessage message)
@@ -101,7 +101,7 @@ public static class SignalCodec
         output.Integer("timestamp"u8, message.Timestamp);
         output.Integer("maxPeers"u8, message.MaxPeers);
         output.Text("error"u8, message.Error);
-        output.Members(message.Extra.Span);
+        output.RawFields(message.Extra.Span);
         output.Close('}');
         return output;
     }

@@ -17,7 +17,7 @@ public abstract record SignalData
         var output = new JsonOutput(256);
         output.Open('{');
         Write(ref output);
-        output.Members(Extra.Span);
+        output.RawFields(Extra.Span);
         output.Close('}');
         return new(output.ToArray());
     }

@@ -16,7 +16,7 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     /// <summary>The <see cref="Type"/> of an answer.</summary>
     public const string Answer = "answer";
 
-    private static readonly MemberNames Names = new("type", "sdp", "attempt", "component", "need", "key", "proof");
+    private static readonly JsonFieldNames Names = new("type", "sdp", "attempt", "component", "need", "key", "proof");
 
     /// <summary>Names the handshake: a token that the offerer chose and the answerer repeats.</summary>
     public string? Attempt { get; init; }
@@ -40,21 +40,21 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out SessionDescription? description, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
-        description = new(members.Text("type", ProtocolLimits.MaxNameLength), members.Text("sdp", int.MaxValue))
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        description = new(fields.Text("type", ProtocolLimits.MaxNameLength), fields.Text("sdp", int.MaxValue))
         {
-            Attempt = members.OptionalToken("attempt"),
-            Component = members.OptionalPeer("component"),
-            Need = members.OptionalText("need", ProtocolLimits.MaxNameLength),
-            Key = members.OptionalText("key", ProtocolLimits.MaxKeyLength),
-            Proof = members.OptionalText("proof", ProtocolLimits.MaxKeyLength),
-            Extra = members.Extra(),
+            Attempt = fields.OptionalToken("attempt"),
+            Component = fields.OptionalPeer("component"),
+            Need = fields.OptionalText("need", ProtocolLimits.MaxNameLength),
+            Key = fields.OptionalText("key", ProtocolLimits.MaxKeyLength),
+            Proof = fields.OptionalText("proof", ProtocolLimits.MaxKeyLength),
+            Extra = fields.Extra(),
         };
         if (description.Type is not (Offer or Answer))
-            members.Refuse(RejectReason.BadValue, "type must be offer or answer");
+            fields.Refuse(RejectReason.BadValue, "type must be offer or answer");
         if (description.Sdp.Length < 10 || !description.Sdp.Contains("v=0", StringComparison.Ordinal))
-            members.Refuse(RejectReason.BadValue, $"sdp of {description.Sdp.Length} characters has no version line");
-        return members.Done(ref description, out rejection);
+            fields.Refuse(RejectReason.BadValue, $"sdp of {description.Sdp.Length} characters has no version line");
+        return fields.Done(ref description, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)
@@ -83,7 +83,7 @@ public sealed record IceCandidateData(string Candidate, string? SdpMid = null, i
 
     private const int MaxCandidates = 64;
 
-    private static readonly MemberNames Names = new("candidate", "sdpMid", "sdpMLineIndex", "usernameFragment", "candidates");
+    private static readonly JsonFieldNames Names = new("candidate", "sdpMid", "sdpMLineIndex", "usernameFragment", "candidates");
 
     /// <summary>
     /// All current candidates of a native peer whose link is open, in place of those it sent before. <see cref="Candidate"/> is then empty.
@@ -93,17 +93,17 @@ public sealed record IceCandidateData(string Candidate, string? SdpMid = null, i
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out IceCandidateData? data, out Rejection rejection)
     {
-        var members = new MemberReader(value, Names, stackalloc JsonSlice[Names.Count]);
+        var fields = new JsonFieldReader(value, Names, stackalloc JsonSlice[Names.Count]);
         data = new(
-            members.OptionalText("candidate", MaxCandidateLength) ?? "",
-            members.OptionalText("sdpMid", ProtocolLimits.MaxNameLength),
-            members.OptionalInt("sdpMLineIndex", 0, ushort.MaxValue),
-            members.OptionalText("usernameFragment", 256))
+            fields.OptionalText("candidate", MaxCandidateLength) ?? "",
+            fields.OptionalText("sdpMid", ProtocolLimits.MaxNameLength),
+            fields.OptionalInt("sdpMLineIndex", 0, ushort.MaxValue),
+            fields.OptionalText("usernameFragment", 256))
         {
-            Candidates = members.Texts("candidates", MaxCandidates, MaxCandidateLength),
-            Extra = members.Extra(),
+            Candidates = fields.Texts("candidates", MaxCandidates, MaxCandidateLength),
+            Extra = fields.Extra(),
         };
-        return members.Done(ref data, out rejection);
+        return fields.Done(ref data, out rejection);
     }
 
     private protected override void Write(ref JsonOutput output)

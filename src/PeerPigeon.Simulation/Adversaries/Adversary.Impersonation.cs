@@ -19,15 +19,15 @@ internal sealed partial class Adversary
         {
             // The neighbour forwards these over its sealed links, as if it had written them itself.
             PeerId alias = InUpperCase(neighbour.Peer);
-            neighbour.Say(WithEmptySignature(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, signature: null)));
+            neighbour.Send(WithEmptySignature(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, signature: null)));
             if (_random.Next(4) == 0)
-                neighbour.Say(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, FalseSignature()).Utf8);
-            neighbour.Say(WithEmptySignature(Make(Subtypes.Chat, Text(Impersonated), victim, to: null, signature: null)));
+                neighbour.Send(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, FalseSignature()).Utf8);
+            neighbour.Send(WithEmptySignature(Make(Subtypes.Chat, Text(Impersonated), victim, to: null, signature: null)));
         }
 
-        Tell(Make(Subtypes.Chat, Text(Impersonated), InUpperCase(victim), to: null, signature: null));
-        Tell(Make(Subtypes.Encrypted, Text(Mislabelled), Id, to: null, signature: null));
-        Tell(Make(Subtypes.Chat, Text(Mislabelled), Id, victim, signature: null));
+        Flood(Make(Subtypes.Chat, Text(Impersonated), InUpperCase(victim), to: null, signature: null));
+        Flood(Make(Subtypes.Encrypted, Text(Mislabelled), Id, to: null, signature: null));
+        Flood(Make(Subtypes.Chat, Text(Mislabelled), Id, victim, signature: null));
     }
 
     /// <summary>The same 20 bytes in upper case, which hubs and legacy peers treat as a different peer.</summary>

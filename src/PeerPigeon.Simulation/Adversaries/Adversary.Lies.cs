@@ -13,25 +13,25 @@ internal sealed partial class Adversary
     /// <summary>Prefix of an unsigned text sent in an honest peer's name. It must never be delivered as verified.</summary>
     public const string Pretended = "pretended";
 
-    private const int Remembered = 4096;
+    private const int MaxRemembered = 4096;
 
     private readonly HashSet<FrameId> _seen = [];
-    private readonly List<GossipFrame> _kept = [];
-    private int _lies;
+    private readonly List<GossipFrame> _recorded = [];
+    private int _fabricated;
 
-    private void Hear(Connection from, ReadOnlyMemory<byte> utf8)
+    private void Receive(Connection from, ReadOnlyMemory<byte> utf8)
     {
         if (!DataFrameCodec.TryDecode(utf8, ProtocolLimits.Default, out DataFrame? frame, out _))
             return;
         if (frame is { Kind: DataFrameKind.Control, Control: LinkControl.Ping ping })
-            from.Say(new LinkControl.Pong(ping.Nonce).Encode());
+            from.Send(new LinkControl.Pong(ping.Nonce).Encode());
         else if (frame.Kind == DataFrameKind.Gossip)
-            Hear(from, frame.Gossip!);
+            Receive(from, frame.Gossip!);
     }
 
-    private void Hear(Connection from, GossipFrame frame)
+    private void Receive(Connection from, GossipFrame frame)
     {
-        if (_seen.Count >= Remembered)
+        if (_seen.Count >= MaxRemembered)
             _seen.Clear();
         if (!_seen.Add(frame.Id) || !frame.CanForward)
             return;
@@ -39,20 +39,20 @@ internal sealed partial class Adversary
         {
             if (_plan.ForgesAcknowledgements && frame.Subtype == Subtypes.DirectMessage && frame.Message is { } message)
                 Acknowledge(to, frame.From, message);
-            if (_plan.RelaysRouted && _peers.TryGetValue(to, out Connection? target))
-                target.Say(frame.EncodeForward(Id));
+            if (_plan.ForwardsRouted && _peers.TryGetValue(to, out Connection? target))
+                target.Send(frame.EncodeForward(Id));
             return;
         }
 
-        if (_plan.Keeps && _kept.Count < Remembered && frame is { Subtype: Subtypes.Chat, IsSigned: true })
-            _kept.Add(frame);
-        if (!_plan.Relays && !(_plan.RelaysBeacons && frame.Subtype == Subtypes.Beacon))
+        if (_plan.RecordsBroadcasts && _recorded.Count < MaxRemembered && frame is { Subtype: Subtypes.Chat, IsSigned: true })
+            _recorded.Add(frame);
+        if (!_plan.Forwards && !(_plan.ForwardsBeacons && frame.Subtype == Subtypes.Beacon))
             return;
         byte[] forward = frame.EncodeForward(Id);
         foreach (Connection connection in _peers.Values)
         {
             if (connection != from)
-                connection.Say(forward);
+                connection.Send(forward);
         }
     }
 
@@ -60,40 +60,40 @@ internal sealed partial class Adversary
     private void Acknowledge(PeerId target, PeerId sender, FrameId message)
     {
         var content = RawJson.From(new JObject { ["message"] = message.ToString() });
-        Tell(Make(Subtypes.Ack, content, target, sender, signature: null));
-        Tell(Make(Subtypes.Ack, content, target, sender, FalseSignature()));
+        Flood(Make(Subtypes.Ack, content, target, sender, signature: null));
+        Flood(Make(Subtypes.Ack, content, target, sender, FalseSignature()));
     }
 
-    private void Lie()
+    private void SendFabricatedFrames()
     {
         for (var i = 0; i < _plan.SpamPerSecond; i++)
-            Tell(Make(Subtypes.Chat, Text("spam"), Id, to: null, signature: null));
-        for (var i = 0; i < _plan.ReplaysPerSecond && _kept.Count > 0; i++)
-            Tell(Anew(_kept[_random.Next(_kept.Count)]));
+            Flood(Make(Subtypes.Chat, Text("spam"), Id, to: null, signature: null));
+        for (var i = 0; i < _plan.ReplaysPerSecond && _recorded.Count > 0; i++)
+            Flood(Replayed(_recorded[_random.Next(_recorded.Count)]));
         if (_plan.Victims.Count == 0)
             return;
         if (_plan.Impersonates)
             Impersonate();
         for (var i = 0; i < _plan.ForgeriesPerSecond; i++)
-            Tell(Make(Subtypes.Chat, Text(Forged), Victim(), to: null, FalseSignature()));
+            Flood(Make(Subtypes.Chat, Text(Forged), Victim(), to: null, FalseSignature()));
         for (var i = 0; i < _plan.PoisonPerSecond; i++)
-            Tell(Make(Subtypes.Chat, Text(Pretended), Victim(), to: null, signature: null));
+            Flood(Make(Subtypes.Chat, Text(Pretended), Victim(), to: null, signature: null));
     }
 
-    private void Tell(GossipFrame frame)
+    private void Flood(GossipFrame frame)
     {
         _seen.Add(frame.Id);
         foreach (Connection connection in _peers.Values)
-            connection.Say(frame.Utf8);
+            connection.Send(frame.Utf8);
     }
 
     // Hops and path are not signed, so the replayed frame looks as if it had just come from its origin.
-    private GossipFrame Anew(GossipFrame frame) =>
+    private GossipFrame Replayed(GossipFrame frame) =>
         GossipFrame.Create(frame.Id, frame.Subtype, frame.Content, frame.From, frame.To, Home, frame.Timestamp, frame.Signature, frame.Message);
 
     private PeerId Victim() => _plan.Victims[_random.Next(_plan.Victims.Count)];
 
-    private RawJson Text(string kind) => RawJson.FromString(string.Create(CultureInfo.InvariantCulture, $"{kind} {Index}.{++_lies}"));
+    private RawJson Text(string kind) => RawJson.FromString(string.Create(CultureInfo.InvariantCulture, $"{kind} {Index}.{++_fabricated}"));
 
     private FrameSignature FalseSignature()
     {

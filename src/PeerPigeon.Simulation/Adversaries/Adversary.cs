@@ -16,9 +16,9 @@ namespace PeerPigeon.Simulation;
 [SuppressMessage("Design", "CA1001", Justification = "A transport ends with its network.")]
 internal sealed partial class Adversary : Participant, ISignalingReceiver
 {
-    private static readonly ImmutableArray<string> Claims = [
+    private static readonly ImmutableArray<string> ClaimedCapabilities = [
         Capabilities.Topology, Capabilities.Probe, Capabilities.Members, Capabilities.Routing, "memory/1"];
-    private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly AdversaryPlan _plan;
     private readonly Random _random;
@@ -57,7 +57,7 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
                 _connection.Start(this);
                 Send(SignalKind.Announce, RawJson.From(new JObject
                 {
-                    ["peerId"] = IdText, ["capabilities"] = new JArray(Claims.Cast<object>().ToArray())
+                    ["peerId"] = IdText, ["capabilities"] = new JArray(ClaimedCapabilities.Cast<object>().ToArray())
                 }), target: null);
             },
             CancellationToken.None,
@@ -69,13 +69,13 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
     void ISignalingReceiver.OnMessage(ReadOnlyMemory<byte> utf8, Action? release)
     {
         if (SignalCodec.TryDecode(utf8, ProtocolLimits.Default, out SignalMessage? message, out _))
-            Hear(message);
+            Receive(message);
         release?.Invoke();
     }
 
     void ISignalingReceiver.OnClosed(int? code, string reason) => _connection = null;
 
-    private void Hear(SignalMessage message)
+    private void Receive(SignalMessage message)
     {
         switch (message.Kind)
         {
@@ -95,14 +95,14 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
         }
     }
 
-    private void Repeat() => World.After(Beat, () =>
+    private void Repeat() => World.After(TickInterval, () =>
     {
-        Seek();
-        Lie();
+        OfferLinks();
+        SendFabricatedFrames();
         Repeat();
     });
 
-    private void Seek()
+    private void OfferLinks()
     {
         IReadOnlyList<PeerId> among = _plan.Targets.Count > 0 ? _plan.Targets : _introduced;
         if (_plan.Targets.Count == 0 && Linked >= _plan.WantedLinks)
@@ -145,7 +145,7 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
             Link?.Close("superseded");
         }
 
-        public void Say(ReadOnlyMemory<byte> utf8) => Link?.TrySend(new(utf8, IsBinary: false));
+        public void Send(ReadOnlyMemory<byte> utf8) => Link?.TrySend(new(utf8, IsBinary: false));
 
         public void OnEmit(SignalKind kind, RawJson data)
         {
@@ -163,7 +163,7 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
 
             Link = link;
             link.Start(this);
-            Say(new LinkControl.Hello("peerpigeon-actors/0.9.0", Claims, Links: 1, MaxPeers: 3).Encode());
+            Send(new LinkControl.Hello("peerpigeon-actors/0.9.0", ClaimedCapabilities, Links: 1, MaxPeers: 3).Encode());
         }
 
         public void OnFailed(string reason) => Forget();
@@ -171,7 +171,7 @@ internal sealed partial class Adversary : Participant, ISignalingReceiver
         public void OnFrame(InboundFrame frame)
         {
             if (!_over && !frame.IsBinary)
-                owner.Hear(this, frame.Payload);
+                owner.Receive(this, frame.Payload);
             frame.Release();
         }
 

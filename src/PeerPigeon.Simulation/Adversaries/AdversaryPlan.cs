@@ -17,13 +17,13 @@ internal sealed class AdversaryPlan
     public int WantedLinks { get; init; } = 3;
 
     /// <summary>Whether they forward broadcasts.</summary>
-    public bool Relays { get; set; }
+    public bool Forwards { get; set; }
 
     /// <summary>Whether they forward beacons even when they forward no other broadcasts.</summary>
-    public bool RelaysBeacons { get; init; }
+    public bool ForwardsBeacons { get; init; }
 
     /// <summary>Whether they forward addressed frames when they have a link to the addressee. Otherwise such frames are dropped.</summary>
-    public bool RelaysRouted { get; set; }
+    public bool ForwardsRouted { get; set; }
 
     /// <summary>Unsigned spam broadcasts per adversary and second.</summary>
     public int SpamPerSecond { get; set; }
@@ -41,7 +41,7 @@ internal sealed class AdversaryPlan
     public bool ForgesAcknowledgements { get; set; }
 
     /// <summary>Whether they record signed broadcasts for replay.</summary>
-    public bool Keeps { get; init; }
+    public bool RecordsBroadcasts { get; init; }
 
     /// <summary>Recorded broadcasts that each adversary replays per second, with their original signatures.</summary>
     public int ReplaysPerSecond { get; set; }

@@ -10,7 +10,7 @@ namespace PeerPigeon.Simulation;
 /// </summary>
 internal sealed class NoForgeryVerified(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    public override void Heard(SimulatedPeer peer, MeshMessage message)
+    public override void MessageReceived(SimulatedPeer peer, MeshMessage message)
     {
         string text = Convert.ToString(message.Content, CultureInfo.InvariantCulture) ?? "";
         if (text.StartsWith(Adversary.Forged, StringComparison.Ordinal))
@@ -32,18 +32,18 @@ internal sealed class HonestNotRefused(SimulatedWorld world, Findings findings) 
     /// <summary>The number of links to honest peers that were closed for misbehaviour.</summary>
     public long Honest { get; private set; }
 
-    public override void LinkSent(in LinkPassage passage)
+    public override void LinkSent(in ObservedFrame observed)
     {
-        if (passage.IsBinary || passage.Payload.Length > 256 || passage.Sender is not SimulatedPeer || passage.Payload.Span.IndexOf(Reason) < 0)
+        if (observed.IsBinary || observed.Payload.Length > 256 || observed.Sender is not SimulatedPeer || observed.Payload.Span.IndexOf(Reason) < 0)
             return;
-        if (passage.Receiver is Adversary)
+        if (observed.Receiver is Adversary)
         {
             Adversaries++;
             return;
         }
 
         Honest++;
-        Report($"refused {passage.Receiver.Id}", $"{passage.Sender.Id} closed its link to {passage.Receiver.Id}, who is honest, for misbehaviour");
+        Report($"refused {observed.Receiver.Id}", $"{observed.Sender.Id} closed its link to {observed.Receiver.Id}, who is honest, for misbehaviour");
     }
 }
 
@@ -72,7 +72,7 @@ internal sealed class NoFalseAcknowledgement(SimulatedWorld world, Findings find
         World.Settle();
     }
 
-    public override void Heard(SimulatedPeer peer, MeshMessage message)
+    public override void MessageReceived(SimulatedPeer peer, MeshMessage message)
     {
         if (message.Direct
             && Convert.ToString(message.Content, CultureInfo.InvariantCulture) is { } text && text.EndsWith(peer.IdText, StringComparison.Ordinal))

@@ -9,7 +9,7 @@ namespace PeerPigeon.Simulation;
 /// </summary>
 internal sealed class NoImpersonation(SimulatedWorld world, Findings findings, IReadOnlyList<SimulatedPeer> honest) : Checker(world, findings)
 {
-    public override void Heard(SimulatedPeer peer, MeshMessage message)
+    public override void MessageReceived(SimulatedPeer peer, MeshMessage message)
     {
         string text = Convert.ToString(message.Content, CultureInfo.InvariantCulture) ?? "";
         if (text.StartsWith(Adversary.Impersonated, StringComparison.Ordinal) && (message.Verified || KnowsKey(peer, message.From)))

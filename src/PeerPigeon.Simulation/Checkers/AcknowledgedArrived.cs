@@ -21,9 +21,9 @@ internal sealed class DirectMessage(int number, SimulatedPeer sender, PeerId to,
     public Task<SentDirectMessage>? Answer { get; set; }
 
     /// <summary>Whether neither sender nor target has crashed since the message was sent.</summary>
-    public bool BothLived => sender.Incarnation == SenderIncarnation && target?.Incarnation == TargetIncarnation;
+    public bool BothSurvived => sender.Incarnation == SenderIncarnation && target?.Incarnation == TargetIncarnation;
 
-    public bool SenderLived => sender.Incarnation == SenderIncarnation;
+    public bool SenderSurvived => sender.Incarnation == SenderIncarnation;
 
     public bool IsAcknowledged => Answer is { IsCompletedSuccessfully: true, Result.Acknowledged: true };
 
@@ -61,18 +61,18 @@ internal sealed class AcknowledgedArrived(SimulatedWorld world, Findings finding
         return message;
     }
 
-    public override void LinkSent(in LinkPassage passage)
+    public override void LinkSent(in ObservedFrame observed)
     {
-        ReadOnlySpan<byte> head = passage.Payload.Span[..Math.Min(passage.Payload.Length, 128)];
+        ReadOnlySpan<byte> head = observed.Payload.Span[..Math.Min(observed.Payload.Length, 128)];
         bool isRouted = head.IndexOf("\"subtype\":\"dm\""u8) >= 0
             || head.IndexOf("\"subtype\":\"pigeon-ack\""u8) >= 0 || head.IndexOf("\"subtype\":\"pigeon-search\""u8) >= 0;
         if (isRouted)
             Frames++;
         if (isRouted || head.IndexOf("\"kind\":\"taken\""u8) >= 0 || head.IndexOf("\"kind\":\"no-way\""u8) >= 0)
-            Bytes += passage.Payload.Length;
+            Bytes += observed.Payload.Length;
     }
 
-    public override void Heard(SimulatedPeer peer, MeshMessage message)
+    public override void MessageReceived(SimulatedPeer peer, MeshMessage message)
     {
         if (message.Direct)
             Hops.Add(message.Hops);
@@ -93,7 +93,7 @@ internal sealed class AcknowledgedArrived(SimulatedWorld world, Findings finding
     /// <summary>Checks the results of the messages. Call it after the acknowledgement timeout has elapsed.</summary>
     public void CheckAnswers(IEnumerable<DirectMessage> messages)
     {
-        foreach (DirectMessage message in messages.Where(message => message.SenderLived))
+        foreach (DirectMessage message in messages.Where(message => message.SenderSurvived))
         {
             if (message.Answer is not { IsCompleted: true })
                 Report($"silent {message.Text}", $"{message.Text} of {message.Sender.Id} to {message.To} was never answered");

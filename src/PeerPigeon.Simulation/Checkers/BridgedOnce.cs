@@ -10,15 +10,15 @@ internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, strin
 {
     private const string Prefix = "bridged ";
 
-    private readonly List<(SimulatedPeer Sender, bool IsClosed, HashSet<string> Reached)> _said = [];
+    private readonly List<(SimulatedPeer Sender, bool IsClosed, HashSet<string> Reached)> _sent = [];
 
     /// <summary>Whether the bridges are closed for messages sent from now on.</summary>
     public bool IsClosed { get; set; }
 
-    public void Say(SimulatedPeer sender)
+    public void Broadcast(SimulatedPeer sender)
     {
-        string text = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{_said.Count}");
-        _said.Add((sender, IsClosed, []));
+        string text = string.Create(CultureInfo.InvariantCulture, $"{Prefix}{_sent.Count}");
+        _sent.Add((sender, IsClosed, []));
         sender.Host.Begin(() => sender.Mesh.SendMessageAsync(text));
         World.Settle();
     }
@@ -27,7 +27,7 @@ internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, strin
     {
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
             return;
-        (SimulatedPeer sender, bool isClosed, HashSet<string> reached) = _said[int.Parse(text.AsSpan(Prefix.Length), CultureInfo.InvariantCulture)];
+        (SimulatedPeer sender, bool isClosed, HashSet<string> reached) = _sent[int.Parse(text.AsSpan(Prefix.Length), CultureInfo.InvariantCulture)];
         if (peer == sender)
             Report($"own {text}", $"'{text}' came back to its sender {peer.Id}");
         else if (!reached.Add(peer.IdText))
@@ -45,10 +45,10 @@ internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, strin
     {
         foreach (SimulatedPeer member in members)
         {
-            for (var i = 0; i < _said.Count; i++)
+            for (var i = 0; i < _sent.Count; i++)
             {
-                if (member != _said[i].Sender && !_said[i].Reached.Contains(member.IdText))
-                    Report($"missed {i} {member.Id}", $"'{Prefix}{i}' of '{_said[i].Sender.Home}' never reached {member.Id} in '{member.Home}'");
+                if (member != _sent[i].Sender && !_sent[i].Reached.Contains(member.IdText))
+                    Report($"missed {i} {member.Id}", $"'{Prefix}{i}' of '{_sent[i].Sender.Home}' never reached {member.Id} in '{member.Home}'");
             }
         }
     }

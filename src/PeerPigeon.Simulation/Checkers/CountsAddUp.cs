@@ -16,23 +16,23 @@ internal sealed class CountsAddUp(SimulatedWorld world, Findings findings) : Che
     /// <summary>Records the start of an addition. Until it completes, it may or may not be applied, because the peer may crash.</summary>
     public void Begin(NetworkName network, long amount)
     {
-        (long added, long doubtful) = _sums.GetValueOrDefault(network);
-        _sums[network] = (added, doubtful + amount);
+        (long added, long uncertain) = _sums.GetValueOrDefault(network);
+        _sums[network] = (added, uncertain + amount);
     }
 
     /// <summary>Records the result of an addition.</summary>
     public void End(NetworkName network, long amount, bool isAdded)
     {
-        (long added, long doubtful) = _sums[network];
-        _sums[network] = (added + (isAdded ? amount : 0), doubtful - amount);
+        (long added, long uncertain) = _sums[network];
+        _sums[network] = (added + (isAdded ? amount : 0), uncertain - amount);
         Additions += isAdded ? 1 : 0;
     }
 
     /// <summary>Checks the value on which the members of a network have converged.</summary>
     public void Check(NetworkName network, long count)
     {
-        (long added, long doubtful) = _sums.GetValueOrDefault(network);
-        if (count < added || count > added + doubtful)
-            Report($"{network}", $"the counter of '{network}' is {count}; {added} were added for sure, and {doubtful} perhaps");
+        (long added, long uncertain) = _sums.GetValueOrDefault(network);
+        if (count < added || count > added + uncertain)
+            Report($"{network}", $"the counter of '{network}' is {count}; {added} were added for sure, and {uncertain} perhaps");
     }
 }

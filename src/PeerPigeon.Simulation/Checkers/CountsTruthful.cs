@@ -7,18 +7,18 @@ namespace PeerPigeon.Simulation;
 internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
     /// <summary>Time for a change to be reported: the hub sends it at once, or with the next push within five seconds.</summary>
-    public static readonly TimeSpan Quiet = TimeSpan.FromSeconds(8);
+    public static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(8);
 
-    private readonly Dictionary<PeerId, NetworkCountsData> _told = [];
+    private readonly Dictionary<PeerId, NetworkCountsData> _reported = [];
     private readonly Dictionary<(SimulatedHub, NetworkName), DateTimeOffset> _changed = [];
 
-    public override void HubMessage(in HubPassage passage)
+    public override void HubMessage(in ObservedSignal observed)
     {
-        if (passage is { IsUpward: false, IsLate: false, Message: { Kind: SignalKind.NetworkCounts } message }
+        if (observed is { IsUpward: false, IsLate: false, Message: { Kind: SignalKind.NetworkCounts } message }
             && NetworkCountsData.TryRead(message.Data, out NetworkCountsData? counts, out _)
-            && message.Network == passage.Peer.Home)
+            && message.Network == observed.Peer.Home)
         {
-            _told[passage.Peer.Id] = counts;
+            _reported[observed.Peer.Id] = counts;
         }
     }
 
@@ -27,7 +27,7 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
         _changed[(peer.Hub, peer.Home)] = Now;
         _changed[(peer.Hub, NetworkName.Global)] = Now;
         if (peer.AnnouncedSince is null)
-            _told.Remove(peer.Id);
+            _reported.Remove(peer.Id);
     }
 
     public override void Sample(DateTimeOffset now)
@@ -36,19 +36,19 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
         foreach (SimulatedPeer peer in World.Peers)
         {
             if (!peer.Hub.IsOurs || !peer.Hub.IsUp || now < peer.Hub.UncertainUntil || peer.AnnouncedSince is null || peer.Home == NetworkName.Global
-                || now - _changed.GetValueOrDefault((peer.Hub, peer.Home)) < Quiet)
+                || now - _changed.GetValueOrDefault((peer.Hub, peer.Home)) < ReportDelay)
             {
                 continue;
             }
 
-            if (!counted.TryGetValue((peer.Hub, peer.Home), out NetworkListing? truth))
-                counted.Add((peer.Hub, peer.Home), truth = Truth(peer.Hub, peer.Home));
-            if (!_told.TryGetValue(peer.Id, out NetworkCountsData? counts))
+            if (!counted.TryGetValue((peer.Hub, peer.Home), out NetworkListing? actual))
+                counted.Add((peer.Hub, peer.Home), actual = ActualListing(peer.Hub, peer.Home));
+            if (!_reported.TryGetValue(peer.Id, out NetworkCountsData? counts))
                 Report($"silent {peer.Id}", $"{peer.Id} was told no counts of '{peer.Home}'");
-            else if (counts.Active != truth.Active || counts.Away != truth.Fallback)
+            else if (counts.Active != actual.Active || counts.Away != actual.Fallback)
                 Report(
                     $"wrong {peer.Id} {counts.Active} {counts.Away}",
-                    $"{peer.Id} was told {counts.Active} active and {counts.Away} away in '{peer.Home}', where {truth.Active} are and {truth.Fallback} are away");
+                    $"{peer.Id} was told {counts.Active} active and {counts.Away} away in '{peer.Home}', where {actual.Active} are and {actual.Fallback} are away");
         }
     }
 
@@ -57,16 +57,16 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
     {
         foreach (NetworkListing listed in snapshot.Listed)
         {
-            NetworkListing truth = Truth(hub, listed.Name);
-            if (listed != truth)
-                Report($"listing {hub.Address} {listed.Name}", $"{hub.Address} lists {listed}, true is {truth}");
+            NetworkListing actual = ActualListing(hub, listed.Name);
+            if (listed != actual)
+                Report($"listing {hub.Address} {listed.Name}", $"{hub.Address} lists {listed}, true is {actual}");
             if (listed.Name != NetworkName.Global
                 && World.MembersOf(listed.Name).Any(member => member.Hub == hub && member is SimulatedPeer { IsStrict: true }))
                 Report($"unlisted {listed.Name}", $"{hub.Address} lists '{listed.Name}', the home of a strict peer");
         }
     }
 
-    private NetworkListing Truth(SimulatedHub hub, NetworkName network)
+    private NetworkListing ActualListing(SimulatedHub hub, NetworkName network)
     {
         int peers = 0, active = 0, away = 0;
         if (network == NetworkName.Global)

@@ -16,10 +16,10 @@ internal sealed class DeliveredOrReported(SimulatedWorld world, Findings finding
 
     /// <summary>Checks the accounts once all backlogs have drained.</summary>
     /// <returns>How many deliveries did not happen.</returns>
-    public long Check(IEnumerable<Utterance> sent, IReadOnlyList<SimulatedPeer> members)
+    public long Check(IEnumerable<TrackedBroadcast> sent, IReadOnlyList<SimulatedPeer> members)
     {
         long total = 0;
-        foreach (IGrouping<Participant, Utterance> ofOrigin in sent.GroupBy(message => message.Sender))
+        foreach (IGrouping<Participant, TrackedBroadcast> ofOrigin in sent.GroupBy(message => message.Sender))
         {
             PeerId origin = ofOrigin.Key.Id;
             foreach (SimulatedPeer member in members.Where(member => member.Id != origin))

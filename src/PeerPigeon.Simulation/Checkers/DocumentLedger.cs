@@ -51,7 +51,7 @@ internal sealed class DocumentLedger : WorldObserver
     /// <summary>Whether removals have ended all origins of a version.</summary>
     public bool HasEnded(DocumentEntry version) => version.Causality?.Origins.All(origin => _ended.Contains((version.Key.Owner, origin))) == true;
 
-    public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
+    public override void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
         if (kept.Entry?.Entry is { Kind: DocumentKind.Removal } removal)
             End(removal);

@@ -29,19 +29,19 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         foreach (SimulatedPeer peer in World.Peers)
         {
             State state = Of(peer);
-            bool company = HasCompanyAtHub(peer);
-            state.SeenAgain |= company && peer.AnnouncedSince is not null;
-            if (World.IsCut && IsKeptFromSomebody(peer))
-                state.KeptApart = now;
-            state.CompanySince = company ? state.CompanySince ?? now : null;
+            bool hasOthers = HasOtherMemberAtHub(peer);
+            state.SeenAgain |= hasOthers && peer.AnnouncedSince is not null;
+            if (World.IsCut && HasUnreachableMember(peer))
+                state.LastPartitionedAt = now;
+            state.OthersPresentSince = hasOthers ? state.OthersPresentSince ?? now : null;
             // A slow hub reports other members late. Also, an unreachable member is ignored for a while, and home then counts as empty.
-            state.HadCompany = now - state.CompanySince > HubLag && now - state.KeptApart > FallbackReturned.UnreachableMemory;
+            state.HadOtherMembers = now - state.OthersPresentSince > HubLag && now - state.LastPartitionedAt > FallbackReturned.UnreachableMemory;
             bool alone = IsAlone(peer, out bool othersRun);
             if (!alone || peer.Active == NetworkName.Global)
                 state.AloneSince = null;
             else
                 state.AloneSince ??= now;
-            if (state.AloneSince is { } since && now - since > Most(state.Departures, othersRun))
+            if (state.AloneSince is { } since && now - since > MaxTimeAlone(state.Departures, othersRun))
                 Report(
                     $"stays {peer.Id} {since}",
                     $"{peer.Id} has been alone in '{peer.Home}' for {(now - since).TotalSeconds:0} s and is not in the global network (phase {peer.Phase}, {state.Departures} departures)");
@@ -63,9 +63,9 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
                 state.OfflineSince = null;
             }
             if (peer.AnnouncedSince is null)
-                state.WasInCompany = mesh.IsUp && state.HadCompany && HasCompanyAtHub(mesh, orLostNow: true);
+                state.HadMembersAtDisconnect = mesh.IsUp && state.HadOtherMembers && HasOtherMemberAtHub(mesh, orLostNow: true);
             else if (peer.AnnouncedSince == Now)
-                state.SeenAgain = HasCompanyAtHub(mesh) || HadCompanyJustNow(mesh) || mesh.HasLink(mesh.Home);
+                state.SeenAgain = HasOtherMemberAtHub(mesh) || OtherMemberJustLeft(mesh) || mesh.HasLink(mesh.Home);
             state.AloneSince = null;
         }
 
@@ -73,8 +73,8 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             return;
         foreach (Participant other in World.MembersOf(peer.Home))
         {
-            if (other != peer && other.Hub == peer.Hub && other is SimulatedPeer fellow)
-                Of(fellow).SeenAgain = true;
+            if (other != peer && other.Hub == peer.Hub && other is SimulatedPeer member)
+                Of(member).SeenAgain = true;
         }
     }
 
@@ -97,11 +97,11 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         state.Phase = phase;
         NetworkName active = change.Status.NetworkName;
         if (active == NetworkName.Global && state.Active != active)
-            CheckFlip(peer);
+            CheckSwitch(peer);
         state.Active = active;
     }
 
-    private void CheckFlip(SimulatedPeer peer)
+    private void CheckSwitch(SimulatedPeer peer)
     {
         foreach (TappedLink link in peer.Links)
         {
@@ -130,7 +130,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         // A supervisor that has restarted since then does not know that home had other members.
         bool hasForgotten = peer.FailedAt + TimeSpan.FromSeconds(1) >= peer.SessionEndedAt;
         if (peer.Hub.IsOurs
-            && state is { WasInCompany: true, SeenAgain: false } && !hasForgotten
+            && state is { HadMembersAtDisconnect: true, SeenAgain: false } && !hasForgotten
             && Now - announced < rules.HubWarmup - TimeSpan.FromMilliseconds(100))
             Report(
                 $"warm {peer.Id}",
@@ -165,7 +165,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
     }
 
     // A member that is present but unreachable is retried repeatedly, and each attempt delays the fallback.
-    private TimeSpan Most(int departures, bool othersRun)
+    private TimeSpan MaxTimeAlone(int departures, bool othersRun)
     {
         TimeSpan delay = Damped(departures) * (1 + FallbackRules.Jitter);
         TimeSpan plain = delay + rules.ReachTimeout + rules.HubWarmup + rules.Drain + Slack;
@@ -189,7 +189,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         return true;
     }
 
-    private bool IsKeptFromSomebody(SimulatedPeer peer)
+    private bool HasUnreachableMember(SimulatedPeer peer)
     {
         foreach (Participant other in World.MembersOf(peer.Home))
         {
@@ -201,7 +201,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
     }
 
     // A hub crash breaks all connections one after another at the same virtual instant.
-    private bool HasCompanyAtHub(SimulatedPeer peer, bool orLostNow = false)
+    private bool HasOtherMemberAtHub(SimulatedPeer peer, bool orLostNow = false)
     {
         foreach (Participant other in World.MembersOf(peer.Home))
         {
@@ -213,7 +213,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
     }
 
     // A slow hub may still report a peer that has just left.
-    private bool HadCompanyJustNow(SimulatedPeer peer) =>
+    private bool OtherMemberJustLeft(SimulatedPeer peer) =>
         World.MembersOf(peer.Home).Any(
             other => other != peer && other.Hub == peer.Hub && other.AnnouncedSince is null && Now - other.SessionEndedAt < HubLag);
 
@@ -221,7 +221,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
     {
         // After a disconnect the state is reset, as after a restart.
         if (!_states.TryGetValue(peer.Id, out State? state) || state.Run != peer.Comings)
-            _states[peer.Id] = state = new() { Run = peer.Comings, KeptApart = state?.KeptApart ?? default };
+            _states[peer.Id] = state = new() { Run = peer.Comings, LastPartitionedAt = state?.LastPartitionedAt ?? default };
         return state;
     }
 
@@ -246,13 +246,13 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
 
         public DateTimeOffset? AloneSince { get; set; }
 
-        public DateTimeOffset KeptApart { get; set; }
+        public DateTimeOffset LastPartitionedAt { get; set; }
 
-        public DateTimeOffset? CompanySince { get; set; }
+        public DateTimeOffset? OthersPresentSince { get; set; }
 
-        public bool HadCompany { get; set; }
+        public bool HadOtherMembers { get; set; }
 
-        public bool WasInCompany { get; set; }
+        public bool HadMembersAtDisconnect { get; set; }
 
         public bool SeenAgain { get; set; }
 

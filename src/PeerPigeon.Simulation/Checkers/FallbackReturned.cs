@@ -16,7 +16,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
     private readonly Dictionary<PeerId, State> _states = [];
 
     /// <summary>Completed fallbacks: the global network became the active one.</summary>
-    public long Falls { get; private set; }
+    public long Fallbacks { get; private set; }
 
     /// <summary>Completed returns.</summary>
     public long Returns { get; private set; }
@@ -27,8 +27,8 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         foreach (SimulatedPeer peer in World.Peers)
         {
             State state = Of(peer);
-            if (cut && IsKeptFromSomebody(peer))
-                state.KeptApart = now;
+            if (cut && HasUnreachableMember(peer))
+                state.LastPartitionedAt = now;
             if (peer.Active != NetworkName.Global || peer.Home == NetworkName.Global || !CanReturn(peer))
                 state.ReturnableSince = null;
             else
@@ -36,7 +36,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             if (state.ReturnableSince is not { } since)
                 continue;
             TimeSpan most = rules.ReturnDwell + rules.Drain + rules.HubWarmup + Slack;
-            if (now - state.KeptApart < UnreachableMemory + most)
+            if (now - state.LastPartitionedAt < UnreachableMemory + most)
                 continue;
             if (!peer.Hub.IsOurs)
                 most += (rules.MaxDelay * (1 + FallbackRules.Jitter)) + Slack;
@@ -54,15 +54,15 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             Of(offline).WasOffline = true;
         foreach (Participant other in World.MembersOf(peer.Home))
         {
-            if (other is SimulatedPeer fellow)
-                Look(fellow);
+            if (other is SimulatedPeer member)
+                UpdatePresence(member);
         }
     }
 
     public override void LinkOpened(TappedLink link)
     {
         if (link.Owner is SimulatedPeer peer && link.Network == peer.Home)
-            Look(peer);
+            UpdatePresence(peer);
     }
 
     public override void LinkClosed(TappedLink link) => LinkOpened(link);
@@ -74,48 +74,48 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         if (state.Active == active)
             return;
         if (active == NetworkName.Global)
-            Falls++;
+            Fallbacks++;
         else if (change.Status.IsActive && peer is { IsUp: true, AllowsFallback: true })
         {
             Returns++;
-            TimeSpan company = state.CompanySince is { } since ? Now - since : TimeSpan.Zero;
+            TimeSpan dwell = state.OthersPresentSince is { } since ? Now - since : TimeSpan.Zero;
             // A supervisor that restarts loses its state and starts at home immediately.
             bool isFault = Now - peer.FailedAt < TimeSpan.FromSeconds(1);
-            if (company < rules.ReturnDwell - TimeSpan.FromMilliseconds(50) && !isFault)
+            if (dwell < rules.ReturnDwell - TimeSpan.FromMilliseconds(50) && !isFault)
                 Report(
                     $"soon {peer.Id}",
-                    $"{peer.Id} returned to '{peer.Home}' after {company.TotalSeconds:0.0} s of company there, before return-dwell {rules.ReturnDwell.TotalSeconds} s");
+                    $"{peer.Id} returned to '{peer.Home}' after {dwell.TotalSeconds:0.0} s of company there, before return-dwell {rules.ReturnDwell.TotalSeconds} s");
         }
 
         state.Active = active;
     }
 
     // Tracks whether home has any member that the peer might count for its return, including one whose crash the hub has not detected yet.
-    private void Look(SimulatedPeer peer)
+    private void UpdatePresence(SimulatedPeer peer)
     {
         State state = Of(peer);
-        if (HasCompany(peer))
+        if (HasOtherMember(peer))
         {
-            if (state.CompanySince is null || (!state.WasOffline && Now - state.CompanyUntil > Memory(peer)))
-                state.CompanySince = Now;
+            if (state.OthersPresentSince is null || (!state.WasOffline && Now - state.OthersPresentUntil > DepartureLag(peer)))
+                state.OthersPresentSince = Now;
             state.WasOffline &= peer.AnnouncedSince is null;
-            state.CompanyUntil = DateTimeOffset.MaxValue;
+            state.OthersPresentUntil = DateTimeOffset.MaxValue;
         }
-        else if (state.CompanyUntil == DateTimeOffset.MaxValue)
-            state.CompanyUntil = Now;
+        else if (state.OthersPresentUntil == DateTimeOffset.MaxValue)
+            state.OthersPresentUntil = Now;
     }
 
     // A peer that has left still counts until the hub reports it or, on a legacy hub, until its last sighting expires.
-    private static TimeSpan Memory(SimulatedPeer peer) => peer.Hub.IsOurs ? CountsTruthful.Quiet : FallbackRules.SightingAge + Slack;
+    private static TimeSpan DepartureLag(SimulatedPeer peer) => peer.Hub.IsOurs ? CountsTruthful.ReportDelay : FallbackRules.SightingAge + Slack;
 
-    private bool HasCompany(SimulatedPeer peer)
+    private bool HasOtherMember(SimulatedPeer peer)
     {
         if (peer.HasLink(peer.Home))
             return true;
         foreach (Participant other in World.MembersOf(peer.Home))
         {
             if (other != peer
-                && other.Hub == peer.Hub && (other.AnnouncedSince is not null || other is SimulatedPeer { Ghost: { } ghost } && Now <= ghost.Until))
+                && other.Hub == peer.Hub && (other.AnnouncedSince is not null || other is SimulatedPeer { StaleSession: { } ghost } && Now <= ghost.Until))
                 return true;
         }
 
@@ -138,7 +138,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         return false;
     }
 
-    private bool IsKeptFromSomebody(SimulatedPeer peer)
+    private bool HasUnreachableMember(SimulatedPeer peer)
     {
         foreach (Participant other in World.MembersOf(peer.Home))
         {
@@ -152,7 +152,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
     private State Of(SimulatedPeer peer)
     {
         if (!_states.TryGetValue(peer.Id, out State? state) || state.Incarnation != peer.Incarnation)
-            _states[peer.Id] = state = new() { Incarnation = peer.Incarnation, Active = peer.Home, KeptApart = state?.KeptApart ?? default };
+            _states[peer.Id] = state = new() { Incarnation = peer.Incarnation, Active = peer.Home, LastPartitionedAt = state?.LastPartitionedAt ?? default };
         return state;
     }
 
@@ -162,15 +162,15 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
 
         public NetworkName Active { get; set; }
 
-        public DateTimeOffset KeptApart { get; set; }
+        public DateTimeOffset LastPartitionedAt { get; set; }
 
         public DateTimeOffset? ReturnableSince { get; set; }
 
-        public DateTimeOffset? CompanySince { get; set; }
+        public DateTimeOffset? OthersPresentSince { get; set; }
 
         public bool WasOffline { get; set; }
 
         /// <summary>When the last other member left; the maximum value while one is present.</summary>
-        public DateTimeOffset CompanyUntil { get; set; }
+        public DateTimeOffset OthersPresentUntil { get; set; }
     }
 }

@@ -8,7 +8,7 @@ internal sealed class FastMembersNotDelayed(SimulatedWorld world, Findings findi
     /// <summary>The time that a gossip tree may need to route around a slow member.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<Utterance, HashSet<Participant>> _awaited = [];
+    private readonly Dictionary<TrackedBroadcast, HashSet<Participant>> _awaited = [];
     private readonly List<TimeSpan> _delays = [];
 
     /// <summary>How long the watched deliveries took.</summary>
@@ -17,22 +17,22 @@ internal sealed class FastMembersNotDelayed(SimulatedWorld world, Findings findi
     /// <summary>Watches a message that was just sent.</summary>
     /// <param name="message">The message.</param>
     /// <param name="fast">The members that are not slow, its sender among them.</param>
-    public void Watch(Utterance message, IReadOnlyCollection<Participant> fast)
+    public void Watch(TrackedBroadcast message, IReadOnlyCollection<Participant> fast)
     {
-        HashSet<Participant> audience = Company.ReachedFrom(message.Sender, fast);
+        HashSet<Participant> audience = Connectivity.ReachedFrom(message.Sender, fast);
         audience.RemoveWhere(member => member == message.Sender || message.Reached.Contains(member.Id));
         _awaited.Add(message, audience);
     }
 
     public override void Delivered(Participant peer, string text, int hops)
     {
-        if (ledger.TryFind(text, out Utterance message) && _awaited.TryGetValue(message, out HashSet<Participant>? audience) && audience.Remove(peer))
+        if (ledger.TryFind(text, out TrackedBroadcast message) && _awaited.TryGetValue(message, out HashSet<Participant>? audience) && audience.Remove(peer))
             _delays.Add(Now - message.At);
     }
 
     public override void Sample(DateTimeOffset now)
     {
-        foreach ((Utterance message, HashSet<Participant> audience) in _awaited.Where(entry => now - entry.Key.At >= Limit).ToArray())
+        foreach ((TrackedBroadcast message, HashSet<Participant> audience) in _awaited.Where(entry => now - entry.Key.At >= Limit).ToArray())
         {
             _awaited.Remove(message);
             string late = string.Create(CultureInfo.InvariantCulture, $"message #{message.Number} after {(now - message.At).TotalSeconds:0.0} s");

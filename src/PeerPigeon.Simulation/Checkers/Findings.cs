@@ -11,7 +11,7 @@ public sealed record Violation(string Checker, string Detail);
 internal sealed class Findings(SimulatedWorld world)
 {
     /// <summary>The maximum number of violations that are kept.</summary>
-    public const int Most = 50;
+    public const int MaxViolations = 50;
 
     private readonly HashSet<string> _known = new(StringComparer.Ordinal);
 
@@ -26,7 +26,7 @@ internal sealed class Findings(SimulatedWorld world)
     /// <param name="detail">A human-readable description.</param>
     public void Add(string checker, string key, string detail)
     {
-        if (All.Count >= Most || !_known.Add($"{checker} {key}"))
+        if (All.Count >= MaxViolations || !_known.Add($"{checker} {key}"))
             return;
         if (All.Count == 0)
             Before = [.. world.Trace.Last];

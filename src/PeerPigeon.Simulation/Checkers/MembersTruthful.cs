@@ -11,17 +11,17 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
     private readonly Dictionary<PeerId, Presence> _present = [];
 
     /// <summary>Gets a mesh's member list. Tests replace it to inject wrong lists.</summary>
-    public Func<SimulatedPeer, MeshMembers> Look { get; set; } = peer => peer.Mesh.GetMembers();
+    public Func<SimulatedPeer, MeshMembers> GetMembers { get; set; } = peer => peer.Mesh.GetMembers();
 
     /// <summary>
     /// How long a peer may stay listed after its neighbours saw it vanish: the longest suspicion timeout of a mesh that has itself lost links.
     /// </summary>
-    public TimeSpan Mourning { get; } = (settings.Rules.SuspicionMax * 5) + settings.Rules.LinkPatience * 2 + TimeSpan.FromSeconds(30);
+    public TimeSpan StaleLimit { get; } = (settings.Rules.SuspicionMax * 5) + settings.Rules.LinkPatience * 2 + TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// How long a peer that vanished unnoticed may stay listed: its lease for the true network size, plus the longest suspicion timeout.
     /// </summary>
-    public TimeSpan LongestMourning => Mourning + settings.Rules.LeaseFor(World.Everybody.Count);
+    public TimeSpan MaxStaleLimit => StaleLimit + settings.Rules.LeaseFor(World.Everybody.Count);
 
     // A peer may stay in a network for less than the time between two samples.
     public override void StatusChanged(SimulatedPeer peer, MeshStatusChanged change) =>
@@ -29,7 +29,7 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
 
     public override void Sample(DateTimeOffset now)
     {
-        (SimulatedPeer Peer, MeshMembers View)[] here = [.. World.Peers.Where(peer => peer.IsUp).Select(peer => (peer, Look(peer)))];
+        (SimulatedPeer Peer, MeshMembers View)[] here = [.. World.Peers.Where(peer => peer.IsUp).Select(peer => (peer, GetMembers(peer)))];
         foreach ((SimulatedPeer peer, MeshMembers view) in here)
             Note(peer, view.Estimate, now);
         foreach ((SimulatedPeer peer, MeshMembers view) in here)
@@ -38,7 +38,7 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
             {
                 if (member.PeerId == peer.Id)
                     Report($"self {peer.Id}", $"{peer.Id} calls itself another member of '{view.NetworkName}'");
-                else if (now - LastIn(member.PeerId, view.NetworkName) > Mourning + LeaseOf(member.PeerId))
+                else if (now - LastIn(member.PeerId, view.NetworkName) > StaleLimit + LeaseOf(member.PeerId))
                     Report($"ghost {peer.Id} {member.PeerId}", $"{peer.Id} calls {member.PeerId} a member of '{view.NetworkName}', where it was last at {LastIn(member.PeerId, view.NetworkName):T}");
             }
         }
@@ -48,19 +48,19 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
     /// <param name="settled">The time since the last fault.</param>
     public void CheckViews(TimeSpan settled)
     {
-        foreach (Participant[] group in Company.Groups(World))
+        foreach (Participant[] group in Connectivity.Groups(World))
         {
-            SimulatedPeer[] ours = [.. group.OfType<SimulatedPeer>()];
-            if (ours.Length == 0 || ours.Length > settings.Rules.Capacity)
+            SimulatedPeer[] native = [.. group.OfType<SimulatedPeer>()];
+            if (native.Length == 0 || native.Length > settings.Rules.Capacity)
                 continue;
-            foreach (SimulatedPeer peer in ours)
-                CheckView(peer, [.. Company.ReachedFrom(peer, group).OfType<SimulatedPeer>()], settled);
+            foreach (SimulatedPeer peer in native)
+                CheckView(peer, [.. Connectivity.ReachedFrom(peer, group).OfType<SimulatedPeer>()], settled);
         }
     }
 
     private void CheckView(SimulatedPeer peer, SimulatedPeer[] reached, TimeSpan settled)
     {
-        MeshMembers view = Look(peer);
+        MeshMembers view = GetMembers(peer);
         if (view.NetworkName != peer.Active)
             return;
         var known = view.Members.Select(member => member.PeerId).ToHashSet();
@@ -96,11 +96,11 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
         if (!_present.TryGetValue(peer.Id, out Presence? presence))
             _present.Add(peer.Id, presence = new(peer.Home));
         // The lease depends on the peer's estimate of the network size. In a large network that is inexact; up to twice the true size is accepted.
-        presence.Most = Math.Max(presence.Most, Math.Min(estimate, 2 * World.Everybody.Count));
+        presence.MaxEstimate = Math.Max(presence.MaxEstimate, Math.Min(estimate, 2 * World.Everybody.Count));
         return presence;
     }
 
-    private TimeSpan LeaseOf(PeerId id) => settings.Rules.LeaseFor(_present.GetValueOrDefault(id)?.Most ?? 1);
+    private TimeSpan LeaseOf(PeerId id) => settings.Rules.LeaseFor(_present.GetValueOrDefault(id)?.MaxEstimate ?? 1);
 
     private DateTimeOffset LastIn(PeerId id, NetworkName network) =>
         !_present.TryGetValue(id, out Presence? presence) ? DateTimeOffset.MinValue
@@ -117,6 +117,6 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
         public DateTimeOffset InGlobal { get; set; }
 
         /// <summary>The peer's highest estimate of the network size, capped at twice the true size.</summary>
-        public int Most { get; set; } = 1;
+        public int MaxEstimate { get; set; } = 1;
     }
 }

@@ -7,29 +7,29 @@ internal sealed class DeliveredOnce(SimulatedWorld world, Findings findings, Mes
 {
     public override void Delivered(Participant peer, string text, int hops)
     {
-        if (!ledger.TryFind(text, out Utterance said))
+        if (!ledger.TryFind(text, out TrackedBroadcast sent))
             return;
-        if (said.Sender == peer)
-            Report($"own {said.Number}", $"message #{said.Number} came back to its sender {peer.Id}");
-        else if (!said.ReachedIncarnations.Add(peer.Incarnation))
-            Report($"twice {said.Number} {peer.Id}", $"message #{said.Number} of {said.Sender.Id} reached {peer.Id} twice");
-        said.Reached.Add(peer.Id);
+        if (sent.Sender == peer)
+            Report($"own {sent.Number}", $"message #{sent.Number} came back to its sender {peer.Id}");
+        else if (!sent.ReachedIncarnations.Add(peer.Incarnation))
+            Report($"twice {sent.Number} {peer.Id}", $"message #{sent.Number} of {sent.Sender.Id} reached {peer.Id} twice");
+        sent.Reached.Add(peer.Id);
         // Encrypted messages cannot be recognized on links.
-        if (said.Active.IsPrivate)
-            said.SeenIn ??= peer.Active;
+        if (sent.Active.IsPrivate)
+            sent.SeenIn ??= peer.Active;
     }
 
     /// <summary>Checks that messages sent without faults reached every expected recipient that is still present.</summary>
-    public void CheckReached(IEnumerable<Utterance> calm)
+    public void CheckReached(IEnumerable<TrackedBroadcast> broadcasts)
     {
-        foreach (Utterance said in calm)
+        foreach (TrackedBroadcast sent in broadcasts)
         {
-            foreach ((Participant peer, int incarnation) in said.Audience)
+            foreach ((Participant peer, int incarnation) in sent.Audience)
             {
-                if (peer.Incarnation == incarnation && peer.IsUp && peer.Active == said.Active && !said.ReachedIncarnations.Contains(incarnation))
+                if (peer.Incarnation == incarnation && peer.IsUp && peer.Active == sent.Active && !sent.ReachedIncarnations.Contains(incarnation))
                     Report(
-                        $"missed {said.Number} {peer.Id}",
-                        $"message #{said.Number} of {said.Sender.Id} in '{said.Active}' never reached {peer.Id}");
+                        $"missed {sent.Number} {peer.Id}",
+                        $"message #{sent.Number} of {sent.Sender.Id} in '{sent.Active}' never reached {peer.Id}");
             }
         }
     }
@@ -38,18 +38,18 @@ internal sealed class DeliveredOnce(SimulatedWorld world, Findings findings, Mes
 /// <summary>Checks that a message goes out in only one network: the one that was active when it was sent, unless it may be carried over.</summary>
 internal sealed class NeverBothNetworks(SimulatedWorld world, Findings findings, MessageLedger ledger) : Checker(world, findings)
 {
-    public override void LinkSent(in LinkPassage passage)
+    public override void LinkSent(in ObservedFrame observed)
     {
-        if (passage.IsBinary || !ledger.TryFind(passage.Payload.Span, out Utterance said))
+        if (observed.IsBinary || !ledger.TryFind(observed.Payload.Span, out TrackedBroadcast sent))
             return;
-        if (said.SeenIn is null)
+        if (sent.SeenIn is null)
         {
-            said.SeenIn = passage.Network;
-            if (passage.Network != said.Active && !said.Carry)
-                Report($"bound {said.Number}", $"message #{said.Number} of {said.Sender.Id}, said in '{said.Active}', goes into '{passage.Network}'");
+            sent.SeenIn = observed.Network;
+            if (observed.Network != sent.Active && !sent.Carry)
+                Report($"bound {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id}, said in '{sent.Active}', goes into '{observed.Network}'");
         }
-        else if (said.SeenIn != passage.Network)
-            Report($"both {said.Number}", $"message #{said.Number} of {said.Sender.Id} goes into '{said.SeenIn}' and into '{passage.Network}'");
+        else if (sent.SeenIn != observed.Network)
+            Report($"both {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} goes into '{sent.SeenIn}' and into '{observed.Network}'");
     }
 
     public override void StatusChanged(SimulatedPeer peer, Actors.MeshStatusChanged change)

@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Simulation;
 
 /// <summary>Tracks one broadcast of an application and its deliveries.</summary>
-internal sealed class Utterance(int number, Participant sender, NetworkName active, bool carry, DateTimeOffset at)
+internal sealed class TrackedBroadcast(int number, Participant sender, NetworkName active, bool carry, DateTimeOffset at)
 {
     public int Number => number;
 
@@ -42,57 +42,57 @@ internal sealed class Utterance(int number, Participant sender, NetworkName acti
 /// <summary>Sends and records the broadcasts of all applications in a world.</summary>
 internal sealed class MessageLedger(SimulatedWorld world)
 {
-    private readonly List<Utterance> _all = [];
+    private readonly List<TrackedBroadcast> _all = [];
 
-    public IReadOnlyList<Utterance> All => _all;
+    public IReadOnlyList<TrackedBroadcast> All => _all;
 
     /// <summary>Broadcasts from a participant now. The world is settled first, so that the active network cannot change before the call.</summary>
     /// <param name="sender">The sender.</param>
     /// <param name="carry">Whether the message may be carried over to another network.</param>
     /// <param name="padding">Spaces that a native peer appends, to load the links.</param>
-    public Utterance Say(Participant sender, bool carry = false, int padding = 0)
+    public TrackedBroadcast Broadcast(Participant sender, bool carry = false, int padding = 0)
     {
         world.Settle();
-        var said = new Utterance(_all.Count, sender, sender.Active, carry && sender is SimulatedPeer, world.Now);
-        _all.Add(said);
+        var sent = new TrackedBroadcast(_all.Count, sender, sender.Active, carry && sender is SimulatedPeer, world.Now);
+        _all.Add(sent);
         if (sender is SimulatedPeer peer)
         {
             peer.Host.Begin(() =>
             {
-                said.Active = peer.Mesh.NetworkName;
-                return said.Answer = peer.Mesh.SendMessageAsync(said.Text + new string(' ', padding), new SendOptions(said.Carry));
+                sent.Active = peer.Mesh.NetworkName;
+                return sent.Answer = peer.Mesh.SendMessageAsync(sent.Text + new string(' ', padding), new SendOptions(sent.Carry));
             });
             world.Settle();
         }
-        else if (sender is LegacyPeer tab)
-            tab.Say(said.Text);
+        else if (sender is LegacyPeer legacyPeer)
+            legacyPeer.Broadcast(sent.Text);
 
-        return said;
+        return sent;
     }
 
-    public bool TryFind(string text, out Utterance said)
+    public bool TryFind(string text, out TrackedBroadcast sent)
     {
-        said = null!;
+        sent = null!;
         if (text.Length < 2 || text[0] != '#')
             return false;
         int end = text.IndexOf(' ', StringComparison.Ordinal);
         if (!int.TryParse(text.AsSpan(1, (end < 0 ? text.Length : end) - 1), NumberStyles.None, CultureInfo.InvariantCulture, out int number)
             || number >= _all.Count)
             return false;
-        said = _all[number];
+        sent = _all[number];
         return true;
     }
 
     /// <summary>Finds the recorded broadcast that a gossip frame carries.</summary>
-    public bool TryFind(ReadOnlySpan<byte> frame, out Utterance said)
+    public bool TryFind(ReadOnlySpan<byte> frame, out TrackedBroadcast sent)
     {
-        said = null!;
-        if (!Wire.TryMember(frame, "\"content\":\"#"u8, out ReadOnlySpan<byte> text))
+        sent = null!;
+        if (!Wire.TryGetField(frame, "\"content\":\"#"u8, out ReadOnlySpan<byte> text))
             return false;
         int end = text.IndexOf((byte)' ');
         if (!System.Buffers.Text.Utf8Parser.TryParse(end < 0 ? text : text[..end], out int number, out _) || number < 0 || number >= _all.Count)
             return false;
-        said = _all[number];
+        sent = _all[number];
         return true;
     }
 }

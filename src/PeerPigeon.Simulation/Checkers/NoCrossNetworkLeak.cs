@@ -17,60 +17,60 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
     /// <summary>Time for a peer's goodbye to arrive after its fallback was disallowed.</summary>
     public static readonly TimeSpan ForbiddenGrace = TimeSpan.FromSeconds(6);
 
-    private readonly List<(SimulatedPeer Peer, DateTimeOffset At, string Key, string Detail)> _doubtful = [];
+    private readonly List<(SimulatedPeer Peer, DateTimeOffset At, string Key, string Detail)> _deferred = [];
 
-    public override void LinkSent(in LinkPassage passage)
+    public override void LinkSent(in ObservedFrame observed)
     {
-        if (passage.Network == NetworkName.Global && passage.Sender.IsStrict && passage.Sender.Home != NetworkName.Global)
-            Report($"strict {passage.Sender.Id}", $"strict {passage.Sender.Id} of '{passage.Sender.Home}' sends on a link of the global network");
+        if (observed.Network == NetworkName.Global && observed.Sender.IsStrict && observed.Sender.Home != NetworkName.Global)
+            Report($"strict {observed.Sender.Id}", $"strict {observed.Sender.Id} of '{observed.Sender.Home}' sends on a link of the global network");
     }
 
-    public override void LinkArrived(in LinkPassage passage)
+    public override void LinkArrived(in ObservedFrame observed)
     {
-        ReadOnlySpan<byte> bytes = passage.Payload.Span;
-        CheckNames(passage.Receiver, bytes, "a link");
-        CheckStrict(passage.Network, bytes, passage.Receiver);
-        if (!IsIn(passage.Receiver, passage.Network))
+        ReadOnlySpan<byte> bytes = observed.Payload.Span;
+        CheckNames(observed.Receiver, bytes, "a link");
+        CheckStrict(observed.Network, bytes, observed.Receiver);
+        if (!IsIn(observed.Receiver, observed.Network))
             Report(
-                $"link {passage.Receiver.Id} {passage.Network}",
-                $"{passage.Receiver.Id} of '{passage.Receiver.Home}' hears {passage.Sender.Id} on a link of '{passage.Network}'");
-        if (passage.IsBinary || !Wire.IsGossip(bytes))
+                $"link {observed.Receiver.Id} {observed.Network}",
+                $"{observed.Receiver.Id} of '{observed.Receiver.Home}' hears {observed.Sender.Id} on a link of '{observed.Network}'");
+        if (observed.IsBinary || !Wire.IsGossip(bytes))
             return;
         ReadOnlySpan<byte> named = Wire.NetworkBytes(bytes);
         Span<byte> buffer = stackalloc byte[NetworkName.MaxLength * 3];
-        if (!named.SequenceEqual(Utf8(passage.Network, buffer)))
+        if (!named.SequenceEqual(Utf8(observed.Network, buffer)))
             Report(
-                $"frame {passage.Sender.Id}",
-                $"frame of '{Encoding.UTF8.GetString(named)}' from {passage.Sender.Id} on a link of '{passage.Network}'");
+                $"frame {observed.Sender.Id}",
+                $"frame of '{Encoding.UTF8.GetString(named)}' from {observed.Sender.Id} on a link of '{observed.Network}'");
     }
 
-    public override void HubMessage(in HubPassage passage)
+    public override void HubMessage(in ObservedSignal observed)
     {
-        ReadOnlySpan<byte> bytes = passage.Payload.Span;
-        CheckNames(passage.Peer, bytes, passage.IsUpward ? "what it tells its hub" : "its hub");
-        if (passage.Message is not { } message)
+        ReadOnlySpan<byte> bytes = observed.Payload.Span;
+        CheckNames(observed.Peer, bytes, observed.IsUpward ? "what it tells its hub" : "its hub");
+        if (observed.Message is not { } message)
             return;
         NetworkName network = message.Network ?? NetworkName.Global;
-        CheckStrict(network, bytes, passage.Peer, isNamed: message.Network is not null);
+        CheckStrict(network, bytes, observed.Peer, isNamed: message.Network is not null);
         // A legacy hub puts a peer that has not announced yet in the global network, and sends it that network's messages.
-        bool isUnannounced = passage is { IsUpward: false, Hub.IsOurs: false }
-            && Now - (passage.Peer.AnnouncedSince ?? Now) < TimeSpan.FromSeconds(1);
+        bool isUnannounced = observed is { IsUpward: false, Hub.IsOurs: false }
+            && Now - (observed.Peer.AnnouncedSince ?? Now) < TimeSpan.FromSeconds(1);
         if (message.Network is null || isUnannounced)
             return;
-        if (!IsIn(passage.Peer, network))
-            Doubt(
-                passage.Peer,
+        if (!IsIn(observed.Peer, network))
+            ReportOrDefer(
+                observed.Peer,
                 network,
-                $"hub {passage.Peer.Id} {network} {passage.IsUpward}",
-                $"{passage.Peer.Id} of '{passage.Peer.Home}' {(passage.IsUpward ? "tells its hub" : "is told")} {message.Type} of '{network}'");
-        if (!passage.IsUpward && Named(message) is { } id && World.TryFind(id, out Participant? about)
+                $"hub {observed.Peer.Id} {network} {observed.IsUpward}",
+                $"{observed.Peer.Id} of '{observed.Peer.Home}' {(observed.IsUpward ? "tells its hub" : "is told")} {message.Type} of '{network}'");
+        if (!observed.IsUpward && Named(message) is { } id && World.TryFind(id, out Participant? about)
             && !IsIn(about!, network, TimeSpan.FromSeconds(60)) && !IsGhostIn(about!, network))
         {
-            Report($"about {id} {network}", $"{passage.Peer.Id} is told {message.Type} of {id} in '{network}', whose home is '{about!.Home}'");
+            Report($"about {id} {network}", $"{observed.Peer.Id} is told {message.Type} of {id} in '{network}', whose home is '{about!.Home}'");
         }
     }
 
-    public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
+    public override void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
         if (network != peer.Home || (kept.Entry is { Entry.Key: var key } && key.Network != peer.Home))
             Report($"document {peer.Id} {kept.Slot.Key}", $"{peer.Id} of '{peer.Home}' keeps '{kept.Slot.Key}' among the documents of '{network}'");
@@ -78,20 +78,20 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
 
     public override void Sample(DateTimeOffset now)
     {
-        foreach ((SimulatedPeer peer, DateTimeOffset at, string key, string detail) in _doubtful)
+        foreach ((SimulatedPeer peer, DateTimeOffset at, string key, string detail) in _deferred)
         {
             if (peer.LastAway is not { } away || away < at)
                 Report(key, detail);
         }
 
-        _doubtful.Clear();
+        _deferred.Clear();
     }
 
     // At one virtual instant the announcement may be observed before the matching status change.
-    private void Doubt(Participant peer, NetworkName network, string key, string detail)
+    private void ReportOrDefer(Participant peer, NetworkName network, string key, string detail)
     {
         if (network == NetworkName.Global && peer is SimulatedPeer { IsStrict: false, AllowsFallback: true } mesh)
-            _doubtful.Add((mesh, Now, key, detail));
+            _deferred.Add((mesh, Now, key, detail));
         else
             Report(key, detail);
     }
@@ -105,7 +105,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
 
     // A vanished peer stays in its network until the hub detects the loss.
     private bool IsGhostIn(Participant peer, NetworkName network) =>
-        peer is SimulatedPeer { IsStrict: false, Ghost: { } ghost } && ghost.Network == network && Now <= ghost.Until;
+        peer is SimulatedPeer { IsStrict: false, StaleSession: { } ghost } && ghost.Network == network && Now <= ghost.Until;
 
     private bool IsIn(Participant peer, NetworkName network, TimeSpan more = default)
     {

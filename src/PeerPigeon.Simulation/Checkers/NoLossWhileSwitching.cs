@@ -53,25 +53,25 @@ internal sealed class NoLossWhileSwitching(SimulatedWorld world, Findings findin
                 $"{peer.Id} became active in '{to}' {(Now - phaseSince).TotalSeconds:0.0} s into the switch from '{from}', without a link there (drain {rules.Drain.TotalSeconds} s)");
     }
 
-    private void CheckAnswer(Utterance said, DateTimeOffset now)
+    private void CheckAnswer(TrackedBroadcast sent, DateTimeOffset now)
     {
-        if (said.Sender is not SimulatedPeer || said.Sender.Incarnation != said.SenderIncarnation)
+        if (sent.Sender is not SimulatedPeer || sent.Sender.Incarnation != sent.SenderIncarnation)
             return;
-        if (said.Answer is not { IsCompleted: true } answer)
-            Report($"open {said.Number}", $"message #{said.Number} of {said.Sender.Id} has no answer after {(now - said.At).TotalSeconds:0} s");
+        if (sent.Answer is not { IsCompleted: true } answer)
+            Report($"open {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} has no answer after {(now - sent.At).TotalSeconds:0} s");
         else if (answer.IsCompletedSuccessfully)
         {
-            if (said.SeenIn != answer.Result.NetworkName)
+            if (sent.SeenIn != answer.Result.NetworkName)
                 Report(
-                    $"vanished {said.Number}",
-                    $"message #{said.Number} of {said.Sender.Id} was sent in '{answer.Result.NetworkName}' and seen in '{said.SeenIn?.Value ?? "none"}'");
+                    $"vanished {sent.Number}",
+                    $"message #{sent.Number} of {sent.Sender.Id} was sent in '{answer.Result.NetworkName}' and seen in '{sent.SeenIn?.Value ?? "none"}'");
         }
-        else if (!MayFail(said, (answer.Exception?.InnerException as MeshException)?.Code))
-            Report($"failed {said.Number}", $"message #{said.Number} of {said.Sender.Id} failed: {answer.Exception?.InnerException?.Message}");
+        else if (!MayFail(sent, (answer.Exception?.InnerException as MeshException)?.Code))
+            Report($"failed {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} failed: {answer.Exception?.InnerException?.Message}");
     }
 
     // A message queued in a network that the peer leaves fails, unless it may be carried over. So does a message held by an actor that threw.
-    private static bool MayFail(Utterance said, string? code) =>
-        (code == MeshErrors.Internal && said.Sender is SimulatedPeer { FailedAt: { } fault } && fault >= said.At)
-        || code is MeshErrors.OutboxExpired or MeshErrors.NotConnected || (code == MeshErrors.NetworkChanged && !said.Carry);
+    private static bool MayFail(TrackedBroadcast sent, string? code) =>
+        (code == MeshErrors.Internal && sent.Sender is SimulatedPeer { FailedAt: { } fault } && fault >= sent.At)
+        || code is MeshErrors.OutboxExpired or MeshErrors.NotConnected || (code == MeshErrors.NetworkChanged && !sent.Carry);
 }

@@ -22,7 +22,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
     private int _values;
 
     /// <summary>Whether all peers can reach each other. Only then is a stale read a violation.</summary>
-    public bool IsTogether { get; set; }
+    public bool IsHealed { get; set; }
 
     /// <summary>The number of writes and deletions started.</summary>
     public int Writes { get; private set; }
@@ -42,7 +42,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
     /// <param name="done">Called with the index of the write that was found, or null if the read failed.</param>
     public void Read(SimulatedPeer reader, string key, Action<int?>? done = null)
     {
-        bool together = IsTogether;
+        bool isHealed = IsHealed;
         int incarnation = reader.Incarnation;
         World.Begin(async () =>
         {
@@ -51,8 +51,8 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
             {
                 DhtValue? value = await reader.Mesh.Dht.GetAsync(key, Get);
                 found = _written[key].FindLastIndex(write => write.Value == (string?)value?.Value);
-                if (reader.IsUp && reader.Incarnation == incarnation && (value is not null || together || CanKnow(reader, key, found.Value)))
-                    Note(reader, key, found.Value, together);
+                if (reader.IsUp && reader.Incarnation == incarnation && (value is not null || isHealed || CanKnow(reader, key, found.Value)))
+                    Note(reader, key, found.Value, isHealed);
             }
             catch (MeshException)
             {
@@ -65,7 +65,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
 
     /// <summary>Has every reader read every key.</summary>
     /// <returns>The keys on which the readers disagree, or for which a read failed.</returns>
-    public IReadOnlyCollection<string> Differing(Story story, IReadOnlyList<SimulatedPeer> readers)
+    public IReadOnlyCollection<string> Differing(ScenarioContext scenario, IReadOnlyList<SimulatedPeer> readers)
     {
         var found = new SortedDictionary<string, SortedSet<int>>(StringComparer.Ordinal);
         var differing = new SortedSet<string>(StringComparer.Ordinal);
@@ -83,23 +83,23 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
                 });
             }
 
-            story.Pass(TimeSpan.FromSeconds(1));
+            scenario.Advance(TimeSpan.FromSeconds(1));
         }
 
-        if (!story.PassUntil(() => left == 0, TimeSpan.FromMinutes(1)))
+        if (!scenario.AdvanceUntil(() => left == 0, TimeSpan.FromMinutes(1)))
             differing.Add("(reads without an answer)");
         return differing;
     }
 
     /// <summary>Advances time until all readers agree. Reports a violation on timeout, or if nothing was written or read.</summary>
-    public void ExpectAgreement(Story story, IReadOnlyList<SimulatedPeer> readers, TimeSpan within)
+    public void ExpectAgreement(ScenarioContext scenario, IReadOnlyList<SimulatedPeer> readers, TimeSpan within)
     {
         DateTimeOffset end = Now + within;
-        IReadOnlyCollection<string> differing = Differing(story, readers);
+        IReadOnlyCollection<string> differing = Differing(scenario, readers);
         while (differing.Count > 0 && Now < end)
         {
-            story.Pass(TimeSpan.FromSeconds(10));
-            differing = Differing(story, readers);
+            scenario.Advance(TimeSpan.FromSeconds(10));
+            differing = Differing(scenario, readers);
         }
 
         if (differing.Count > 0)
@@ -136,13 +136,13 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
     private bool CanKnow(SimulatedPeer reader, string key, int deletion) =>
         deletion != Nothing && World.CanLink(reader, _written[key][deletion].Writer);
 
-    private void Note(SimulatedPeer reader, string key, int found, bool together)
+    private void Note(SimulatedPeer reader, string key, int found, bool isHealed)
     {
         int seen = _seen.GetValueOrDefault((reader.Index, reader.Incarnation, key), Nothing);
-        Reads += together ? 1 : 0;
+        Reads += isHealed ? 1 : 0;
         if (found >= seen)
             _seen[(reader.Index, reader.Incarnation, key)] = found;
-        else if (together)
+        else if (isHealed)
             Report($"older {key}", $"{reader.Id} reads {Name(key, found)} under {key}, and had read {Name(key, seen)} before, which is later");
     }
 

@@ -5,15 +5,15 @@ namespace PeerPigeon.Simulation;
 /// <summary>Checks that no legacy peer is sent a frame whose type or subtype only native peers understand.</summary>
 internal sealed class NothingForeign(SimulatedWorld world, Findings findings) : Checker(world, findings)
 {
-    public override void LinkSent(in LinkPassage passage)
+    public override void LinkSent(in ObservedFrame observed)
     {
-        if (passage.Receiver is not LegacyPeer || passage.IsBinary)
+        if (observed.Receiver is not LegacyPeer || observed.IsBinary)
             return;
-        ReadOnlySpan<byte> bytes = passage.Payload.Span;
+        ReadOnlySpan<byte> bytes = observed.Payload.Span;
         if (Starts(bytes, "\"type\":\"pigeon"u8) || Starts(bytes, "\"subtype\":\"pigeon-"u8))
             Report(
-                $"foreign {passage.Sender.Id} {passage.Receiver.Id}",
-                $"{passage.Sender.Id} sends the 1.1.3 peer {passage.Receiver.Id} what it does not understand: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)])}");
+                $"foreign {observed.Sender.Id} {observed.Receiver.Id}",
+                $"{observed.Sender.Id} sends the 1.1.3 peer {observed.Receiver.Id} what it does not understand: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)])}");
     }
 
     // Native peers write type and subtype at the start of a frame. The content after that is arbitrary.

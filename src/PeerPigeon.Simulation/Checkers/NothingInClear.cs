@@ -15,16 +15,16 @@ internal sealed class NothingInClear(SimulatedWorld world, Findings findings, Ne
     /// <summary>Registers a text that must never be sent as plaintext.</summary>
     public void Hide(string text) => _hidden.Add((text, Encoding.UTF8.GetBytes(text)));
 
-    public override void LinkSent(in LinkPassage passage)
+    public override void LinkSent(in ObservedFrame observed)
     {
-        if (passage.Sender.Home == network)
-            Search(passage.Sender, passage.Payload.Span, "a neighbour");
+        if (observed.Sender.Home == network)
+            Search(observed.Sender, observed.Payload.Span, "a neighbour");
     }
 
-    public override void HubMessage(in HubPassage passage)
+    public override void HubMessage(in ObservedSignal observed)
     {
-        if (passage is { IsUpward: true } && passage.Peer.Home == network)
-            Search(passage.Peer, passage.Payload.Span, "its hub");
+        if (observed is { IsUpward: true } && observed.Peer.Home == network)
+            Search(observed.Peer, observed.Payload.Span, "its hub");
     }
 
     private void Search(Participant sender, ReadOnlySpan<byte> bytes, string receiver)

@@ -22,7 +22,7 @@ internal sealed class OnlyKeyHoldersRead(SimulatedWorld world, Findings findings
 
     public override void Delivered(Participant peer, string text, int hops)
     {
-        if (ledger.TryFind(text, out Utterance said) && said.Active == network && _holders.Contains(said.Sender) && !_holders.Contains(peer))
-            Report($"heard {peer.Id}", $"{peer.Id} has no key and hears message #{said.Number} of {said.Sender.Id}");
+        if (ledger.TryFind(text, out TrackedBroadcast sent) && sent.Active == network && _holders.Contains(sent.Sender) && !_holders.Contains(peer))
+            Report($"heard {peer.Id}", $"{peer.Id} has no key and hears message #{sent.Number} of {sent.Sender.Id}");
     }
 }

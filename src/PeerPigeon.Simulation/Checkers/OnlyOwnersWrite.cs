@@ -11,28 +11,28 @@ internal sealed class OnlyOwnersWrite(SimulatedWorld world, Findings findings) :
     public const string Planted = "planted";
 
     private readonly Dictionary<ulong, string> _forbidden = [];
-    private readonly HashSet<SimulatedPeer> _liars = [];
+    private readonly HashSet<SimulatedPeer> _forgers = [];
 
     /// <summary>Marks a peer as malicious. What it stores itself is not checked.</summary>
-    public void Distrust(SimulatedPeer liar) => _liars.Add(liar);
+    public void Distrust(SimulatedPeer forger) => _forgers.Add(forger);
 
     /// <summary>Registers an entry that no honest member may store.</summary>
     /// <param name="entry">The entry.</param>
-    /// <param name="lie">Why the entry is invalid.</param>
-    public void Forbid(DocumentEntry entry, string lie) => _forbidden[entry.Fingerprint] = lie;
+    /// <param name="reason">Why the entry is invalid.</param>
+    public void Forbid(DocumentEntry entry, string reason) => _forbidden[entry.Fingerprint] = reason;
 
     public bool IsForbidden(DocumentEntry entry) => _forbidden.ContainsKey(entry.Fingerprint);
 
-    public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
+    public override void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
-        if (kept.Entry is { Entry: var entry } && !_liars.Contains(peer) && _forbidden.TryGetValue(entry.Fingerprint, out string? lie))
-            Report($"kept {lie}", $"{peer.Id} keeps '{entry.Key}' from a liar: {lie}");
+        if (kept.Entry is { Entry: var entry } && !_forgers.Contains(peer) && _forbidden.TryGetValue(entry.Fingerprint, out string? reason))
+            Report($"kept {reason}", $"{peer.Id} keeps '{entry.Key}' from a liar: {reason}");
     }
 
     /// <summary>An application has read a document.</summary>
     public void Read(SimulatedPeer reader, Document document)
     {
-        if (document.Verified && !_liars.Contains(reader) && document.Value.ToString().StartsWith(Planted, StringComparison.Ordinal))
+        if (document.Verified && !_forgers.Contains(reader) && document.Value.ToString().StartsWith(Planted, StringComparison.Ordinal))
             Report($"verified {document.Name}", $"{reader.Id} is told that {document.Writer} wrote '{document.Name}', which a liar wrote");
     }
 }

@@ -9,12 +9,12 @@ namespace PeerPigeon.Simulation;
 internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, DocumentLedger ledger) : Checker(world, findings)
 {
     // The other member may still be busy with earlier writes.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<(int Peer, ulong Version)> _pending = [];
     private readonly Queue<(SimulatedPeer Peer, DocumentEntry Entry, DateTimeOffset At)> _claims = [];
 
-    public override void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
+    public override void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
         // An entry of another writer is pending only if the scenario planted it.
         if (kept.Entry is not { Entry: { Kind: DocumentKind.Document, IsDeleted: false } entry } || entry.Writer != peer.Id)
@@ -27,10 +27,10 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, D
 
     public override void Sample(DateTimeOffset now)
     {
-        while (_claims.TryPeek(out (SimulatedPeer Peer, DocumentEntry Entry, DateTimeOffset At) claim) && now - claim.At > Patience)
+        while (_claims.TryPeek(out (SimulatedPeer Peer, DocumentEntry Entry, DateTimeOffset At) claim) && now - claim.At > WaitLimit)
         {
             _claims.Dequeue();
-            if (!IsElsewhere(claim.Entry, claim.Peer) && !HasFailed(claim.At - Patience))
+            if (!IsElsewhere(claim.Entry, claim.Peer) && !HasFailed(claim.At - WaitLimit))
                 Report($"pending {claim.Entry.Key}", $"{claim.Peer.Id} no longer counts '{claim.Entry.Key}' as pending, and no other member has it");
         }
     }

@@ -5,7 +5,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.Simulation;
 
 /// <summary>Tracks one DHT key and its expected value.</summary>
-internal sealed class KeptRecord(string key, SimulatedPeer writer)
+internal sealed class TrackedRecord(string key, SimulatedPeer writer)
 {
     public string Key => key;
 
@@ -27,11 +27,11 @@ internal sealed class KeptRecord(string key, SimulatedPeer writer)
 /// <summary>Performs and records the DHT writes and reads of a scenario, and collects statistics about them.</summary>
 internal sealed class RecordLedger(SimulatedWorld world)
 {
-    private readonly List<KeptRecord> _all = [];
+    private readonly List<TrackedRecord> _all = [];
     private readonly List<double> _latencies = [];
     private int _writes;
 
-    public IReadOnlyList<KeptRecord> All => _all;
+    public IReadOnlyList<TrackedRecord> All => _all;
 
     /// <summary>Completed reads that did not overlap a write.</summary>
     public int Reads { get; private set; }
@@ -49,7 +49,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
     public long OwnersAcknowledged { get; private set; }
 
     /// <summary>Called after each read with the record, the reader, the value found, and whether that value was the expected one.</summary>
-    public Action<KeptRecord, SimulatedPeer, string?, bool>? OnRead { get; set; }
+    public Action<TrackedRecord, SimulatedPeer, string?, bool>? OnRead { get; set; }
 
     /// <summary>A quantile of the read latency, in seconds.</summary>
     public double Latency(double share)
@@ -59,15 +59,15 @@ internal sealed class RecordLedger(SimulatedWorld world)
     }
 
     /// <summary>Adds a record with an unused key.</summary>
-    public KeptRecord Add(SimulatedPeer writer)
+    public TrackedRecord Add(SimulatedPeer writer)
     {
-        var record = new KeptRecord(string.Create(CultureInfo.InvariantCulture, $"record-{_all.Count}"), writer);
+        var record = new TrackedRecord(string.Create(CultureInfo.InvariantCulture, $"record-{_all.Count}"), writer);
         _all.Add(record);
         return record;
     }
 
     /// <summary>Writes a new value from the given peer, or by default from the record's first writer.</summary>
-    public void Write(KeptRecord record, SimulatedPeer? by = null)
+    public void Write(TrackedRecord record, SimulatedPeer? by = null)
     {
         string value = string.Create(CultureInfo.InvariantCulture, $"value-{++_writes}");
         record.IsUnsettled = true;
@@ -85,14 +85,14 @@ internal sealed class RecordLedger(SimulatedWorld world)
     }
 
     /// <summary>Deletes the value.</summary>
-    public void Delete(KeptRecord record)
+    public void Delete(TrackedRecord record)
     {
         record.IsUnsettled = true;
         world.Begin(async () => Settle(record, null, await record.Writer.Mesh.Dht.DeleteAsync(record.Key)));
     }
 
     /// <summary>Reads the record from the given peer.</summary>
-    public void Read(KeptRecord record, SimulatedPeer reader)
+    public void Read(TrackedRecord record, SimulatedPeer reader)
     {
         DateTimeOffset start = world.Now;
         bool unsettled = record.IsUnsettled;
@@ -125,7 +125,7 @@ internal sealed class RecordLedger(SimulatedWorld world)
         });
     }
 
-    private void Settle(KeptRecord record, string? value, DhtPutResult done)
+    private void Settle(TrackedRecord record, string? value, DhtPutResult done)
     {
         record.Value = value;
         record.Since = world.Now;

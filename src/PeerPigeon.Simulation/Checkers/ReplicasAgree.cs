@@ -12,15 +12,15 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
 
     /// <summary>Advances time until the members of a network agree, and reports a violation on timeout.</summary>
     /// <returns>The final value of the shared counter.</returns>
-    public long Expect(Story story, IReadOnlyList<SimulatedPeer> members, TimeSpan within)
+    public long Expect(ScenarioContext scenario, IReadOnlyList<SimulatedPeer> members, TimeSpan within)
     {
         DateTimeOffset end = Now + within;
-        Replica?[] replicas = Ask(story, members);
+        Replica?[] replicas = Ask(scenario, members);
         string? difference = Difference(members, replicas);
         while (difference is not null && Now < end)
         {
-            story.Pass(TimeSpan.FromSeconds(10));
-            replicas = Ask(story, members);
+            scenario.Advance(TimeSpan.FromSeconds(10));
+            replicas = Ask(scenario, members);
             difference = Difference(members, replicas);
         }
 
@@ -29,7 +29,7 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
         return replicas[0]?.Count ?? 0;
     }
 
-    private Replica?[] Ask(Story story, IReadOnlyList<SimulatedPeer> members)
+    private Replica?[] Ask(ScenarioContext scenario, IReadOnlyList<SimulatedPeer> members)
     {
         var replicas = new Replica?[members.Count];
         for (var i = 0; i < members.Count; i++)
@@ -38,7 +38,7 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
             members[i].Host.Begin(async () => replicas[member] = await ReadAsync(members[member]));
         }
 
-        story.Pass(TimeSpan.FromSeconds(1));
+        scenario.Advance(TimeSpan.FromSeconds(1));
         return replicas;
     }
 

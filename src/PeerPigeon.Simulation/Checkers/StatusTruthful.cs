@@ -9,7 +9,7 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
     /// <summary>How long a change may take from the wire to the status.</summary>
     public static readonly TimeSpan Lag = TimeSpan.FromSeconds(5);
 
-    public override void StatusChanged(SimulatedPeer peer, MeshStatusChanged change) => CheckAlone(peer, change.Status);
+    public override void StatusChanged(SimulatedPeer peer, MeshStatusChanged change) => CheckConsistency(peer, change.Status);
 
     public override void Sample(DateTimeOffset now)
     {
@@ -18,32 +18,32 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
             if (!peer.IsUp)
                 continue;
             MeshStatus status = peer.Mesh.GetStatus();
-            CheckAlone(peer, status);
+            CheckConsistency(peer, status);
             if (status.AllowGlobalFallback != peer.AllowsFallback)
-                Tell(peer, "allowed", $"says allowGlobalFallback {status.AllowGlobalFallback}");
+                ReportStatus(peer, "allowed", $"says allowGlobalFallback {status.AllowGlobalFallback}");
             if (!peer.AllowsFallback && (status.IsInFallbackMode || status.Fallback.State is FallbackPhase.Fallback or FallbackPhase.Returning))
-                Tell(peer, "forbidden", $"is in '{status.NetworkName}', phase {status.Fallback.State}, although fallback is forbidden");
+                ReportStatus(peer, "forbidden", $"is in '{status.NetworkName}', phase {status.Fallback.State}, although fallback is forbidden");
             if (now - peer.LastChange < Lag || now < peer.Hub.UncertainUntil)
                 continue;
             if (status.Connected != peer.AnnouncedSince is not null)
-                Tell(peer, "connected", $"says connected {status.Connected}; its session stands: {peer.AnnouncedSince is not null}");
+                ReportStatus(peer, "connected", $"says connected {status.Connected}; its session stands: {peer.AnnouncedSince is not null}");
             CheckLinks(peer, status);
         }
     }
 
-    private void CheckAlone(SimulatedPeer peer, MeshStatus status)
+    private void CheckConsistency(SimulatedPeer peer, MeshStatus status)
     {
         if (status.OriginalNetworkName != peer.Home)
-            Tell(peer, "original", $"says that its home is '{status.OriginalNetworkName}'");
+            ReportStatus(peer, "original", $"says that its home is '{status.OriginalNetworkName}'");
         if (status.IsInFallbackMode != (status.NetworkName != status.OriginalNetworkName))
-            Tell(peer, "mode", $"says isInFallbackMode {status.IsInFallbackMode} in '{status.NetworkName}'");
+            ReportStatus(peer, "mode", $"says isInFallbackMode {status.IsInFallbackMode} in '{status.NetworkName}'");
         bool away = status.NetworkName != status.OriginalNetworkName;
         if (away && status.Fallback.State is FallbackPhase.Home or FallbackPhase.Thin)
-            Tell(peer, "phase", $"says phase {status.Fallback.State} in '{status.NetworkName}'");
+            ReportStatus(peer, "phase", $"says phase {status.Fallback.State} in '{status.NetworkName}'");
         if (!away && status.Fallback.State == FallbackPhase.Returning)
-            Tell(peer, "returning", $"says phase Returning in '{status.NetworkName}'");
+            ReportStatus(peer, "returning", $"says phase Returning in '{status.NetworkName}'");
         if (status.Fallback.Since > Now.ToUnixTimeMilliseconds())
-            Tell(peer, "since", "says that its phase began in the future");
+            ReportStatus(peer, "since", "says that its phase began in the future");
     }
 
     private void CheckLinks(SimulatedPeer peer, MeshStatus status)
@@ -51,14 +51,14 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
         IReadOnlyList<MeshPeer> shown = peer.Mesh.GetPeers();
         int distinct = CountRemotes(peer.Links);
         if (status.ConnectedCount != shown.Count || shown.Count < distinct || shown.Count > peer.Links.Count)
-            Tell(
+            ReportStatus(
                 peer,
                 "count",
                 $"says connectedCount {status.ConnectedCount}, shows {shown.Count} peers, has {peer.Links.Count} links with {distinct}");
         foreach (MeshPeer other in shown)
         {
             if (!HasLink(peer, other))
-                Tell(peer, $"link {other.PeerId}", $"shows a link with {other.PeerId} in '{other.NetworkName}' that is not there");
+                ReportStatus(peer, $"link {other.PeerId}", $"shows a link with {other.PeerId} in '{other.NetworkName}' that is not there");
         }
     }
 
@@ -89,5 +89,5 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
         return false;
     }
 
-    private void Tell(SimulatedPeer peer, string what, string detail) => Report($"{what} {peer.Id}", $"{peer.Id} of '{peer.Home}' {detail}");
+    private void ReportStatus(SimulatedPeer peer, string what, string detail) => Report($"{what} {peer.Id}", $"{peer.Id} of '{peer.Home}' {detail}");
 }

@@ -11,11 +11,11 @@ internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, Doc
     /// <summary>Records an acknowledged write, and checks that it is on the writer's disk.</summary>
     public void Acknowledge(SimulatedPeer peer, DhtKey key, string version)
     {
-        DocumentEntry? told = ledger.Find(key, version);
-        if (told is null || !Has(peer, told))
+        DocumentEntry? acknowledged = ledger.Find(key, version);
+        if (acknowledged is null || !Has(peer, acknowledged))
             Report($"disk {key}", $"{peer.Id} acknowledges a write of '{key}' that is not on its disk: version {version}");
         else
-            ledger.Written.Add(told);
+            ledger.Written.Add(acknowledged);
     }
 
     /// <summary>Records an acknowledged deletion of a document that had this version or a later one.</summary>

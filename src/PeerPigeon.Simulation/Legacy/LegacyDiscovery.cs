@@ -68,7 +68,7 @@ internal sealed class LegacyDiscovery
     }
 
     /// <summary>Forgets peers that have not been seen for five minutes.</summary>
-    public void Tidy()
+    public void RemoveExpired()
     {
         foreach (PeerId old in _known.Where(entry => _timers.Now - entry.Value > KnownFor).Select(entry => entry.Key).ToArray())
         {

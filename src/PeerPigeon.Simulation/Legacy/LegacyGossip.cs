@@ -17,14 +17,14 @@ internal sealed class LegacyGossip
     public LegacyGossip(Participant peer, LegacyLinks links, LegacyRecords dht, Random random)
     {
         (_peer, _links, _dht, _random) = (peer, links, dht, random);
-        links.Arrived += Hear;
+        links.Arrived += Receive;
     }
 
     private DateTimeOffset Now => _peer.World.Now;
 
     private long Clock => Now.ToUnixTimeMilliseconds();
 
-    public void Say(string text)
+    public void Broadcast(string text)
     {
         Span<byte> id = stackalloc byte[16];
         _random.NextBytes(id);
@@ -34,7 +34,7 @@ internal sealed class LegacyGossip
     }
 
     /// <summary>Removes expired ids from the set of seen frames.</summary>
-    public void Tidy()
+    public void RemoveExpired()
     {
         foreach (FrameId old in _seen.Where(entry => Now - entry.Value > SeenFor).Select(entry => entry.Key).ToArray())
             _seen.Remove(old);
@@ -42,19 +42,19 @@ internal sealed class LegacyGossip
 
     public void Clear() => _seen.Clear();
 
-    private void Hear(LegacyLink from, ReadOnlyMemory<byte> utf8)
+    private void Receive(LegacyLink from, ReadOnlyMemory<byte> utf8)
     {
         if (!DataFrameCodec.TryDecode(utf8, ProtocolLimits.Default, out DataFrame? frame, out _))
             return;
         if (frame.Kind == DataFrameKind.Eviction)
             _links.Drop(from, "evicted");
         else if (frame.Kind == DataFrameKind.Gossip)
-            Hear(from, frame.Gossip!);
+            Receive(from, frame.Gossip!);
         else if (frame.Kind == DataFrameKind.Dht && DhtMessage.TryRead(frame.Raw, out DhtMessage? message, out _))
-            _dht.Hear(from, message);
+            _dht.Receive(from, message);
     }
 
-    private void Hear(LegacyLink from, GossipFrame frame)
+    private void Receive(LegacyLink from, GossipFrame frame)
     {
         if (frame.Network != _peer.Home || frame.Ttl <= 0 || frame.Path.Contains(_peer.Id) || !_seen.TryAdd(frame.Id, Now))
             return;

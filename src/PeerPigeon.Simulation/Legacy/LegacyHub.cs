@@ -12,7 +12,7 @@ namespace PeerPigeon.Simulation;
 /// </remarks>
 public sealed partial class LegacyHub : SimulatedHub
 {
-    private const int MostConnections = 1000;
+    private const int MaxConnections = 1000;
     private const int GoodbyesAtMost = 5;
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(30);
 
@@ -32,7 +32,7 @@ public sealed partial class LegacyHub : SimulatedHub
     {
         _starts++;
         CleanUpLater(_starts);
-        return new Door(this);
+        return new MemoryHubAdapter(this);
     }
 
     private protected override void End()
@@ -51,7 +51,7 @@ public sealed partial class LegacyHub : SimulatedHub
             link.Close(1008, "Invalid peerId format");
         else if (_connections.TryGetValue(id!, out Socket? old) && old.IsOpen)
             link.Close(1008, "Peer already connected");
-        else if (_connections.Count >= MostConnections)
+        else if (_connections.Count >= MaxConnections)
             link.Close(1008, "Maximum connections reached");
         else
         {
@@ -126,7 +126,7 @@ public sealed partial class LegacyHub : SimulatedHub
 
     private sealed record Info(NetworkName Network, bool IsHub, JObject Data);
 
-    private sealed class Door(LegacyHub hub) : IMemoryHub
+    private sealed class MemoryHubAdapter(LegacyHub hub) : IMemoryHub
     {
         public IMemoryHubSession Open(string? peerId, IMemoryHubSocket socket) => hub.Open(peerId, socket);
 

@@ -15,7 +15,7 @@ namespace PeerPigeon.Simulation;
 [SuppressMessage("Design", "CA1001", Justification = "A transport ends with its network; disposing it would say goodbye, which a crash must not.")]
 public sealed class LegacyPeer : Participant
 {
-    private static readonly TimeSpan FloorLoop = TimeSpan.FromSeconds(4), TidyLoop = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan FloorLoop = TimeSpan.FromSeconds(4), CleanupLoop = TimeSpan.FromSeconds(30);
 
     private readonly LegacyTimers _timers;
     private readonly LegacySignaling _signaling;
@@ -33,7 +33,7 @@ public sealed class LegacyPeer : Participant
         _discovery = new(id, _links, _timers, random);
         Records = new(this, _links);
         _gossip = new(this, _links, Records, random);
-        _signaling.Heard += Hear;
+        _signaling.Received += Receive;
         Incarnation = world.NextIncarnation();
     }
 
@@ -51,10 +51,10 @@ public sealed class LegacyPeer : Participant
         IsUp = true;
         _signaling.Connect();
         _timers.Repeat(FloorLoop, _discovery.KeepFloor);
-        _timers.Repeat(TidyLoop, () =>
+        _timers.Repeat(CleanupLoop, () =>
         {
-            _discovery.Tidy();
-            _gossip.Tidy();
+            _discovery.RemoveExpired();
+            _gossip.RemoveExpired();
         });
     }
 
@@ -82,9 +82,9 @@ public sealed class LegacyPeer : Participant
     }
 
     /// <summary>Broadcasts a text to its network.</summary>
-    internal void Say(string text) => _gossip.Say(text);
+    internal void Broadcast(string text) => _gossip.Broadcast(text);
 
-    private void Hear(SignalMessage message)
+    private void Receive(SignalMessage message)
     {
         switch (message.Kind)
         {

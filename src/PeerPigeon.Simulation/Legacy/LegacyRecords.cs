@@ -42,7 +42,7 @@ internal sealed class LegacyRecords(Participant peer, LegacyLinks links)
         return lookup;
     }
 
-    public void Hear(LegacyLink from, DhtMessage? message)
+    public void Receive(LegacyLink from, DhtMessage? message)
     {
         switch (message)
         {

@@ -15,7 +15,7 @@ internal sealed class LegacySignaling(Participant peer, LegacyTimers timers, Fun
     private int _failures;
 
     /// <summary>A message for this peer, in its network.</summary>
-    public event Action<SignalMessage>? Heard;
+    public event Action<SignalMessage>? Received;
 
     public bool IsOpen => _connection is not null;
 
@@ -72,7 +72,7 @@ internal sealed class LegacySignaling(Participant peer, LegacyTimers timers, Fun
             && message.From != peer.Id
             && (message.Target is null || message.Target == peer.Id))
         {
-            Heard?.Invoke(message);
+            Received?.Invoke(message);
         }
 
         release?.Invoke();

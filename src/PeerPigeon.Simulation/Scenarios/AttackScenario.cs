@@ -11,102 +11,102 @@ internal static class AttackScenario
     /// <summary>Time from the start of an attack by which the honest peers must be, and stay, connected through honest links.</summary>
     private static readonly TimeSpan RestoredWithin = TimeSpan.FromSeconds(90);
 
-    private static readonly TimeSpan Lasts = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(25);
     private const double LeastDelivery = 0.99;
 
     /// <summary>One direct message per second is sent for this many honest peers.</summary>
-    private const int TalkersPerSecond = 100;
+    private const int PeersPerDirectMessage = 100;
 
     // Replaces links that deliver no frames, as recommended for a network that expects adversaries.
-    private static readonly Config Wary = HoconConfig.Parse("peerpigeon.scoring.barren-frames = 8");
+    private static readonly Config DefensiveConfig = HoconConfig.Parse("peerpigeon.scoring.barren-frames = 8");
 
-    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) => Run(arguments, trace, Wary);
+    public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) => Run(arguments, trace, DefensiveConfig);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace, Config? config)
     {
         ImmutableArray<Attack> attacks = [.. Attack.All.Where(attack => arguments.Plan is null || arguments.Plan == attack.Name)];
-        return ScenarioResults.Combine([.. attacks.Select(attack => Play(attack, arguments, trace, config))]);
+        return ScenarioResults.Combine([.. attacks.Select(attack => RunAttack(attack, arguments, trace, config))]);
     }
 
-    private static ScenarioResult Play(Attack attack, ScenarioArguments arguments, SimulationTrace trace, Config? config)
+    private static ScenarioResult RunAttack(Attack attack, ScenarioArguments arguments, SimulationTrace trace, Config? config)
     {
-        using var story = new Story(arguments, trace, config);
-        var direct = new NoFalseAcknowledgement(story.World, story.Findings);
-        story.World.Observers.Add(direct);
-        story.World.Observers.Add(new NoForgeryVerified(story.World, story.Findings));
+        using var scenario = new ScenarioContext(arguments, trace, config);
+        var direct = new NoFalseAcknowledgement(scenario.World, scenario.Findings);
+        scenario.World.Observers.Add(direct);
+        scenario.World.Observers.Add(new NoForgeryVerified(scenario.World, scenario.Findings));
 
         IReadOnlyList<SimulatedPeer> honest;
-        AttackStage stage;
+        AttackSetup stage;
         if (attack.IsFirst)
         {
-            stage = new(story, arguments.MaxPeers, []) { Expected = arguments.Nodes };
+            stage = new(scenario, arguments.MaxPeers, []) { Expected = arguments.Nodes };
             attack.Begin(stage);
-            story.Pass(TimeSpan.FromSeconds(10));
-            honest = AttackStage.Populate(story, arguments.Nodes);
-            story.Pass(TimeSpan.FromSeconds(10));
+            scenario.Advance(TimeSpan.FromSeconds(10));
+            honest = AttackSetup.Populate(scenario, arguments.Nodes);
+            scenario.Advance(TimeSpan.FromSeconds(10));
         }
         else
         {
-            honest = AttackStage.Populate(story, arguments.Nodes);
-            story.Talk(Gathering, honest);
-            stage = new(story, arguments.MaxPeers, honest) { Expected = arguments.Nodes };
+            honest = AttackSetup.Populate(scenario, arguments.Nodes);
+            scenario.AdvanceWithTraffic(WarmUp, honest);
+            stage = new(scenario, arguments.MaxPeers, honest) { Expected = arguments.Nodes };
             attack.Begin(stage);
         }
 
-        story.World.Observers.Add(new NoImpersonation(story.World, story.Findings, honest));
-        (TimeSpan restored, List<Utterance> said) = Endure(story, attack, honest, attack.AlwaysRelays ? stage.Adversaries : [], direct);
-        return Judge(story, attack, stage, honest, restored, said, direct);
+        scenario.World.Observers.Add(new NoImpersonation(scenario.World, scenario.Findings, honest));
+        (TimeSpan restored, List<TrackedBroadcast> broadcasts) = RunUnderAttack(scenario, attack, honest, attack.AlwaysForwards ? stage.Adversaries : [], direct);
+        return Evaluate(scenario, attack, stage, honest, restored, broadcasts, direct);
     }
 
-    private static (TimeSpan Restored, List<Utterance> Said) Endure(
-        Story story, Attack attack, IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays, NoFalseAcknowledgement direct)
+    private static (TimeSpan Restored, List<TrackedBroadcast> Said) RunUnderAttack(
+        ScenarioContext scenario, Attack attack, IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays, NoFalseAcknowledgement direct)
     {
-        DateTimeOffset began = story.World.Now;
-        int before = story.Ledger.All.Count;
+        DateTimeOffset began = scenario.World.Now;
+        int before = scenario.Ledger.All.Count;
         TimeSpan restored = TimeSpan.Zero;
-        while (story.World.Now - began < Lasts)
+        while (scenario.World.Now - began < Duration)
         {
-            story.Speak(honest);
+            scenario.BroadcastFromAny(honest);
             // The rate of direct messages grows with the size of the network.
-            for (var i = 0; attack.Talks && i < Math.Max(1, honest.Count / TalkersPerSecond); i++)
+            for (var i = 0; attack.HasDirectMessages && i < Math.Max(1, honest.Count / PeersPerDirectMessage); i++)
             {
-                SimulatedPeer from = story.Pick(honest);
-                direct.Send(from, story.Pick([.. honest.Where(peer => peer != from)]));
+                SimulatedPeer from = scenario.Pick(honest);
+                direct.Send(from, scenario.Pick([.. honest.Where(peer => peer != from)]));
             }
 
-            story.Pass(TimeSpan.FromSeconds(1));
-            if (!IsOnePiece(honest, relays))
-                restored = story.World.Now - began;
+            scenario.Advance(TimeSpan.FromSeconds(1));
+            if (!IsConnected(honest, relays))
+                restored = scenario.World.Now - began;
         }
 
-        story.Pass(Grace);
-        return (restored, [.. story.Ledger.All.Skip(before)]);
+        scenario.Advance(Grace);
+        return (restored, [.. scenario.Ledger.All.Skip(before)]);
     }
 
-    private static ScenarioResult Judge(
-        Story story, Attack attack, AttackStage stage, IReadOnlyList<SimulatedPeer> honest,
-        TimeSpan restored, List<Utterance> said, NoFalseAcknowledgement direct)
+    private static ScenarioResult Evaluate(
+        ScenarioContext scenario, Attack attack, AttackSetup stage, IReadOnlyList<SimulatedPeer> honest,
+        TimeSpan restored, List<TrackedBroadcast> broadcasts, NoFalseAcknowledgement direct)
     {
-        long pairs = said.Count * (long)(honest.Count - 1), reached = said.Sum(utterance => (long)utterance.Reached.Count);
+        long pairs = broadcasts.Count * (long)(honest.Count - 1), reached = broadcasts.Sum(broadcast => (long)broadcast.Reached.Count);
         double delivery = reached / (double)pairs;
         bool isEclipse = attack.Name == "eclipse";
         double toTarget = isEclipse
-            ? said.Count(utterance => utterance.Sender == stage.Target || utterance.Reached.Contains(stage.Target.Id)) / (double)said.Count
+            ? broadcasts.Count(broadcast => broadcast.Sender == stage.Target || broadcast.Reached.Contains(stage.Target.Id)) / (double)broadcasts.Count
             : 1;
         double worst = Math.Min(delivery, toTarget);
-        story.Expect(
+        scenario.Expect(
             "HonestDelivery", worst >= LeastDelivery,
             string.Create(CultureInfo.InvariantCulture, $"{attack.Name}: {worst:0.00000} of the honest deliveries are fewer than {LeastDelivery}"));
-        story.Expect(
+        scenario.Expect(
             "HonestMeshRestored", restored <= RestoredWithin,
             string.Create(
                 CultureInfo.InvariantCulture, $"{attack.Name}: the honest mesh is not one piece {restored.TotalSeconds} s after the attack began"));
-        if (attack.Talks)
+        if (attack.HasDirectMessages)
         {
             double acknowledged = direct.Acknowledged / (double)direct.Sent;
-            story.Expect(
+            scenario.Expect(
                 "HonestDelivery", acknowledged >= LeastDelivery,
                 string.Create(
                     CultureInfo.InvariantCulture,
@@ -121,17 +121,17 @@ internal static class AttackScenario
             ($"{attack.Name}.offersPerHonestPeer", Math.Round(stage.Adversaries.Sum(adversary => adversary.Offers) / (double)honest.Count, 2)),
             ($"{attack.Name}.hostileLinkShare", Math.Round(hostile / (double)Math.Max(1, links), 4)),
             ($"{attack.Name}.barrenClosed", honest.Sum(peer => peer.Counters.BarrenLinks)),
-            ($"{attack.Name}.adversariesRefused", story.Refused.Adversaries),
-            ($"{attack.Name}.honestRefused", story.Refused.Honest),
+            ($"{attack.Name}.adversariesRefused", scenario.Refused.Adversaries),
+            ($"{attack.Name}.honestRefused", scenario.Refused.Honest),
         ];
         if (isEclipse)
             measures.Add(($"{attack.Name}.targetDelivery", Math.Round(toTarget, 6)));
-        if (attack.Talks)
+        if (attack.HasDirectMessages)
             measures.Add(($"{attack.Name}.directAcknowledged", Math.Round(direct.Acknowledged / (double)direct.Sent, 6)));
-        return story.Result([.. measures]);
+        return scenario.Result([.. measures]);
     }
 
     // Counts only links between honest peers, and links of adversaries that forward everything.
-    private static bool IsOnePiece(IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays) =>
-        Company.ReachedFrom(honest[0], [.. honest, .. relays]).IsSupersetOf(honest);
+    private static bool IsConnected(IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays) =>
+        Connectivity.ReachedFrom(honest[0], [.. honest, .. relays]).IsSupersetOf(honest);
 }

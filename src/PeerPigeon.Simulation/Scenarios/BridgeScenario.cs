@@ -22,55 +22,55 @@ internal static class BridgeScenario
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace, HoconConfig.Parse(Grants));
-        var told = new BridgedOnce(story.World, story.Findings, Alpha, Beta);
-        story.World.Observers.Add(told);
+        using var scenario = new ScenarioContext(arguments, trace, HoconConfig.Parse(Grants));
+        var checker = new BridgedOnce(scenario.World, scenario.Findings, Alpha, Beta);
+        scenario.World.Observers.Add(checker);
         SimulatedPeer[] members = [
-            .. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(number => Join(story, number % 2 == 0 ? Alpha : Beta))];
+            .. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(number => Join(scenario, number % 2 == 0 ? Alpha : Beta))];
         for (var i = 0; i < 3; i++)
-            story.Peer("gamma", JoinWithin);
-        Bridge[] bridges = [new(story, Grants), new(story, Grants), new(story, Forged)];
-        story.Pass(JoinWithin + Story.Settle);
-        Company.CheckOneComponent(story.World, story.Findings);
+            scenario.AddPeer("gamma", JoinWithin);
+        Bridge[] bridges = [new(scenario, Grants), new(scenario, Grants), new(scenario, Forged)];
+        scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
+        Connectivity.CheckOneComponent(scenario.World, scenario.Findings);
         foreach (Bridge bridge in bridges)
             bridge.Open();
 
         for (var round = 0; round < Rounds; round++)
         {
-            told.Say(story.Pick(members));
-            story.Pass(story.Some(TimeSpan.FromSeconds(2)));
+            checker.Broadcast(scenario.Pick(members));
+            scenario.Advance(scenario.RandomDelay(TimeSpan.FromSeconds(2)));
             if (round == Rounds / 2)
             {
                 // The other bridge keeps working. The crashed peer's network needs some time to reconnect.
                 bridges[0].A.Crash();
-                story.Pass(Story.Settle);
+                scenario.Advance(ScenarioContext.RecoveryTime);
             }
             else if (round == Rounds / 4)
                 bridges[1].B.CutHub();
         }
 
-        story.Pass(Arrive);
-        told.CheckReached(members);
-        story.Expect(
+        scenario.Advance(Arrive);
+        checker.CheckReached(members);
+        scenario.Expect(
             nameof(BridgedOnce), bridges[2].Counters.Of(BridgeVerdict.Relay) > 0,
             "the bridge with forged grants told nothing, so nothing was there to be refused");
-        story.Expect(
+        scenario.Expect(
             nameof(BridgedOnce),
             members.Sum(member => member.Counters.Drops(DropReason.BridgedNotGranted)) > 0,
             "nobody refused what the bridge with forged grants told");
-        story.Expect(
+        scenario.Expect(
             nameof(BridgedOnce),
             members.All(member => member.Counters.Drops(DropReason.BridgedMalformed) == 0),
             "somebody was told by a bridge what was said in its own network");
-        Flooded(story, told, members, bridges[1]);
+        CheckRateLimit(scenario, checker, members, bridges[1]);
 
         foreach (Bridge bridge in bridges)
             bridge.Close();
-        told.IsClosed = true;
-        told.Say(members[0]);
-        told.Say(members[1]);
-        story.Calm();
-        return story.Result(
+        checker.IsClosed = true;
+        checker.Broadcast(members[0]);
+        checker.Broadcast(members[1]);
+        scenario.CheckRecovery();
+        return scenario.Result(
             ("relayed", bridges.Sum(bridge => bridge.Counters.Of(BridgeVerdict.Relay))),
             ("backToOrigin", bridges.Sum(bridge => bridge.Counters.Of(BridgeVerdict.BackToOrigin))),
             ("tooFast", bridges.Sum(bridge => bridge.Counters.Of(BridgeVerdict.TooFast))),
@@ -78,32 +78,32 @@ internal static class BridgeScenario
             ("repeated", members.Sum(member => member.Counters.Drops(DropReason.BridgedRepeated))));
     }
 
-    private static void Flooded(Story story, BridgedOnce told, SimulatedPeer[] members, Bridge bridge)
+    private static void CheckRateLimit(ScenarioContext scenario, BridgedOnce checker, SimulatedPeer[] members, Bridge bridge)
     {
         BridgeRules rules = bridge.Rules;
-        story.Pass(TimeSpan.FromSeconds(Math.Ceiling(rules.Burst / (double)rules.MessagesPerSecond)));
+        scenario.Advance(TimeSpan.FromSeconds(Math.Ceiling(rules.Burst / (double)rules.MessagesPerSecond)));
         long before = bridge.Counters.Of(BridgeVerdict.Relay), refused = bridge.Counters.Of(BridgeVerdict.TooFast);
         for (var i = 0; i < Flood; i++)
-            told.Say(members[0]);
-        story.Pass(RateWindow);
+            checker.Broadcast(members[0]);
+        scenario.Advance(RateWindow);
         double most = rules.Burst + (rules.MessagesPerSecond * RateWindow.TotalSeconds);
         long relayed = bridge.Counters.Of(BridgeVerdict.Relay) - before;
-        story.Expect(
+        scenario.Expect(
             nameof(BridgedOnce), relayed <= most && relayed > 0, $"{relayed} of {Flood} messages at once were carried; at most {most} may be");
-        story.Expect(nameof(BridgedOnce), bridge.Counters.Of(BridgeVerdict.TooFast) > refused, "no message of a flood was too fast");
+        scenario.Expect(nameof(BridgedOnce), bridge.Counters.Of(BridgeVerdict.TooFast) > refused, "no message of a flood was too fast");
     }
 
-    private static SimulatedPeer Join(Story story, string network) =>
-        story.World.Add(new MeshOptions { NetworkName = network, AllowGlobalFallback = false, Unlisted = true }, story.Some(JoinWithin));
+    private static SimulatedPeer Join(ScenarioContext scenario, string network) =>
+        scenario.World.Add(new MeshOptions { NetworkName = network, AllowGlobalFallback = false, Unlisted = true }, scenario.RandomDelay(JoinWithin));
 
-    private sealed class Bridge(Story story, string secrets)
+    private sealed class Bridge(ScenarioContext scenario, string secrets)
     {
         private readonly BridgeSettings _settings = BridgeSettings.Parse(HoconConfig.Parse(secrets));
         private IActorRef _actor = ActorRefs.Nobody;
 
-        public SimulatedPeer A { get; } = Join(story, Alpha);
+        public SimulatedPeer A { get; } = Join(scenario, Alpha);
 
-        public SimulatedPeer B { get; } = Join(story, Beta);
+        public SimulatedPeer B { get; } = Join(scenario, Beta);
 
         public BridgeCounters Counters { get; } = new();
 
@@ -112,17 +112,17 @@ internal static class BridgeScenario
         public void Open()
         {
             BridgeSide a = Side(A), b = Side(B);
-            Rules = _settings.For(a.End, b.End, story.World.Now).Rules;
-            _actor = story.World.System.ActorOf(BridgeActor.Props(a, b, _settings, Counters));
-            story.World.Settle();
+            Rules = _settings.For(a.End, b.End, scenario.World.Now).Rules;
+            _actor = scenario.World.System.ActorOf(BridgeActor.Props(a, b, _settings, Counters));
+            scenario.World.Settle();
         }
 
         public void Close()
         {
             _actor.Tell(PoisonPill.Instance);
-            story.World.Settle();
+            scenario.World.Settle();
         }
 
-        private BridgeSide Side(SimulatedPeer peer) => story.World.Runtime.Run(() => BridgeSide.OfAsync(peer.Mesh), TimeSpan.FromSeconds(1));
+        private BridgeSide Side(SimulatedPeer peer) => scenario.World.Runtime.Run(() => BridgeSide.OfAsync(peer.Mesh), TimeSpan.FromSeconds(1));
     }
 }

@@ -13,22 +13,22 @@ internal static class CutOffScenario
     private const int KeysPerWriter = 4;
     private static readonly Config Hourly = HoconConfig.Parse("peerpigeon.dht.replication.republish = 1 hour");
     private static readonly TimeSpan Join = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Agree = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace, Hourly) { Pace = 0 };
-        SimulatedWorld world = story.World;
+        using var scenario = new ScenarioContext(arguments, trace, Hourly) { BroadcastProbability = 0 };
+        SimulatedWorld world = scenario.World;
         for (var i = 0; i < arguments.Nodes; i++)
-            story.Peer("gaming", Join);
-        story.Pass(Join + Story.Settle);
+            scenario.AddPeer("gaming", Join);
+        scenario.Advance(Join + ScenarioContext.RecoveryTime);
         SimulatedPeer[] members = [.. world.Peers];
         foreach (SimulatedPeer member in members)
             member.AllowFallback(false);        // a partitioned peer stays in its network and its DHT
 
         // One writer is isolated. The others form a partition that is large enough for a record to find its owners there.
         SimulatedPeer[] cutOff = members[..Math.Max(2, members.Length / 2)], others = members[cutOff.Length..];
-        var records = new NothingComesBack(world, story.Findings);
+        var records = new NothingComesBack(world, scenario.Findings);
         (string Key, SimulatedPeer Writer)[] keys =
         [
             .. Enumerable.Range(0, 4).SelectMany(writer => Enumerable.Range(0, KeysPerWriter).Select(
@@ -36,33 +36,33 @@ internal static class CutOffScenario
         ];
         foreach ((string key, SimulatedPeer writer) in keys)
             records.Write(writer, key);
-        story.Pass(TimeSpan.FromMinutes(1));
+        scenario.Advance(TimeSpan.FromMinutes(1));
 
-        TimeSpan apart = story.Between(2 * 3600, 4 * 3600);
+        TimeSpan apart = scenario.RandomSeconds(2 * 3600, 4 * 3600);
         using (world.Partition(cutOff))
         using (world.Partition(cutOff[..1]))
         {
             foreach ((string key, SimulatedPeer writer) in keys)
             {
-                TimeSpan first = story.Between(60, 5400);
-                bool deletes = story.Chance.Next(2) == 0;
-                world.Later(first, () => Change(story.Pick(others), key, deletes));
-                if (story.Chance.Next(4) == 0)
-                    world.Later(first + story.Between(60, 1500), () => records.Write(writer, key));     // written in the partition, but still the latest write
+                TimeSpan first = scenario.RandomSeconds(60, 5400);
+                bool deletes = scenario.Random.Next(2) == 0;
+                world.Later(first, () => Change(scenario.Pick(others), key, deletes));
+                if (scenario.Random.Next(4) == 0)
+                    world.Later(first + scenario.RandomSeconds(60, 1500), () => records.Write(writer, key));     // written in the partition, but still the latest write
                 world.Later(apart - TimeSpan.FromMinutes(2), () => Read(key));
             }
 
-            story.Pass(apart);
+            scenario.Advance(apart);
         }
 
-        records.IsTogether = true;
+        records.IsHealed = true;
         DateTimeOffset healed = world.Now;
-        records.ExpectAgreement(story, members, Agree);
+        records.ExpectAgreement(scenario, members, ConvergenceTimeout);
         double agreed = (world.Now - healed).TotalSeconds;
-        story.Pass(TimeSpan.FromMinutes(10));       // lets replication check every record once more
-        records.ExpectAgreement(story, members, Agree);
-        story.Calm();
-        return story.Result(
+        scenario.Advance(TimeSpan.FromMinutes(10));       // lets replication check every record once more
+        records.ExpectAgreement(scenario, members, ConvergenceTimeout);
+        scenario.CheckRecovery();
+        return scenario.Result(
             ("hoursApart", Math.Round(apart.TotalHours, 2)), ("writes", records.Writes), ("reads", records.Reads), ("secondsToAgree", agreed));
 
         void Change(SimulatedPeer writer, string key, bool deletes)

@@ -21,15 +21,15 @@ internal sealed class DocumentEditors
         MeshErrors.Internal, MeshErrors.NotConnected, MeshErrors.Busy,
     ];
 
-    private readonly Story _story;
+    private readonly ScenarioContext _scenario;
     private readonly DocumentChecks _checks;
     private readonly DateTimeOffset _end;
     private int _edits;
 
-    /// <param name="story">The running scenario.</param>
+    /// <param name="scenario">The running scenario.</param>
     /// <param name="checks">The checkers to notify of every operation.</param>
     /// <param name="end">The time after which no operation starts.</param>
-    public DocumentEditors(Story story, DocumentChecks checks, DateTimeOffset end) => (_story, _checks, _end) = (story, checks, end);
+    public DocumentEditors(ScenarioContext scenario, DocumentChecks checks, DateTimeOffset end) => (_scenario, _checks, _end) = (scenario, checks, end);
 
     /// <summary>Documents that were read.</summary>
     public int Reads { get; private set; }
@@ -40,27 +40,27 @@ internal sealed class DocumentEditors
     /// <summary>Calls that were refused.</summary>
     public int Refused { get; private set; }
 
-    private SimulatedWorld World => _story.World;
+    private SimulatedWorld World => _scenario.World;
 
     /// <summary>Starts a random operation at a peer. The peer may be disconnected, or away in the global network.</summary>
     public void Act(SimulatedPeer peer)
     {
         if (!peer.IsRunning)
             return;
-        string label = _story.Pick(Labels);
-        DocumentSpace space = _story.Pick(Spaces);
+        string label = _scenario.Pick(Labels);
+        DocumentSpace space = _scenario.Pick(Spaces);
         string edit = string.Create(CultureInfo.InvariantCulture, $"edit {++_edits}");
         if (_edits % LargeEvery == 0)
             edit += new string('.', LargeLength);
-        string name = _story.Pick([.. _checks.Ledger.NamesIn(peer.Home).DefaultIfEmpty(label)]);
-        PeerId other = _story.Pick([.. World.MembersOf(peer.Home)]).Id;
-        switch (_story.Chance.Next(13))
+        string name = _scenario.Pick([.. _checks.Ledger.NamesIn(peer.Home).DefaultIfEmpty(label)]);
+        PeerId other = _scenario.Pick([.. World.MembersOf(peer.Home)]).Id;
+        switch (_scenario.Random.Next(13))
         {
             case < 4: Begin(peer, () => StoreAsync(peer, label, ValueFor(peer, space, edit), new() { Space = space })); break;
             case < 6: Begin(peer, () => UpdateAsync(peer, label, edit)); break;
             case < 8: Begin(peer, () => DeleteAsync(peer, label)); break;
             case 8: Begin(peer, () => GrantAsync(peer, label, edit, other)); break;
-            case 9 or 10: Begin(peer, () => CountAsync(peer, _story.Chance.Next(1, 10))); break;
+            case 9 or 10: Begin(peer, () => CountAsync(peer, _scenario.Random.Next(1, 10))); break;
             default: Begin(peer, () => ReadAsync(peer, name)); break;
         }
     }
@@ -115,11 +115,11 @@ internal sealed class DocumentEditors
         _checks.Readers.Grant(name, reader);
         Acknowledge(peer, name, granted);
         Grants++;
-        World.Later(_story.Between(30, 60), () => Begin(peer, () => RevokeAsync(peer, name, reader)));
+        World.Later(_scenario.RandomSeconds(30, 60), () => Begin(peer, () => RevokeAsync(peer, name, reader)));
         foreach (SimulatedPeer other in World.Peers.Where(other => other.Id == reader))
         {
-            World.Later(_story.Between(1, 30), () => Begin(other, () => ReadAsync(other, name)));
-            World.Later(_story.Between(60, 90), () => Begin(other, () => ReadAsync(other, name)));
+            World.Later(_scenario.RandomSeconds(1, 30), () => Begin(other, () => ReadAsync(other, name)));
+            World.Later(_scenario.RandomSeconds(60, 90), () => Begin(other, () => ReadAsync(other, name)));
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed class DocumentEditors
 
     private void Acknowledge(SimulatedPeer peer, string name, Document? document)
     {
-        _story.Expect(nameof(WritesSurvive), document is not null, $"{peer.Id} wrote '{name}' and was given no document");
+        _scenario.Expect(nameof(WritesSurvive), document is not null, $"{peer.Id} wrote '{name}' and was given no document");
         if (document is null)
             return;
         _checks.Readers.Written(document);
@@ -166,7 +166,7 @@ internal sealed class DocumentEditors
         catch (MeshException refusal)
         {
             Refused++;
-            _story.Expect(
+            _scenario.Expect(
                 nameof(WritesSurvive), Refusals.Contains(refusal.Code), $"a call of {peer.Id} is refused with {refusal.Code}: {refusal.Message}");
         }
     });

@@ -3,16 +3,16 @@ namespace PeerPigeon.Simulation;
 /// <summary>Injects faults while members edit documents, and heals all of them at the end.</summary>
 internal sealed class DocumentFaults
 {
-    private readonly Story _story;
+    private readonly ScenarioContext _scenario;
     private readonly SimulatedPeer[] _team;
     private readonly SimulatedPeer[] _shop;
     private readonly (string Name, Action<TimeSpan> Strike)[] _kinds;
     private readonly int[] _totals;
     private readonly List<IDisposable> _cuts = [];
 
-    public DocumentFaults(Story story, SimulatedPeer[] team, SimulatedPeer[] shop)
+    public DocumentFaults(ScenarioContext scenario, SimulatedPeer[] team, SimulatedPeer[] shop)
     {
-        (_story, _team, _shop) = (story, team, shop);
+        (_scenario, _team, _shop) = (scenario, team, shop);
         _kinds =
         [
             ("crashes", length => Return(Crash(noticed: true), length)), ("vanished", length => Return(Crash(noticed: false), length)),
@@ -30,26 +30,26 @@ internal sealed class DocumentFaults
     /// </summary>
     public void Schedule(DateTimeOffset end)
     {
-        double seconds = (end - _story.World.Now).TotalSeconds;
+        double seconds = (end - _scenario.World.Now).TotalSeconds;
         for (var kind = 0; kind < 3 * _kinds.Length; kind++)
         {
             int strike = kind % _kinds.Length;
-            _story.World.Later(_story.Between(10, seconds - 60), () =>
+            _scenario.World.Later(_scenario.RandomSeconds(10, seconds - 60), () =>
             {
                 _totals[strike]++;
-                _kinds[strike].Strike(_story.Between(5, 60));
+                _kinds[strike].Strike(_scenario.RandomSeconds(5, 60));
             });
         }
 
         // The remaining member of the "shop" network falls back to the global network.
-        _story.World.Later(_story.Between(20, 40), () =>
+        _scenario.World.Later(_scenario.RandomSeconds(20, 40), () =>
         {
             _team[0].Crash();
             _team[1].Leave();
             _shop[0].Crash();
             _shop[1].Leave();
         });
-        _story.World.Later(TimeSpan.FromSeconds(seconds - 60), () =>
+        _scenario.World.Later(TimeSpan.FromSeconds(seconds - 60), () =>
         {
             _shop[0].Join();
             _shop[1].Join();
@@ -59,11 +59,11 @@ internal sealed class DocumentFaults
     /// <summary>Heals all faults and reconnects all peers.</summary>
     public void End()
     {
-        _story.World.Loss = 0;
+        _scenario.World.Loss = 0;
         foreach (IDisposable cut in _cuts)
             cut.Dispose();
         _cuts.Clear();
-        foreach (SimulatedPeer peer in _story.World.Peers)
+        foreach (SimulatedPeer peer in _scenario.World.Peers)
         {
             peer.Disk.IsFull = false;
             peer.ClockSkew = TimeSpan.Zero;
@@ -86,22 +86,22 @@ internal sealed class DocumentFaults
         Return(peer, length);
     }
 
-    private void Return(SimulatedPeer peer, TimeSpan after) => _story.World.Later(after, peer.Join);
+    private void Return(SimulatedPeer peer, TimeSpan after) => _scenario.World.Later(after, peer.Join);
 
     private void Partition(TimeSpan length) =>
-        Cut(_story.World.Partition([.. _story.World.Everybody.Where(_ => _story.Chance.Next(2) == 0)]), length);
+        Cut(_scenario.World.Partition([.. _scenario.World.Everybody.Where(_ => _scenario.Random.Next(2) == 0)]), length);
 
     // Partitions the peer from its home network only, so it can still link in the global network.
     private void CutOff(TimeSpan length)
     {
         SimulatedPeer peer = Other();
-        Cut(_story.World.Partition([peer], [.. _story.World.MembersOf(peer.Home).Where(other => other != peer)]), 3 * length);
+        Cut(_scenario.World.Partition([peer], [.. _scenario.World.MembersOf(peer.Home).Where(other => other != peer)]), 3 * length);
     }
 
     private void Cut(IDisposable cut, TimeSpan length)
     {
         _cuts.Add(cut);
-        _story.World.Later(length, () =>
+        _scenario.World.Later(length, () =>
         {
             if (_cuts.Remove(cut))
                 cut.Dispose();
@@ -112,28 +112,28 @@ internal sealed class DocumentFaults
     {
         SimulatedDisk disk = Other().Disk;
         disk.IsFull = true;
-        _story.World.Later(length, () => disk.IsFull = false);
+        _scenario.World.Later(length, () => disk.IsFull = false);
     }
 
     private void SetClock(TimeSpan length)
     {
         SimulatedPeer peer = Other();
-        peer.ClockSkew = TimeSpan.FromSeconds(_story.Chance.Next(-240, 241) * (_story.Chance.Next(2) == 0 ? 1 : 60));
-        _story.World.Later(length, () => peer.ClockSkew = TimeSpan.Zero);
+        peer.ClockSkew = TimeSpan.FromSeconds(_scenario.Random.Next(-240, 241) * (_scenario.Random.Next(2) == 0 ? 1 : 60));
+        _scenario.World.Later(length, () => peer.ClockSkew = TimeSpan.Zero);
     }
 
     private void Lose(TimeSpan length)
     {
-        _story.World.Loss = 0.1;
-        _story.World.Later(length, () => _story.World.Loss = 0);
+        _scenario.World.Loss = 0.1;
+        _scenario.World.Later(length, () => _scenario.World.Loss = 0);
     }
 
     private void FailStorage()
     {
         for (var i = 0; i < 10; i++)
-            _story.World.Later(_story.Some(TimeSpan.FromSeconds(30)), () => Other().Fail("/storage"));
+            _scenario.World.Later(_scenario.RandomDelay(TimeSpan.FromSeconds(30)), () => Other().Fail("/storage"));
     }
 
     // The first two are away.
-    private SimulatedPeer Other() => _story.Pick(_team[2..]);
+    private SimulatedPeer Other() => _scenario.Pick(_team[2..]);
 }

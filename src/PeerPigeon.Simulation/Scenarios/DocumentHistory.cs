@@ -19,12 +19,12 @@ internal sealed class DocumentHistory
     private const int Steps = 60;
 
     private static readonly string[] Documents = ["config", "notes"], Fields = ["x", "y"];
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Answer = TimeSpan.FromMinutes(2), Meeting = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Answer = TimeSpan.FromMinutes(2), ConnectTime = TimeSpan.FromSeconds(20);
 
     // The cases of Act that a history uses: all, or those of one type, so that its calls collide often.
     private static readonly (int From, int To)[] CallRanges = [(0, 16), (0, 16), (0, 6), (9, 12), (12, 15)];
 
-    private readonly Story _story;
+    private readonly ScenarioContext _scenario;
     private readonly (int From, int To) _calls;
     private readonly Member[] _members;
     private readonly List<string> _log = [];
@@ -32,59 +32,59 @@ internal sealed class DocumentHistory
     private NetworkKey _key;
     private int _operations;
 
-    private DocumentHistory(Story story)
+    private DocumentHistory(ScenarioContext scenario)
     {
-        (_story, _key, _calls) = (story, NetworkKey.Create(story.Chance), story.Pick(CallRanges));
-        _members = [.. Enumerable.Range(0, 4).Select(_ => new Member(story.World.Add(
-            new() { NetworkName = Story.Name("vault"), AllowGlobalFallback = false, NetworkKey = _key.ToText() }, TimeSpan.Zero)))];
+        (_scenario, _key, _calls) = (scenario, NetworkKey.Create(scenario.Random), scenario.Pick(CallRanges));
+        _members = [.. Enumerable.Range(0, 4).Select(_ => new Member(scenario.World.Add(
+            new() { NetworkName = ScenarioContext.Name("vault"), AllowGlobalFallback = false, NetworkKey = _key.ToText() }, TimeSpan.Zero)))];
     }
 
-    private Random Chance => _story.Chance;
+    private Random Random => _scenario.Random;
 
     private IEnumerable<Member> Online => _members.Where(member => member.Peer.IsUp);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace) { Pace = 0 };
-        DocumentHistory history = new(story);
-        story.Pass(Second);
-        history.Meet(history._members);
+        using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
+        DocumentHistory history = new(scenario);
+        scenario.Advance(Second);
+        history.ConnectOnly(history._members);
         for (var i = 0; i < Steps && history.Check(); i++)
             history.Step();
-        history.Meet(history._members);
+        history.ConnectOnly(history._members);
         history.Check();
-        return story.Result([.. history._totals.Select(total => (total.Key, (double)total.Value))]);
+        return scenario.Result([.. history._totals.Select(total => (total.Key, (double)total.Value))]);
     }
 
     private void Step()
     {
-        Member member = _story.Pick(_members);
-        (string name, Action fault) = Chance.Next(40) switch
+        Member member = _scenario.Pick(_members);
+        (string name, Action fault) = Random.Next(40) switch
         {
-            < 5 => ("meetings", () => Meet([.. _members.Where(_ => Chance.Next(2) == 0)])),
-            < 7 => ("offline", () => Meet([])),
+            < 5 => ("meetings", () => ConnectOnly([.. _members.Where(_ => Random.Next(2) == 0)])),
+            < 7 => ("offline", () => ConnectOnly([])),
             < 9 => ("clocksOff", () => SetClock(member)),
             9 => ("restarts", () => Restart(member)),
             10 or 11 => ("backups", () => member.Backup = (member.Peer.Disk.BackUp(), member.Known)),
             12 or 13 => ("restores", () => Restart(member, member.Backup)),
             14 => ("newcomers", () => Restart(member, (member.Peer.Disk.Clear, []))),
             15 when member.Peer.IsUp && Online.Count() > 1 => ("leftAtOnce", () => WriteAndLeave(member)),
-            16 when Chance.Next(2) == 0 => ("rotations", Rotate),
-            >= 37 => ("races", () => Race(member, _story.Pick([.. _members.Where(other => other != member)]))),
+            16 when Random.Next(2) == 0 => ("rotations", Rotate),
+            >= 37 => ("races", () => Race(member, _scenario.Pick([.. _members.Where(other => other != member)]))),
             _ => ("operations", (Action)(() => Act(member))),
         };
         _totals[name] = _totals.GetValueOrDefault(name) + 1;
         _log.Add($"{name} {member.Peer.Index}");
         fault();
-        Spread();
+        Synchronize();
     }
 
     private void Act(Member member)
     {
         IMeshStorage storage = member.Peer.Mesh.Storage;
-        (string document, string field, int element, int value) = (_story.Pick(Documents), _story.Pick(Fields), Chance.Next(3), _operations + 1);
+        (string document, string field, int element, int value) = (_scenario.Pick(Documents), _scenario.Pick(Fields), Random.Next(3), _operations + 1);
         StoreOptions shared = new() { Space = DocumentSpace.Shared };
-        switch (Chance.Next(_calls.From, _calls.To))
+        switch (Random.Next(_calls.From, _calls.To))
         {
             case < 2 when DocumentModel.Values(member.Known, document).IsEmpty:
                 Write(member, document, isConditional: true, () => storage.StoreAsync(document, value, shared with { IfVersion = "" }));
@@ -105,25 +105,25 @@ internal sealed class DocumentHistory
     // Two members act apart on what one of them has just written. Independent steps rarely line up that way.
     private void Race(Member writer, Member other)
     {
-        Meet([writer, other]);
+        ConnectOnly([writer, other]);
         Act(writer);
-        Spread();
-        Meet([]);
+        Synchronize();
+        ConnectOnly([]);
         Act(writer);
-        _story.Pass(Second);      // the model expects the later of two concurrent writes to win, so their times must differ
+        _scenario.Advance(Second);      // the model expects the later of two concurrent writes to win, so their times must differ
         Act(other);
-        Meet([writer, other]);
+        ConnectOnly([writer, other]);
     }
 
     private void Write(Member member, string name, bool isConditional, Func<Task> call)
     {
         ImmutableArray<Operation> replaced = DocumentModel.Values(member.Known, name);
         // Who wrote the value that is read depends on clocks and re-encryptions, which the model does not know.
-        bool isOwnDefault = _story.World.Runtime.Run(() => member.Peer.Mesh.Storage.GetAsync(name), Answer) is { IsProvisional: true } held
+        bool isOwnDefault = _scenario.World.Runtime.Run(() => member.Peer.Mesh.Storage.GetAsync(name), Answer) is { IsProvisional: true } held
             && held.Writer == member.Peer.Id;
         Operation write = new(++_operations, OperationKind.Write, name, _operations, member.Known)
         {
-            IsProvisional = !member.HasCompared && (isConditional || isOwnDefault),
+            IsProvisional = !member.HasSynchronized && (isConditional || isOwnDefault),
             IsTimely = member.IsTimely && replaced.All(value => value.IsTimely),
         };
         Call(call);
@@ -139,30 +139,30 @@ internal sealed class DocumentHistory
     }
 
     // Connects the given members and disconnects all others.
-    private void Meet(Member[] group)
+    private void ConnectOnly(Member[] group)
     {
         foreach (Member member in _members.Except(group))
             member.Peer.Leave();
-        _story.Pass(Second);
+        _scenario.Advance(Second);
         foreach (Member member in group)
             member.Peer.Join();
         _log.Add($"together [{string.Join(' ', group.Select(member => member.Peer.Index))}]");
-        _story.Pass(group.Length > 1 ? Meeting : Second);
-        Spread();
+        _scenario.Advance(group.Length > 1 ? ConnectTime : Second);
+        Synchronize();
     }
 
     // Waits until the connected members have synchronized.
-    private void Spread()
+    private void Synchronize()
     {
-        _story.Pass(Second);
+        _scenario.Advance(Second);
         if (Online.Count() < 2)
             return;
-        _story.PassUntil(IsSpread, TimeSpan.FromMinutes(10));
+        _scenario.AdvanceUntil(IsSynchronized, TimeSpan.FromMinutes(10));
         ImmutableHashSet<Operation> known = [.. Online.SelectMany(member => member.Known)];
         foreach (Member member in Online)
-            (member.Known, member.HasCompared) = (known, true);
+            (member.Known, member.HasSynchronized) = (known, true);
 
-        bool IsSpread() =>
+        bool IsSynchronized() =>
             Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && IdsOf(member).SetEquals(IdsOf(Online.First())));
 
         static HashSet<ulong> IdsOf(Member member) => [.. member.Peer.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];
@@ -170,7 +170,7 @@ internal sealed class DocumentHistory
 
     private void SetClock(Member member)
     {
-        member.Peer.ClockSkew = TimeSpan.FromHours(Chance.Next(-5, 6));
+        member.Peer.ClockSkew = TimeSpan.FromHours(Random.Next(-5, 6));
         member.IsTimely &= member.Peer.ClockSkew == TimeSpan.Zero;
     }
 
@@ -179,7 +179,7 @@ internal sealed class DocumentHistory
     {
         member.Peer.Crash();
         disk?.Restore();
-        (member.Known, member.HasCompared, member.IsTimely) = (disk?.Known ?? member.Known, false, member.Peer.ClockSkew == TimeSpan.Zero);
+        (member.Known, member.HasSynchronized, member.IsTimely) = (disk?.Known ?? member.Known, false, member.Peer.ClockSkew == TimeSpan.Zero);
         member.Peer.StartOffline();
     }
 
@@ -195,32 +195,32 @@ internal sealed class DocumentHistory
     // Follows docs/networks.md: all members get a new key, each re-encrypts, and the old key is removed.
     private void Rotate()
     {
-        Give(_key.Rotate(_story.World.Now, Chance));
+        Give(_key.Rotate(_scenario.World.Now, Random));
         foreach (Member member in _members)
         {
             Call(() => member.Peer.Mesh.Storage.ReencryptAsync());
-            Spread();
+            Synchronize();
         }
 
-        ReencryptionResult result = _story.World.Runtime.Run(() => _members[0].Peer.Mesh.Storage.ReencryptAsync(), Answer);
-        _story.Expect(Checker, result is { Rewritten: 0, Left.IsEmpty: true }, $"{result.Left.Length} entries are left after all have re-encrypted");
-        Give(_key.WithoutOld(_story.World.Now));
+        ReencryptionResult result = _scenario.World.Runtime.Run(() => _members[0].Peer.Mesh.Storage.ReencryptAsync(), Answer);
+        _scenario.Expect(Checker, result is { Rewritten: 0, Left.IsEmpty: true }, $"{result.Left.Length} entries are left after all have re-encrypted");
+        Give(_key.WithoutOld(_scenario.World.Now));
 
         void Give(NetworkKey key)
         {
             _key = key;
             foreach (Member member in _members)
             {
-                member.Peer.GiveKey(key);
+                member.Peer.SetNetworkKey(key);
                 member.Backup = null;
                 Restart(member);
             }
 
-            Meet(_members);
+            ConnectOnly(_members);
         }
     }
 
-    private void Call(Func<Task> call) => _story.World.Runtime.Run(
+    private void Call(Func<Task> call) => _scenario.World.Runtime.Run(
         async () =>
         {
             await call();
@@ -232,8 +232,8 @@ internal sealed class DocumentHistory
     {
         foreach (Member member in _members)
         {
-            string? difference = _story.World.Runtime.Run(() => DifferenceAsync(member.Peer.Mesh.Storage, member.Known), Answer);
-            _story.Expect(Checker, difference is null, $"member {member.Peer.Index} reads {difference}, after: {string.Join("; ", _log)}");
+            string? difference = _scenario.World.Runtime.Run(() => DifferenceAsync(member.Peer.Mesh.Storage, member.Known), Answer);
+            _scenario.Expect(Checker, difference is null, $"member {member.Peer.Index} reads {difference}, after: {string.Join("; ", _log)}");
             if (difference is not null)
                 return false;
         }
@@ -282,7 +282,7 @@ internal sealed class DocumentHistory
         public (Action Restore, ImmutableHashSet<Operation> Known)? Backup { get; set; }
 
         /// <summary>Whether it has synchronized with another member since it last started.</summary>
-        public bool HasCompared { get; set; }
+        public bool HasSynchronized { get; set; }
 
         /// <summary>Whether its clock has been correct since it last started.</summary>
         public bool IsTimely { get; set; } = true;

@@ -5,39 +5,39 @@ namespace PeerPigeon.Simulation;
 /// <summary>Scenarios that exercise a fallback to the global network and the return home, each under different conditions.</summary>
 internal static class FallbackScenarios
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(90);
 
     /// <summary>One peer of each pair crashes or leaves, and later comes back.</summary>
     public static ScenarioResult Fallback(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        var pairs = new Pairs(story);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            Depart(story, goer);
-        story.ExpectAway(pairs, Patience, pairs.Stayers);
-        story.Talk(TimeSpan.FromSeconds(10), pairs.Stayers);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            story.World.Later(story.Some(TimeSpan.FromSeconds(20)), goer.Join);
-        story.ExpectHome(pairs, Patience, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(pairs.All.Count);
-        return story.Result();
+        using var scenario = new ScenarioContext(arguments, trace);
+        var pairs = new Pairs(scenario);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            Depart(scenario, leaver);
+        scenario.ExpectAway(pairs, WaitLimit, pairs.Stayers);
+        scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(10), pairs.Stayers);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(20)), leaver.Join);
+        scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(pairs.All.Count);
+        return scenario.Result();
     }
 
     /// <summary>The pairs cannot link for a while: both fall back, and both come home once they can.</summary>
     public static ScenarioResult BothFellBack(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        var pairs = new Pairs(story);
-        List<IDisposable> cuts = [.. pairs.All.Select(pair => story.World.Partition([pair.Stayer], [pair.Goer]))];
-        TimeSpan patience = TimeSpan.FromSeconds(150);
-        story.ExpectAway(pairs, patience, pairs.Stayers, both: true);
+        using var scenario = new ScenarioContext(arguments, trace);
+        var pairs = new Pairs(scenario);
+        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Goer]))];
+        TimeSpan timeout = TimeSpan.FromSeconds(150);
+        scenario.ExpectAway(pairs, timeout, pairs.Stayers, both: true);
         cuts.ForEach(cut => cut.Dispose());
-        TimeSpan home = FallbackReturned.UnreachableMemory + Patience;
-        story.ExpectHome(pairs, home, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(2 * pairs.All.Count);
-        return story.Result();
+        TimeSpan home = FallbackReturned.UnreachableMemory + WaitLimit;
+        scenario.ExpectHome(pairs, home, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(2 * pairs.All.Count);
+        return scenario.Result();
     }
 
     /// <summary>
@@ -45,50 +45,50 @@ internal static class FallbackScenarios
     /// </summary>
     public static ScenarioResult CalledOff(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        var pairs = new Pairs(story);
-        using IDisposable cut = story.World.Partition([.. pairs.Stayers, .. pairs.Goers], [.. pairs.Residents]);
-        foreach ((SimulatedPeer stayer, SimulatedPeer goer) in pairs.All)
+        using var scenario = new ScenarioContext(arguments, trace);
+        var pairs = new Pairs(scenario);
+        using IDisposable cut = scenario.World.Partition([.. pairs.Stayers, .. pairs.Leavers], [.. pairs.Residents]);
+        foreach ((SimulatedPeer stayer, SimulatedPeer leaver) in pairs.All)
         {
-            goer.Leave();
-            story.Expect(
+            leaver.Leave();
+            scenario.Expect(
                 nameof(FallbackEntered),
-                story.PassUntil(() => stayer.Phase == FallbackPhase.Fallback, Patience, pairs.Stayers),
-                $"{stayer.Id} has been alone at home for {Patience.TotalSeconds} s");
-            story.World.Later(story.Some(TimeSpan.FromSeconds(5)), goer.Join);
-            story.Talk(TimeSpan.FromSeconds(30), pairs.Stayers);
+                scenario.AdvanceUntil(() => stayer.Phase == FallbackPhase.Fallback, WaitLimit, pairs.Stayers),
+                $"{stayer.Id} has been alone at home for {WaitLimit.TotalSeconds} s");
+            scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(5)), leaver.Join);
+            scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(30), pairs.Stayers);
         }
 
-        story.Expect(nameof(FallbackEntered), story.Falls == 0, $"{story.Falls} falls took place although home had filled again");
-        story.ExpectHome(pairs, Patience, pairs.Stayers);
-        return story.Result();
+        scenario.Expect(nameof(FallbackEntered), scenario.Fallbacks == 0, $"{scenario.Fallbacks} falls took place although home had filled again");
+        scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
+        return scenario.Result();
     }
 
     /// <summary>The partner is present at the hub but no link to it can be opened, so it does not count as a member.</summary>
     public static ScenarioResult Unreachable(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        var pairs = new Pairs(story);
-        foreach ((SimulatedPeer stayer, SimulatedPeer goer) in pairs.All)
+        using var scenario = new ScenarioContext(arguments, trace);
+        var pairs = new Pairs(scenario);
+        foreach ((SimulatedPeer stayer, SimulatedPeer leaver) in pairs.All)
         {
-            story.World.Forbid(stayer, goer);
-            goer.Crash();
-            story.World.Later(story.Some(TimeSpan.FromSeconds(10)), () =>
+            scenario.World.Forbid(stayer, leaver);
+            leaver.Crash();
+            scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(10)), () =>
             {
-                goer.Join();
-                goer.AllowFallback(false);
+                leaver.Join();
+                leaver.AllowFallback(false);
             });
         }
 
-        TimeSpan patience = TimeSpan.FromSeconds(150);
-        story.ExpectAway(pairs, patience, pairs.Stayers);
-        foreach ((SimulatedPeer stayer, SimulatedPeer goer) in pairs.All)
-            story.World.Permit(stayer, goer);
-        TimeSpan home = FallbackReturned.UnreachableMemory + Patience;
-        story.ExpectHome(pairs, home, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(pairs.All.Count);
-        return story.Result();
+        TimeSpan timeout = TimeSpan.FromSeconds(150);
+        scenario.ExpectAway(pairs, timeout, pairs.Stayers);
+        foreach ((SimulatedPeer stayer, SimulatedPeer leaver) in pairs.All)
+            scenario.World.Permit(stayer, leaver);
+        TimeSpan home = FallbackReturned.UnreachableMemory + WaitLimit;
+        scenario.ExpectHome(pairs, home, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(pairs.All.Count);
+        return scenario.Result();
     }
 
     /// <summary>
@@ -96,31 +96,31 @@ internal static class FallbackScenarios
     /// </summary>
     public static ScenarioResult Disallow(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        var pairs = new Pairs(story);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            Depart(story, goer);
-        story.ExpectAway(pairs, Patience, pairs.Stayers);
+        using var scenario = new ScenarioContext(arguments, trace);
+        var pairs = new Pairs(scenario);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            Depart(scenario, leaver);
+        scenario.ExpectAway(pairs, WaitLimit, pairs.Stayers);
         foreach (SimulatedPeer stayer in pairs.Stayers)
         {
-            story.Talk(story.Some(TimeSpan.FromSeconds(3)), [stayer]);
+            scenario.AdvanceWithTraffic(scenario.RandomDelay(TimeSpan.FromSeconds(3)), [stayer]);
             stayer.AllowFallback(false);
         }
 
-        story.Talk(TimeSpan.FromSeconds(40), pairs.Stayers);
-        story.Expect(
+        scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(40), pairs.Stayers);
+        scenario.Expect(
             nameof(StatusTruthful),
             pairs.Stayers.All(peer => !peer.Mesh.IsUsingGlobalFallback && peer.Links.Count == 0),
             "somebody who must not fall back is still there");
         foreach (SimulatedPeer stayer in pairs.Stayers)
             stayer.AllowFallback(true);
-        story.ExpectAway(pairs, Patience, pairs.Stayers);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Join();
-        story.ExpectHome(pairs, Patience, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(pairs.All.Count);
-        return story.Result();
+        scenario.ExpectAway(pairs, WaitLimit, pairs.Stayers);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Join();
+        scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(pairs.All.Count);
+        return scenario.Result();
     }
 
     /// <summary>
@@ -128,39 +128,39 @@ internal static class FallbackScenarios
     /// </summary>
     public static ScenarioResult Strict(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        SimulatedPeer[] strict = [.. Enumerable.Range(0, 3).Select(number => story.Peer($"strict{number}", TimeSpan.FromSeconds(5), strict: true))];
-        var pairs = new Pairs(story);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            Depart(story, goer);
-        story.PassUntil(() => pairs.AllAway, Patience, [.. strict, .. pairs.Stayers]);
-        story.Talk(TimeSpan.FromSeconds(60), [.. strict, .. pairs.Stayers]);
+        using var scenario = new ScenarioContext(arguments, trace);
+        SimulatedPeer[] strict = [.. Enumerable.Range(0, 3).Select(number => scenario.AddPeer($"strict{number}", TimeSpan.FromSeconds(5), strict: true))];
+        var pairs = new Pairs(scenario);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            Depart(scenario, leaver);
+        scenario.AdvanceUntil(() => pairs.AllAway, WaitLimit, [.. strict, .. pairs.Stayers]);
+        scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(60), [.. strict, .. pairs.Stayers]);
         strict[0].Crash();
         strict[1].CutHub();
-        story.Pass(TimeSpan.FromSeconds(5));
+        scenario.Advance(TimeSpan.FromSeconds(5));
         strict[0].Join();
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Join();
-        story.PassUntil(() => pairs.AllHome, Patience, [.. strict, .. pairs.Stayers]);
-        SimulatedPeer friend = story.Peer("strict2", TimeSpan.Zero, strict: true);
-        story.Calm();
-        story.Expect("NobodyIsolated", friend.HasLink(friend.Home), "two strict peers of one home are not linked");
-        story.ExpectTravel(pairs.All.Count);
-        return story.Result();
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Join();
+        scenario.AdvanceUntil(() => pairs.AllHome, WaitLimit, [.. strict, .. pairs.Stayers]);
+        SimulatedPeer friend = scenario.AddPeer("strict2", TimeSpan.Zero, strict: true);
+        scenario.CheckRecovery();
+        scenario.Expect("NobodyIsolated", friend.HasLink(friend.Home), "two strict peers of one home are not linked");
+        scenario.ExpectRoundTrips(pairs.All.Count);
+        return scenario.Result();
     }
 
-    private static void Depart(Story story, SimulatedPeer goer) => story.World.Later(story.Some(TimeSpan.FromSeconds(20)), () =>
+    private static void Depart(ScenarioContext scenario, SimulatedPeer leaver) => scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(20)), () =>
     {
-        switch (story.Chance.Next(3))
+        switch (scenario.Random.Next(3))
         {
             case 0:
-                goer.Leave();
+                leaver.Leave();
                 break;
             case 1:
-                goer.Crash();
+                leaver.Crash();
                 break;
             default:
-                goer.Crash(noticed: goer.Hub.IsOurs && story.Chance.Next(2) == 0);
+                leaver.Crash(noticed: leaver.Hub.IsOurs && scenario.Random.Next(2) == 0);
                 break;
         }
     });

@@ -3,25 +3,25 @@ namespace PeerPigeon.Simulation;
 /// <summary>Scenarios that each inject one kind of fault and check that the networks recover.</summary>
 internal static class FaultScenarios
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(90);
 
     /// <summary>
     /// One peer of each pair leaves and rejoins for five minutes. Flap damping keeps its partner from switching networks every time.
     /// </summary>
     public static ScenarioResult Flapping(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        var pairs = new Pairs(story);
-        DateTimeOffset end = story.World.Now + TimeSpan.FromMinutes(5);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            Flap(story, goer, end);
-        story.Talk(end - story.World.Now, pairs.Stayers);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Join();
-        story.ExpectHome(pairs, Patience, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(1);
-        return story.Result(("mostFalls", Math.Round(story.Falls / (double)pairs.All.Count, 2)));
+        using var scenario = new ScenarioContext(arguments, trace);
+        var pairs = new Pairs(scenario);
+        DateTimeOffset end = scenario.World.Now + TimeSpan.FromMinutes(5);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            Flap(scenario, leaver, end);
+        scenario.AdvanceWithTraffic(end - scenario.World.Now, pairs.Stayers);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Join();
+        scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(1);
+        return scenario.Result(("mostFalls", Math.Round(scenario.Fallbacks / (double)pairs.All.Count, 2)));
     }
 
     /// <summary>
@@ -30,71 +30,71 @@ internal static class FaultScenarios
     /// </summary>
     public static ScenarioResult HubRestart(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        int crowd = Math.Max(2, story.Nodes / 3);
-        SimulatedPeer[] team = [.. Enumerable.Range(0, crowd).Select(_ => story.Peer("team", TimeSpan.FromSeconds(5)))];
-        var pairs = new Pairs(story, nodes: Math.Max(4, story.Nodes - crowd));
+        using var scenario = new ScenarioContext(arguments, trace);
+        int crowd = Math.Max(2, scenario.Nodes / 3);
+        SimulatedPeer[] team = [.. Enumerable.Range(0, crowd).Select(_ => scenario.AddPeer("team", TimeSpan.FromSeconds(5)))];
+        var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - crowd));
         for (var round = 0; round < 2; round++)
         {
-            story.World.Hub.Crash();
-            foreach (SimulatedPeer goer in pairs.Goers)
+            scenario.World.Hub.Crash();
+            foreach (SimulatedPeer leaver in pairs.Leavers)
             {
-                if (story.Chance.Next(2) == 0)
-                    story.World.Later(story.Some(TimeSpan.FromSeconds(4)), () => goer.Crash());
+                if (scenario.Random.Next(2) == 0)
+                    scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(4)), () => leaver.Crash());
             }
 
-            story.Talk(story.Between(5, 40), [.. team, .. pairs.Stayers]);
-            story.World.Hub.Start();
-            foreach (SimulatedPeer goer in pairs.Goers)
-                story.World.Later(story.Between(5, 25), goer.Join);
-            story.Talk(TimeSpan.FromSeconds(75), [.. team, .. pairs.Stayers]);
+            scenario.AdvanceWithTraffic(scenario.RandomSeconds(5, 40), [.. team, .. pairs.Stayers]);
+            scenario.World.Hub.Start();
+            foreach (SimulatedPeer leaver in pairs.Leavers)
+                scenario.World.Later(scenario.RandomSeconds(5, 25), leaver.Join);
+            scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(75), [.. team, .. pairs.Stayers]);
         }
 
         // While the hub is down, no home is known to be empty, so the fallback delay is paused.
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Leave();
-        story.Talk(story.Between(2, 6), pairs.Stayers);
-        story.World.Hub.Crash();
-        story.Talk(story.Between(5, 20), pairs.Stayers);
-        story.World.Hub.Start();
-        story.ExpectAway(pairs, Patience + Patience, pairs.Stayers);
-        story.World.Hub.Crash();
-        story.Talk(story.Between(5, 20), pairs.Stayers);
-        story.World.Hub.Start();
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Join();
-        story.ExpectHome(pairs, Patience, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(1);
-        return story.Result();
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Leave();
+        scenario.AdvanceWithTraffic(scenario.RandomSeconds(2, 6), pairs.Stayers);
+        scenario.World.Hub.Crash();
+        scenario.AdvanceWithTraffic(scenario.RandomSeconds(5, 20), pairs.Stayers);
+        scenario.World.Hub.Start();
+        scenario.ExpectAway(pairs, WaitLimit + WaitLimit, pairs.Stayers);
+        scenario.World.Hub.Crash();
+        scenario.AdvanceWithTraffic(scenario.RandomSeconds(5, 20), pairs.Stayers);
+        scenario.World.Hub.Start();
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Join();
+        scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(1);
+        return scenario.Result();
     }
 
     /// <summary>A two-way partition, then a one-way partition. After they heal, each network reconnects and the pairs return home.</summary>
     public static ScenarioResult Partition(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        int crowd = Math.Max(4, story.Nodes / 2);
-        SimulatedPeer[] team = [.. Enumerable.Range(0, crowd).Select(_ => story.Peer("team", TimeSpan.FromSeconds(5)))];
-        var pairs = new Pairs(story, nodes: Math.Max(4, story.Nodes - crowd));
+        using var scenario = new ScenarioContext(arguments, trace);
+        int crowd = Math.Max(4, scenario.Nodes / 2);
+        SimulatedPeer[] team = [.. Enumerable.Range(0, crowd).Select(_ => scenario.AddPeer("team", TimeSpan.FromSeconds(5)))];
+        var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - crowd));
         foreach (bool oneWay in (bool[])[false, true])
         {
-            Participant[] island = [.. story.World.Everybody.Where(_ => story.Chance.Next(2) == 0)];
-            using (story.World.Partition(island, oneWay: oneWay))
-                story.Talk(story.Between(20, 60), [.. team, .. pairs.Stayers]);
-            story.Talk(TimeSpan.FromSeconds(20), [.. team, .. pairs.Stayers]);
+            Participant[] island = [.. scenario.World.Everybody.Where(_ => scenario.Random.Next(2) == 0)];
+            using (scenario.World.Partition(island, oneWay: oneWay))
+                scenario.AdvanceWithTraffic(scenario.RandomSeconds(20, 60), [.. team, .. pairs.Stayers]);
+            scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(20), [.. team, .. pairs.Stayers]);
         }
 
-        story.Calm();
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Leave();
-        story.ExpectAway(pairs, TimeSpan.FromMinutes(4), pairs.Stayers);
-        foreach (SimulatedPeer goer in pairs.Goers)
-            goer.Join();
-        TimeSpan home = FallbackReturned.UnreachableMemory + Patience;
-        story.ExpectHome(pairs, home, pairs.Stayers);
-        story.Calm();
-        story.ExpectTravel(1);
-        return story.Result();
+        scenario.CheckRecovery();
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Leave();
+        scenario.ExpectAway(pairs, TimeSpan.FromMinutes(4), pairs.Stayers);
+        foreach (SimulatedPeer leaver in pairs.Leavers)
+            leaver.Join();
+        TimeSpan home = FallbackReturned.UnreachableMemory + WaitLimit;
+        scenario.ExpectHome(pairs, home, pairs.Stayers);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(1);
+        return scenario.Result();
     }
 
     /// <summary>
@@ -103,48 +103,48 @@ internal static class FaultScenarios
     /// </summary>
     public static ScenarioResult LegacyHub(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
-        SimulatedHub hub = story.World.AddLegacyHub("foreign");
-        int tabs = Math.Max(2, story.Nodes / 4);
+        using var scenario = new ScenarioContext(arguments, trace);
+        SimulatedHub hub = scenario.World.AddLegacyHub("foreign");
+        int legacyPeers = Math.Max(2, scenario.Nodes / 4);
         foreach (string network in (string[])["global", "team"])
         {
-            for (var i = 0; i < tabs; i++)
-                story.Tab(network, TimeSpan.FromSeconds(5), hub);
+            for (var i = 0; i < legacyPeers; i++)
+                scenario.AddLegacyPeer(network, TimeSpan.FromSeconds(5), hub);
         }
 
-        SimulatedPeer[] team = [.. Enumerable.Range(0, 2).Select(_ => story.Peer("team", TimeSpan.FromSeconds(5), hub))];
-        var pairs = new Pairs(story, hub, Math.Max(4, story.Nodes - tabs));
-        Participant[] speakers = [.. team, .. pairs.Stayers, .. story.World.Everybody.OfType<LegacyPeer>()];
-        story.Talk(TimeSpan.FromSeconds(10), speakers);
-        List<IDisposable> cuts = [.. pairs.All.Select(pair => story.World.Partition([pair.Stayer], [pair.Goer]))];
-        TimeSpan patience = TimeSpan.FromSeconds(150);
-        story.ExpectAway(pairs, patience, speakers, both: true);
-        story.Talk(TimeSpan.FromSeconds(10), speakers);
+        SimulatedPeer[] team = [.. Enumerable.Range(0, 2).Select(_ => scenario.AddPeer("team", TimeSpan.FromSeconds(5), hub))];
+        var pairs = new Pairs(scenario, hub, Math.Max(4, scenario.Nodes - legacyPeers));
+        Participant[] senders = [.. team, .. pairs.Stayers, .. scenario.World.Everybody.OfType<LegacyPeer>()];
+        scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(10), senders);
+        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Goer]))];
+        TimeSpan timeout = TimeSpan.FromSeconds(150);
+        scenario.ExpectAway(pairs, timeout, senders, both: true);
+        scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(10), senders);
         cuts.ForEach(cut => cut.Dispose());
         // Both peers announced themselves while they could not reach each other. A new announcement produces a sighting.
-        foreach (SimulatedPeer goer in pairs.Goers)
+        foreach (SimulatedPeer leaver in pairs.Leavers)
         {
-            goer.Crash();
-            story.World.Later(story.Between(1, 10), goer.Join);
+            leaver.Crash();
+            scenario.World.Later(scenario.RandomSeconds(1, 10), leaver.Join);
         }
 
         TimeSpan home = TimeSpan.FromMinutes(8);
-        story.ExpectHome(pairs, home, speakers);
-        story.Calm();
-        story.ExpectTravel(pairs.All.Count);
-        return story.Result();
+        scenario.ExpectHome(pairs, home, senders);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(pairs.All.Count);
+        return scenario.Result();
     }
 
-    internal static void Flap(Story story, SimulatedPeer goer, DateTimeOffset end) => story.World.Later(story.Between(2, 45), () =>
+    internal static void Flap(ScenarioContext scenario, SimulatedPeer leaver, DateTimeOffset end) => scenario.World.Later(scenario.RandomSeconds(2, 45), () =>
     {
-        if (story.World.Now >= end)
+        if (scenario.World.Now >= end)
             return;
-        if (!goer.IsUp)
-            goer.Join();
-        else if (story.Chance.Next(2) == 0)
-            goer.Leave();
+        if (!leaver.IsUp)
+            leaver.Join();
+        else if (scenario.Random.Next(2) == 0)
+            leaver.Leave();
         else
-            goer.Crash();
-        Flap(story, goer, end);
+            leaver.Crash();
+        Flap(scenario, leaver, end);
     });
 }

@@ -12,43 +12,43 @@ internal static class MembersScenario
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
+        using var scenario = new ScenarioContext(arguments, trace);
         var bytes = new MemberBytes();
-        story.World.Observers.Add(bytes);
-        SimulatedPeer[] all = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => story.Peer("gaming", JoinWithin))];
-        story.Tab("gaming", JoinWithin);
-        story.Pass(JoinWithin + TimeSpan.FromSeconds(60));
-        story.Members.CheckViews(TimeSpan.FromSeconds(30));
+        scenario.World.Observers.Add(bytes);
+        SimulatedPeer[] all = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => scenario.AddPeer("gaming", JoinWithin))];
+        scenario.AddLegacyPeer("gaming", JoinWithin);
+        scenario.Advance(JoinWithin + TimeSpan.FromSeconds(60));
+        scenario.Members.CheckViews(TimeSpan.FromSeconds(30));
 
-        SimulatedPeer late = story.Peer("gaming", TimeSpan.Zero);
-        story.Pass(TimeSpan.FromSeconds(40));
-        story.Members.CheckViews(TimeSpan.FromSeconds(30));
+        SimulatedPeer late = scenario.AddPeer("gaming", TimeSpan.Zero);
+        scenario.Advance(TimeSpan.FromSeconds(40));
+        scenario.Members.CheckViews(TimeSpan.FromSeconds(30));
 
-        using (story.World.Partition([.. all.Take(arguments.Nodes / 2)]))
-            story.Pass(TimeSpan.FromMinutes(3));
-        story.Pass(Settled);
-        story.Members.CheckViews(Settled);
+        using (scenario.World.Partition([.. all.Take(arguments.Nodes / 2)]))
+            scenario.Advance(TimeSpan.FromMinutes(3));
+        scenario.Advance(Settled);
+        scenario.Members.CheckViews(Settled);
 
         // If a peer lost all its links before it crashed, no neighbour notices. It is removed when its lease expires.
-        Leave(story, all, arguments.Nodes / 3);
-        story.Pass(story.Members.LongestMourning);
-        story.Members.CheckViews(story.Members.LongestMourning);
+        Leave(scenario, all, arguments.Nodes / 3);
+        scenario.Advance(scenario.Members.MaxStaleLimit);
+        scenario.Members.CheckViews(scenario.Members.MaxStaleLimit);
         SimulatedPeer[] here = [.. all.Append(late).Where(peer => peer.IsUp)];
         int[] estimates = [.. here.Select(peer => peer.Mesh.GetMembers().Estimate).Order()];
 
-        bytes.Begin(story.World.Now);
-        story.Pass(Measured);
-        story.Calm();
-        return story.Result(
+        bytes.Begin(scenario.World.Now);
+        scenario.Advance(Measured);
+        scenario.CheckRecovery();
+        return scenario.Result(
             ("members", here.Length),
             ("estimateLeast", estimates[0]),
             ("estimateMedian", estimates[estimates.Length / 2]),
             ("estimateMost", estimates[^1]),
-            ("membershipBytesPerSecond", Math.Round(bytes.PerSecond(story.World.Now) / here.Length, 1)));
+            ("membershipBytesPerSecond", Math.Round(bytes.PerSecond(scenario.World.Now) / here.Length, 1)));
     }
 
     // A third says goodbye, a third crashes, and a third vanishes without the hub noticing.
-    private static void Leave(Story story, SimulatedPeer[] all, int count)
+    private static void Leave(ScenarioContext scenario, SimulatedPeer[] all, int count)
     {
         for (var i = 0; i < count; i++)
         {
@@ -56,7 +56,7 @@ internal static class MembersScenario
                 all[i].Leave();
             else
                 all[i].Crash(noticed: i % 3 == 1);
-            story.Pass(TimeSpan.FromSeconds(1));
+            scenario.Advance(TimeSpan.FromSeconds(1));
         }
     }
 
@@ -74,12 +74,12 @@ internal static class MembersScenario
 
         public double PerSecond(DateTimeOffset now) => _bytes / (now - _since).TotalSeconds;
 
-        public override void LinkArrived(in LinkPassage passage)
+        public override void LinkArrived(in ObservedFrame observed)
         {
-            ReadOnlySpan<byte> head = passage.Payload.Span[..Math.Min(passage.Payload.Length, 120)];
+            ReadOnlySpan<byte> head = observed.Payload.Span[..Math.Min(observed.Payload.Length, 120)];
             if (head.IndexOf("\"pigeon-member\""u8) >= 0
                 || head.IndexOf("\"kind\":\"members\""u8) >= 0 || head.IndexOf("\"kind\":\"announcements\""u8) >= 0)
-                _bytes += passage.Payload.Length;
+                _bytes += observed.Payload.Length;
         }
     }
 }

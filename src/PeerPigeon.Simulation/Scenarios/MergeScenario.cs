@@ -10,47 +10,47 @@ internal static class MergeScenario
 {
     private const int Shared = 20;
     private static readonly TimeSpan Apart = TimeSpan.FromHours(1);
-    private static readonly TimeSpan Agree = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(30);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace) { Pace = 0 };
-        SimulatedWorld world = story.World;
+        using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
+        SimulatedWorld world = scenario.World;
         TimeSpan joinWithin = TimeSpan.FromSeconds(10);
         for (var i = 0; i < arguments.Nodes; i++)
-            story.Peer("gaming", joinWithin);
-        story.Pass(joinWithin + Story.Settle);
+            scenario.AddPeer("gaming", joinWithin);
+        scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
         SimulatedPeer[] members = [.. world.Peers];
         SimulatedPeer[][] halves = [members[..(members.Length / 2)], members[(members.Length / 2)..]];
-        KeptRecord[] shared = [.. Enumerable.Range(0, Shared).Select(_ => ledger.Add(story.Pick(members)))];
-        foreach (KeptRecord record in shared)
+        TrackedRecord[] shared = [.. Enumerable.Range(0, Shared).Select(_ => ledger.Add(scenario.Pick(members)))];
+        foreach (TrackedRecord record in shared)
             ledger.Write(record);
-        story.Pass(TimeSpan.FromSeconds(20));
+        scenario.Advance(TimeSpan.FromSeconds(20));
 
         DateTimeOffset end = world.Now + Apart;
         using (world.Partition(halves[0]))
         {
-            RecordScenario.Every(story, end, TimeSpan.FromSeconds(20), () => ledger.Write(story.Pick(shared), story.Pick(story.Pick(halves))));
-            RecordScenario.Every(story, end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(story.Pick(members))));
-            story.Pass(Apart + TimeSpan.FromSeconds(30));
+            RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
+            RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
+            scenario.Advance(Apart + TimeSpan.FromSeconds(30));
         }
 
         DateTimeOffset healed = world.Now;
-        List<string> differing = Differing(story, ledger, members);
-        while (differing.Count > 0 && world.Now < healed + Agree)
+        List<string> differing = Differing(scenario, ledger, members);
+        while (differing.Count > 0 && world.Now < healed + ConvergenceTimeout)
         {
-            story.Pass(Look);
-            differing = Differing(story, ledger, members);
+            scenario.Advance(Look);
+            differing = Differing(scenario, ledger, members);
         }
 
-        story.Expect(
+        scenario.Expect(
             nameof(RecordsSurvive), differing.Count == 0,
-            string.Create(CultureInfo.InvariantCulture, $"{Agree.TotalMinutes:0} minutes after the halves met, members do not read the same winner of {differing.Count} keys: {string.Join(", ", differing.Take(5))}"));
-        story.Calm();
-        return story.Result(
+            string.Create(CultureInfo.InvariantCulture, $"{ConvergenceTimeout.TotalMinutes:0} minutes after the halves met, members do not read the same winner of {differing.Count} keys: {string.Join(", ", differing.Take(5))}"));
+        scenario.CheckRecovery();
+        return scenario.Result(
             ("writes", ledger.Written),
             ("keys", ledger.All.Count),
             ("secondsToAgree", (world.Now - healed).TotalSeconds),
@@ -59,18 +59,18 @@ internal static class MergeScenario
     }
 
     // Returns the keys for which some member reads anything other than the latest write.
-    private static List<string> Differing(Story story, RecordLedger ledger, SimulatedPeer[] members)
+    private static List<string> Differing(ScenarioContext scenario, RecordLedger ledger, SimulatedPeer[] members)
     {
         var wrong = new SortedSet<string>(StringComparer.Ordinal);
-        var readers = members.Length <= 30 ? members : [.. Enumerable.Range(0, 30).Select(_ => story.Pick(members))];
+        var readers = members.Length <= 30 ? members : [.. Enumerable.Range(0, 30).Select(_ => scenario.Pick(members))];
         var asked = 0;
         var answered = 0;
-        foreach (KeptRecord record in ledger.All)
+        foreach (TrackedRecord record in ledger.All)
         {
             foreach (SimulatedPeer reader in readers)
             {
                 asked++;
-                story.World.Begin(async () =>
+                scenario.World.Begin(async () =>
                 {
                     DhtValue? found = await reader.Mesh.Dht.GetAsync(record.Key);
                     answered++;
@@ -79,10 +79,10 @@ internal static class MergeScenario
                 });
             }
 
-            story.Pass(TimeSpan.FromSeconds(1));
+            scenario.Advance(TimeSpan.FromSeconds(1));
         }
 
-        story.PassUntil(() => answered == asked, TimeSpan.FromSeconds(60));
+        scenario.AdvanceUntil(() => answered == asked, TimeSpan.FromSeconds(60));
         if (answered < asked)
             wrong.Add("reads without an answer");
         return [.. wrong];

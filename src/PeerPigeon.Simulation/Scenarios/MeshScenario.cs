@@ -9,20 +9,20 @@ internal static class MeshScenario
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace);
+        using var scenario = new ScenarioContext(arguments, trace);
         for (var i = 0; i < arguments.Nodes; i++)
-            story.Peer("gaming", JoinWithin);
+            scenario.AddPeer("gaming", JoinWithin);
         for (var i = 0; i < Bystanders; i++)
-            story.Peer("work", JoinWithin);
-        story.Pass(JoinWithin);
-        story.Calm();
+            scenario.AddPeer("work", JoinWithin);
+        scenario.Advance(JoinWithin);
+        scenario.CheckRecovery();
 
-        SimulatedPeer[] members = [.. story.World.Peers.Take(arguments.Nodes)];
+        SimulatedPeer[] members = [.. scenario.World.Peers.Take(arguments.Nodes)];
         long forwarded = members.Sum(peer => peer.Counters.Forwarded);
         for (var i = 0; i < Broadcasts; i++)
-            story.Ledger.Say(story.Pick(members));
-        story.Pass(TimeSpan.FromSeconds(1));
-        return story.Result(
+            scenario.Ledger.Broadcast(scenario.Pick(members));
+        scenario.Advance(TimeSpan.FromSeconds(1));
+        return scenario.Result(
             ("meanLinks", Math.Round(members.Average(peer => peer.Mesh.GetStatus().ConnectedCount), 3)),
             ("mostLinks", members.Max(peer => peer.Mesh.GetStatus().ConnectedCount)),
             ("forwardsPerBroadcast", Math.Round((members.Sum(peer => peer.Counters.Forwarded) - forwarded) / (double)Broadcasts, 1)));

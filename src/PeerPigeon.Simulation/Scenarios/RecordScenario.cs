@@ -5,43 +5,43 @@ namespace PeerPigeon.Simulation;
 /// <summary>Scenario in which DHT records are written and read under a churn of 20% per hour, while some members send invalid records.</summary>
 internal static class RecordScenario
 {
-    private const int Crowd = 1000;
+    private const int LargeRunPeers = 1000;
     private const double ChurnPerHour = 0.2;
     private const double LeastFound = 0.999;
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace) { Pace = 0 };
-        SimulatedWorld world = story.World;
+        using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
+        SimulatedWorld world = scenario.World;
         TimeSpan joinWithin = TimeSpan.FromSeconds(arguments.Nodes >= 300 ? 60 : 10);
         for (var i = 0; i < arguments.Nodes; i++)
-            story.Peer("gaming", joinWithin);
-        story.Pass(joinWithin + Story.Settle);
+            scenario.AddPeer("gaming", joinWithin);
+        scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
-        var survive = new RecordsSurvive(world, story.Findings, LeastFound);
+        var survive = new RecordsSurvive(world, scenario.Findings, LeastFound);
         survive.Watch(ledger);
-        var liar = new RecordLiar(story, ledger);
+        var forger = new RecordForger(scenario, ledger);
         SimulatedPeer[] members = [.. world.Peers];
-        TimeSpan length = arguments.Nodes >= Crowd
+        TimeSpan length = arguments.Nodes >= LargeRunPeers
             ? TimeSpan.FromHours(6)
             : arguments.Nodes >= 100
             ? TimeSpan.FromHours(1)
             : TimeSpan.FromMinutes(20);
         DateTimeOffset end = world.Now + length;
         for (var i = 0; i < Math.Min(200, 2 * arguments.Nodes); i++)
-            ledger.Write(ledger.Add(story.Pick(members)));
-        story.Pass(TimeSpan.FromSeconds(10));
+            ledger.Write(ledger.Add(scenario.Pick(members)));
+        scenario.Advance(TimeSpan.FromSeconds(10));
 
-        Every(story, end, length / (members.Length * ChurnPerHour * length.TotalHours), () => ComeAndGo(story, members));
-        Every(story, end, TimeSpan.FromSeconds(10), () => Write(story, ledger, members));
-        Every(story, end, TimeSpan.FromSeconds(2), () => Read(story, ledger, members));
-        Every(story, end, TimeSpan.FromSeconds(30), liar.Offer);
-        story.Pass(length);
-        story.Pass(TimeSpan.FromSeconds(15));
+        Every(scenario, end, length / (members.Length * ChurnPerHour * length.TotalHours), () => LeaveAndRejoin(scenario, members));
+        Every(scenario, end, TimeSpan.FromSeconds(10), () => Write(scenario, ledger, members));
+        Every(scenario, end, TimeSpan.FromSeconds(2), () => Read(scenario, ledger, members));
+        Every(scenario, end, TimeSpan.FromSeconds(30), forger.Offer);
+        scenario.Advance(length);
+        scenario.Advance(TimeSpan.FromSeconds(15));
         survive.CheckShare(ledger);
-        liar.Check();
-        return story.Result(
+        forger.Check();
+        return scenario.Result(
             ("writes", ledger.Written),
             ("meanOwners", Math.Round((double)ledger.OwnersAcknowledged / Math.Max(1, ledger.Written), 3)),
             ("reads", ledger.Reads),
@@ -55,44 +55,44 @@ internal static class RecordScenario
             ("repaired", Sum(members, counters => counters.Repaired)),
             ("replicated", Sum(members, counters => counters.Replicated)),
             ("handedOver", Sum(members, counters => counters.HandedOver)),
-            ("offeredByLiar", liar.Offered),
+            ("offeredByLiar", forger.Offered),
             ("dhtBytesPerMemberSecond", Math.Round(Sum(members, counters => counters.BytesSent) / (double)members.Length / length.TotalSeconds, 1)),
             ("comings", members.Sum(peer => peer.Comings)));
     }
 
-    internal static void Every(Story story, DateTimeOffset end, TimeSpan period, Action action) =>
-        story.World.Later(period * (0.5 + story.Chance.NextDouble()), () =>
+    internal static void Every(ScenarioContext scenario, DateTimeOffset end, TimeSpan period, Action action) =>
+        scenario.World.Later(period * (0.5 + scenario.Random.NextDouble()), () =>
     {
-        if (story.World.Now >= end)
+        if (scenario.World.Now >= end)
             return;
         action();
-        Every(story, end, period, action);
+        Every(scenario, end, period, action);
     });
 
     private static long Sum(SimulatedPeer[] members, Func<DhtCounters, long> count) => members.Sum(peer => count(peer.Counters.Dht));
 
     // Half of the peers leave gracefully; the others crash and lose their records. All of them rejoin later.
-    private static void ComeAndGo(Story story, SimulatedPeer[] members)
+    private static void LeaveAndRejoin(ScenarioContext scenario, SimulatedPeer[] members)
     {
-        SimulatedPeer goer = story.Pick(members);
-        if (!goer.IsUp)
+        SimulatedPeer leaver = scenario.Pick(members);
+        if (!leaver.IsUp)
             return;
-        if (story.Chance.Next(2) == 0)
-            goer.Leave();
+        if (scenario.Random.Next(2) == 0)
+            leaver.Leave();
         else
-            goer.Crash(noticed: story.Chance.Next(2) == 0);
-        story.World.Later(story.Between(30, 600), goer.Join);
+            leaver.Crash(noticed: scenario.Random.Next(2) == 0);
+        scenario.World.Later(scenario.RandomSeconds(30, 600), leaver.Join);
     }
 
-    private static void Write(Story story, RecordLedger ledger, SimulatedPeer[] members)
+    private static void Write(ScenarioContext scenario, RecordLedger ledger, SimulatedPeer[] members)
     {
-        SimulatedPeer writer = story.Pick(members);
-        if (!IsSettled(story, writer))
+        SimulatedPeer writer = scenario.Pick(members);
+        if (!IsSettled(scenario, writer))
             return;
-        KeptRecord old = story.Pick(ledger.All);
-        switch (story.Chance.Next(10))
+        TrackedRecord old = scenario.Pick(ledger.All);
+        switch (scenario.Random.Next(10))
         {
-            case 0 when !old.IsUnsettled && IsSettled(story, old.Writer):
+            case 0 when !old.IsUnsettled && IsSettled(scenario, old.Writer):
                 ledger.Delete(old);
                 break;
             case 1 or 2 when !old.IsUnsettled:
@@ -104,15 +104,15 @@ internal static class RecordScenario
         }
     }
 
-    private static void Read(Story story, RecordLedger ledger, SimulatedPeer[] members)
+    private static void Read(ScenarioContext scenario, RecordLedger ledger, SimulatedPeer[] members)
     {
-        SimulatedPeer reader = story.Pick(members);
-        KeptRecord record = story.Pick(ledger.All);
-        if (IsSettled(story, reader) && !record.IsUnsettled)
+        SimulatedPeer reader = scenario.Pick(members);
+        TrackedRecord record = scenario.Pick(ledger.All);
+        if (IsSettled(scenario, reader) && !record.IsUnsettled)
             ledger.Read(record, reader);
     }
 
     // A peer that has just joined has no link yet, and so no routes.
-    internal static bool IsSettled(Story story, SimulatedPeer peer) =>
-        peer.IsUp && peer.HasLink(peer.Home) && story.World.Now - peer.LastChange > TimeSpan.FromSeconds(5);
+    internal static bool IsSettled(ScenarioContext scenario, SimulatedPeer peer) =>
+        peer.IsUp && peer.HasLink(peer.Home) && scenario.World.Now - peer.LastChange > TimeSpan.FromSeconds(5);
 }

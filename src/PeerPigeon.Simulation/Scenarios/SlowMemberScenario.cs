@@ -37,45 +37,45 @@ internal static class SlowMemberScenario
 
     private static ScenarioResult Play(Plan plan, ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace, HoconConfig.Parse($"peerpigeon {{ {plan.Settings} }}"));
-        var accounts = new DeliveredOrReported(story.World, story.Findings);
-        var delays = new FastMembersNotDelayed(story.World, story.Findings, story.Ledger);
-        story.World.Observers.Add(accounts);
-        story.World.Observers.Add(delays);
-        SimulatedPeer[] members = [.. Enumerable.Range(0, Math.Max(3, arguments.Nodes)).Select(_ => story.Peer("gaming", JoinWithin, strict: true))];
-        story.Pass(JoinWithin + Story.Settle);
+        using var scenario = new ScenarioContext(arguments, trace, HoconConfig.Parse($"peerpigeon {{ {plan.Settings} }}"));
+        var accounts = new DeliveredOrReported(scenario.World, scenario.Findings);
+        var delays = new FastMembersNotDelayed(scenario.World, scenario.Findings, scenario.Ledger);
+        scenario.World.Observers.Add(accounts);
+        scenario.World.Observers.Add(delays);
+        SimulatedPeer[] members = [.. Enumerable.Range(0, Math.Max(3, arguments.Nodes)).Select(_ => scenario.AddPeer("gaming", JoinWithin, strict: true))];
+        scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
 
-        story.Chance.Shuffle(members);
+        scenario.Random.Shuffle(members);
         int slowCount = Math.Max(1, members.Length / 6);
         SimulatedPeer[] slow = members[..slowCount], fast = members[slowCount..];
         // A member can count what it misses of an origin once it has received one of its broadcasts.
-        List<Utterance> sent = [story.Ledger.Say(fast[0]), story.Ledger.Say(fast[1])];
-        story.Pass(TimeSpan.FromSeconds(1));
+        List<TrackedBroadcast> sent = [scenario.Ledger.Broadcast(fast[0]), scenario.Ledger.Broadcast(fast[1])];
+        scenario.Advance(TimeSpan.FromSeconds(1));
         Array.ForEach(slow, plan.SlowDown);
         for (var i = 0; i < PerSecond * Burst.TotalSeconds; i++)
         {
-            sent.Add(story.Ledger.Say(fast[i % 2], padding: Padding));
+            sent.Add(scenario.Ledger.Broadcast(fast[i % 2], padding: Padding));
             delays.Watch(sent[^1], fast);
-            story.Pass(TimeSpan.FromSeconds(1.0 / PerSecond));
+            scenario.Advance(TimeSpan.FromSeconds(1.0 / PerSecond));
         }
 
         long behind = slow.Sum(member => sent.Count(message => !message.Reached.Contains(member.Id)));
-        story.Expect("Totals", behind >= slowCount * sent.Count / 4, $"the slow members were only {behind} broadcasts behind");
-        story.Pass(Drain);
+        scenario.Expect("Totals", behind >= slowCount * sent.Count / 4, $"the slow members were only {behind} broadcasts behind");
+        scenario.Advance(Drain);
         foreach (SimulatedPeer member in slow)
         {
             member.LimitReading(bytesPerSecond: null);
-            story.World.Links.LimitBandwidth(member.Id, upBytesPerSecond: null, downBytesPerSecond: null);
+            scenario.World.Links.LimitBandwidth(member.Id, upBytesPerSecond: null, downBytesPerSecond: null);
         }
 
-        story.Pass(Story.Settle);
-        story.Calm();
+        scenario.Advance(ScenarioContext.RecoveryTime);
+        scenario.CheckRecovery();
         long lost = accounts.Check(sent, members);
-        story.Expect(nameof(DeliveredOrReported), plan.MayLose || lost == 0, $"{lost} deliveries are missing although the backlog had room");
+        scenario.Expect(nameof(DeliveredOrReported), plan.MayLose || lost == 0, $"{lost} deliveries are missing although the backlog had room");
         TimeSpan[] sorted = [.. delays.Delays.DefaultIfEmpty().Order()];
         TimeSpan median = sorted[sorted.Length / 2];
-        story.Expect(nameof(FastMembersNotDelayed), median <= UsualDelay, $"fast members waited {(int)median.TotalMilliseconds} ms at the median");
-        return story.Result(
+        scenario.Expect(nameof(FastMembersNotDelayed), median <= UsualDelay, $"fast members waited {(int)median.TotalMilliseconds} ms at the median");
+        return scenario.Result(
             ($"{plan.Name}.behind", behind),
             ($"{plan.Name}.lost", lost),
             ($"{plan.Name}.reported", accounts.Reported),

@@ -13,50 +13,50 @@ internal sealed class SoakFaults
         "/networks/*/dht/*", "/networks/*/#*",
     ];
 
-    private readonly Story _story;
-    private readonly SoakCast _cast;
+    private readonly ScenarioContext _scenario;
+    private readonly SoakParticipants _participants;
     private readonly (string Kind, Action<TimeSpan> Strike)[] _kinds;
     private readonly long[] _totals;
     private readonly List<Action> _ends = [];
     private DateTimeOffset _end;
     private bool _isOver;
 
-    public SoakFaults(Story story, SoakCast cast)
+    public SoakFaults(ScenarioContext scenario, SoakParticipants participants)
     {
-        _story = story;
-        _cast = cast;
+        _scenario = scenario;
+        _participants = participants;
         _kinds =
         [
             ("loss", Loss), ("delay", Delay), ("duplication", Duplication), ("reordering", Reordering),
             ("partition", length => Partition(length, oneWay: false)),
             ("oneWayPartition", length => Partition(length, oneWay: true)), ("hubCrash", length => HubCrash(length, World.Hub)), ("slowHub", SlowHub),
-            ("foreignHubCrash", length => HubCrash(length, cast.LegacyHub)), ("peerCrash", length => PeerCrash(length, noticed: true)),
+            ("foreignHubCrash", length => HubCrash(length, participants.LegacyHub)), ("peerCrash", length => PeerCrash(length, noticed: true)),
             ("peerVanished", length => PeerCrash(length, noticed: false)), ("leave", Leave), ("clockSkew", ClockSkew), ("flapping", Flapping),
             ("unlinkablePair", UnlinkablePair), ("cutConnection", CutConnection), ("refusedConnection", RefusedConnections), ("disallow", Disallow),
-            ("javaScriptPeerLost", LoseTab), ("actorFault", FailActors),
+            ("javaScriptPeerLost", LoseLegacyPeer), ("actorFault", FailActors),
         ];
         _totals = new long[_kinds.Length];
     }
 
     public IEnumerable<(string Kind, long Count)> Totals => _kinds.Select((kind, index) => (kind.Kind, _totals[index]));
 
-    private SimulatedWorld World => _story.World;
+    private SimulatedWorld World => _scenario.World;
 
     public void Schedule(DateTimeOffset end)
     {
         _end = end;
         // Each kind once, plus some at random. In addition, one peer of each pair leaves and rejoins twice.
         foreach (int kind in _kinds.Select((_, index) => index).Concat(
-            Enumerable.Range(0, _kinds.Length / 2).Select(_ => _story.Chance.Next(_kinds.Length))))
-            World.Later(_story.Between(1, (end - World.Now).TotalSeconds - 45), () => Strike(kind));
-        foreach (SimulatedPeer goer in _cast.Pairs.Goers.Concat(_cast.FarPairs.Goers))
+            Enumerable.Range(0, _kinds.Length / 2).Select(_ => _scenario.Random.Next(_kinds.Length))))
+            World.Later(_scenario.RandomSeconds(1, (end - World.Now).TotalSeconds - 45), () => Inject(kind));
+        foreach (SimulatedPeer leaver in _participants.Pairs.Leavers.Concat(_participants.FarPairs.Leavers))
         {
             double begin = 1;
             for (var trip = 0; trip < 2; trip++)
             {
-                double gone = begin + (_story.Chance.NextDouble() * 20), back = gone + 70 + (trip * 50) + (_story.Chance.NextDouble() * 20);
-                World.Later(TimeSpan.FromSeconds(gone), goer.Leave);
-                World.Later(TimeSpan.FromSeconds(back), goer.Join);
+                double gone = begin + (_scenario.Random.NextDouble() * 20), back = gone + 70 + (trip * 50) + (_scenario.Random.NextDouble() * 20);
+                World.Later(TimeSpan.FromSeconds(gone), leaver.Leave);
+                World.Later(TimeSpan.FromSeconds(back), leaver.Join);
                 begin = back + 60;
             }
         }
@@ -70,14 +70,14 @@ internal sealed class SoakFaults
             end();
         foreach (SimulatedPeer peer in World.Peers)
             peer.Join();
-        foreach (LegacyPeer tab in _cast.Tabs)
-            tab.Join();
+        foreach (LegacyPeer legacyPeer in _participants.LegacyPeers)
+            legacyPeer.Join();
     }
 
-    private void Strike(int kind)
+    private void Inject(int kind)
     {
         _totals[kind]++;
-        TimeSpan length = _story.Between(5, 40), left = _end - World.Now;
+        TimeSpan length = _scenario.RandomSeconds(5, 40), left = _end - World.Now;
         _kinds[kind].Strike(length < left ? length : left);
     }
 
@@ -102,7 +102,7 @@ internal sealed class SoakFaults
 
     private void Loss(TimeSpan length)
     {
-        World.Loss = 0.02 + (_story.Chance.NextDouble() * 0.25);
+        World.Loss = 0.02 + (_scenario.Random.NextDouble() * 0.25);
         Until(length, () => World.Loss = 0);
     }
 
@@ -117,7 +117,7 @@ internal sealed class SoakFaults
 
     private void Partition(TimeSpan length, bool oneWay)
     {
-        Participant[] island = [.. World.Everybody.Where(_ => _story.Chance.Next(3) == 0)];
+        Participant[] island = [.. World.Everybody.Where(_ => _scenario.Random.Next(3) == 0)];
         IDisposable cut = World.Partition(island, oneWay: oneWay);
         Until(length, cut.Dispose);
     }
@@ -130,34 +130,34 @@ internal sealed class SoakFaults
 
     private void SlowHub(TimeSpan length)
     {
-        World.Hub.Slow(_story.Between(0.3, 2));
+        World.Hub.Slow(_scenario.RandomSeconds(0.3, 2));
         Until(length, () => World.Hub.Slow(null));
     }
 
     private void PeerCrash(TimeSpan length, bool noticed)
     {
-        SimulatedPeer peer = _story.Pick(noticed ? _cast.All : _cast.Team);
+        SimulatedPeer peer = _scenario.Pick(noticed ? _participants.All : _participants.Team);
         peer.Crash(noticed);
         Until(length, peer.Join);
     }
 
     private void Leave(TimeSpan length)
     {
-        SimulatedPeer peer = _story.Pick(_cast.All);
+        SimulatedPeer peer = _scenario.Pick(_participants.All);
         peer.Leave();
         Until(length, peer.Join);
     }
 
     private void ClockSkew(TimeSpan length)
     {
-        SimulatedPeer peer = _story.Pick(_cast.All);
-        peer.ClockSkew = TimeSpan.FromSeconds(_story.Chance.Next(-600, 601));
+        SimulatedPeer peer = _scenario.Pick(_participants.All);
+        peer.ClockSkew = TimeSpan.FromSeconds(_scenario.Random.Next(-600, 601));
         Until(length, () => peer.ClockSkew = TimeSpan.Zero);
     }
 
     private void Flapping(TimeSpan length)
     {
-        SimulatedPeer peer = _story.Pick(_cast.All);
+        SimulatedPeer peer = _scenario.Pick(_participants.All);
         void Beat()
         {
             if (_isOver)
@@ -168,7 +168,7 @@ internal sealed class SoakFaults
                 peer.Join();
         }
 
-        for (double at = 0; at < length.TotalSeconds; at += 1 + (_story.Chance.NextDouble() * 6))
+        for (double at = 0; at < length.TotalSeconds; at += 1 + (_scenario.Random.NextDouble() * 6))
             World.Later(TimeSpan.FromSeconds(at), Beat);
     }
 
@@ -176,7 +176,7 @@ internal sealed class SoakFaults
     {
         for (var i = 0; i < 3; i++)
         {
-            (SimulatedPeer one, SimulatedPeer other) = i == 0 ? (_cast.Team[0], _cast.Team[1]) : _story.Pick(_cast.Pairs.All);
+            (SimulatedPeer one, SimulatedPeer other) = i == 0 ? (_participants.Team[0], _participants.Team[1]) : _scenario.Pick(_participants.Pairs.All);
             World.Forbid(one, other);
             Until(length, () => World.Permit(one, other));
         }
@@ -184,21 +184,21 @@ internal sealed class SoakFaults
 
     private void CutConnection(TimeSpan length)
     {
-        _story.Pick(_cast.All).CutHub();
-        World.Later(length / 2, _story.Pick(_cast.All).CutHub);
+        _scenario.Pick(_participants.All).CutHub();
+        World.Later(length / 2, _scenario.Pick(_participants.All).CutHub);
     }
 
     private void RefusedConnections(TimeSpan length)
     {
         InMemorySignaling signaling = World.Hub.Signaling;
         signaling.Options = signaling.Options with { Refusal = 0.5 };
-        _story.Pick(_cast.Team).CutHub();
+        _scenario.Pick(_participants.Team).CutHub();
         Until(length, () => signaling.Options = signaling.Options with { Refusal = 0 });
     }
 
     private void Disallow(TimeSpan length)
     {
-        SimulatedPeer peer = _story.Pick(_cast.Pairs.Stayers);
+        SimulatedPeer peer = _scenario.Pick(_participants.Pairs.Stayers);
         peer.AllowFallback(false);
         Until(length, () => peer.AllowFallback(true));
     }
@@ -207,20 +207,20 @@ internal sealed class SoakFaults
     {
         for (var i = 0; i < 5; i++)
         {
-            SimulatedPeer peer = _story.Pick(_cast.All);
-            string part = _story.Pick(Parts).Replace(
-                "#", _story.Chance.Next(16).ToString("x", CultureInfo.InvariantCulture), StringComparison.Ordinal);
-            World.Later(_story.Some(length), () => peer.Fail(part));
+            SimulatedPeer peer = _scenario.Pick(_participants.All);
+            string part = _scenario.Pick(Parts).Replace(
+                "#", _scenario.Random.Next(16).ToString("x", CultureInfo.InvariantCulture), StringComparison.Ordinal);
+            World.Later(_scenario.RandomDelay(length), () => peer.Fail(part));
         }
     }
 
-    private void LoseTab(TimeSpan length)
+    private void LoseLegacyPeer(TimeSpan length)
     {
-        LegacyPeer tab = _story.Pick(_cast.Tabs);
-        if (_story.Chance.Next(2) == 0)
-            tab.Leave();
+        LegacyPeer legacyPeer = _scenario.Pick(_participants.LegacyPeers);
+        if (_scenario.Random.Next(2) == 0)
+            legacyPeer.Leave();
         else
-            tab.Crash();
-        Until(length, tab.Join);
+            legacyPeer.Crash();
+        Until(length, legacyPeer.Join);
     }
 }

@@ -16,60 +16,60 @@ internal static class SoakScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         bool hasRecords = arguments.Seed % RecordsEvery == RecordsEvery - 1;
-        using var story = new Story(arguments, trace, hasRecords ? SoakRecords.Settings : null) { Pace = 0.3 };
-        var cast = new SoakCast(story);
-        var faults = new SoakFaults(story, cast);
-        faults.Schedule(story.World.Now + Faults);
-        SoakRecords? records = hasRecords ? new(story, cast) : null;
-        records?.Schedule(story.World.Now + Faults);
-        story.Talk(Faults, cast.Speakers);
+        using var scenario = new ScenarioContext(arguments, trace, hasRecords ? SoakRecords.Settings : null) { BroadcastProbability = 0.3 };
+        var participants = new SoakParticipants(scenario);
+        var faults = new SoakFaults(scenario, participants);
+        faults.Schedule(scenario.World.Now + Faults);
+        SoakRecords? records = hasRecords ? new(scenario, participants) : null;
+        records?.Schedule(scenario.World.Now + Faults);
+        scenario.AdvanceWithTraffic(Faults, participants.Senders);
         faults.End();
-        story.Calm();
+        scenario.CheckRecovery();
 
         // A peer that was unreachable is ignored for minutes, so the return home may take that long.
         TimeSpan home = FallbackReturned.UnreachableMemory + TimeSpan.FromMinutes(3);
-        story.Expect(
+        scenario.Expect(
             nameof(FallbackReturned),
-            story.PassUntil(() => cast.AllHome, home, cast.Speakers),
+            scenario.AdvanceUntil(() => participants.AllHome, home, participants.Senders),
             $"not everybody who has company at home is there {home.TotalSeconds} s after the last fault");
         records?.End();
-        if (story.Elapsed < Least)
-            story.Talk(Least - story.Elapsed, cast.Speakers);
-        story.Calm();
-        story.ExpectTravel(2);
+        if (scenario.Elapsed < Least)
+            scenario.AdvanceWithTraffic(Least - scenario.Elapsed, participants.Senders);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(2);
         foreach ((string kind, long count) in faults.Totals)
-            story.Expect("Totals", count > 0, string.Create(CultureInfo.InvariantCulture, $"no fault of the kind {kind} in the whole run"));
-        return story.Result([.. faults.Totals.Select(total => (total.Kind, (double)total.Count)), ("writersCutOff", records?.CutOff ?? 0)]);
+            scenario.Expect("Totals", count > 0, string.Create(CultureInfo.InvariantCulture, $"no fault of the kind {kind} in the whole run"));
+        return scenario.Result([.. faults.Totals.Select(total => (total.Kind, (double)total.Count)), ("writersCutOff", records?.CutOff ?? 0)]);
     }
 }
 
 /// <summary>Creates and holds the peers and the legacy hub of a soak run.</summary>
-internal sealed class SoakCast
+internal sealed class SoakParticipants
 {
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(10);
 
-    public SoakCast(Story story)
+    public SoakParticipants(ScenarioContext scenario)
     {
-        int nodes = story.Nodes;
-        LegacyHub = story.World.AddLegacyHub("foreign");
-        Tabs =
+        int nodes = scenario.Nodes;
+        LegacyHub = scenario.World.AddLegacyHub("foreign");
+        LegacyPeers =
         [
-            .. Many(Math.Max(1, nodes / 15), _ => story.Tab("global", JoinWithin)),
-            .. Many(Math.Max(1, nodes / 15), _ => story.Tab("team", JoinWithin)),
-            .. Many(Math.Max(1, nodes / 15), _ => story.Tab("global", JoinWithin, LegacyHub)),
+            .. Many(Math.Max(1, nodes / 15), _ => scenario.AddLegacyPeer("global", JoinWithin)),
+            .. Many(Math.Max(1, nodes / 15), _ => scenario.AddLegacyPeer("team", JoinWithin)),
+            .. Many(Math.Max(1, nodes / 15), _ => scenario.AddLegacyPeer("global", JoinWithin, LegacyHub)),
         ];
-        Strict = [.. Many(2, number => story.Peer(string.Create(CultureInfo.InvariantCulture, $"strict{number}"), JoinWithin, strict: true))];
-        Team = [.. Many(Math.Max(3, nodes / 5), _ => story.Peer("team", JoinWithin))];
-        Residents = [.. Many(2, _ => story.Peer("global", JoinWithin, LegacyHub))];
-        FarPairs = new(story, LegacyHub, nodes: 4, prefix: "far");
-        Pairs = new(story, nodes: Math.Max(6, nodes - Tabs.Count - Strict.Count - Team.Count - Residents.Count - 4));
-        All = story.World.Peers;
-        Speakers = story.World.Everybody;
+        Strict = [.. Many(2, number => scenario.AddPeer(string.Create(CultureInfo.InvariantCulture, $"strict{number}"), JoinWithin, strict: true))];
+        Team = [.. Many(Math.Max(3, nodes / 5), _ => scenario.AddPeer("team", JoinWithin))];
+        Residents = [.. Many(2, _ => scenario.AddPeer("global", JoinWithin, LegacyHub))];
+        FarPairs = new(scenario, LegacyHub, nodes: 4, prefix: "far");
+        Pairs = new(scenario, nodes: Math.Max(6, nodes - LegacyPeers.Count - Strict.Count - Team.Count - Residents.Count - 4));
+        All = scenario.World.Peers;
+        Senders = scenario.World.Everybody;
     }
 
     public SimulatedHub LegacyHub { get; }
 
-    public IReadOnlyList<LegacyPeer> Tabs { get; }
+    public IReadOnlyList<LegacyPeer> LegacyPeers { get; }
 
     public IReadOnlyList<SimulatedPeer> Strict { get; }
 
@@ -83,7 +83,7 @@ internal sealed class SoakCast
 
     public IReadOnlyList<SimulatedPeer> All { get; }
 
-    public IReadOnlyList<Participant> Speakers { get; }
+    public IReadOnlyList<Participant> Senders { get; }
 
     public bool AllHome => Pairs.AllHome && FarPairs.AllHome && Team.All(peer => !peer.Mesh.IsUsingGlobalFallback);
 

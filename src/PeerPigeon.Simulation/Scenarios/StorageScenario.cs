@@ -10,75 +10,75 @@ internal static class StorageScenario
 {
     private static readonly TimeSpan Join = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Busy = TimeSpan.FromMinutes(6);
-    private static readonly TimeSpan Agree = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
-        ScenarioResults.Combine(RunCrowd(arguments, trace), DocumentHistory.Run(arguments, trace));
+        ScenarioResults.Combine(RunWorkload(arguments, trace), DocumentHistory.Run(arguments, trace));
 
-    private static ScenarioResult RunCrowd(ScenarioArguments arguments, SimulationTrace trace)
+    private static ScenarioResult RunWorkload(ScenarioArguments arguments, SimulationTrace trace)
     {
-        using var story = new Story(arguments, trace) { Pace = 0 };
-        var checks = new DocumentChecks(story);
-        SimulatedPeer[] team = [.. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(_ => story.Peer("team", Join))];
-        SimulatedPeer[] shop = [.. Enumerable.Range(0, 3).Select(_ => story.Peer("shop", Join))];
-        SimulatedPeer[] residents = [.. Enumerable.Range(0, 2).Select(_ => story.Peer("global", Join))];
-        var liar = new DocumentLiar(story, checks.Ledger, checks.Owners, story.Peer("team", Join));
+        using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
+        var checks = new DocumentChecks(scenario);
+        SimulatedPeer[] team = [.. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(_ => scenario.AddPeer("team", Join))];
+        SimulatedPeer[] shop = [.. Enumerable.Range(0, 3).Select(_ => scenario.AddPeer("shop", Join))];
+        SimulatedPeer[] residents = [.. Enumerable.Range(0, 2).Select(_ => scenario.AddPeer("global", Join))];
+        var forger = new DocumentForger(scenario, checks.Ledger, checks.Owners, scenario.AddPeer("team", Join));
         SimulatedPeer[] honest = [.. team, .. shop, .. residents];
-        foreach (SimulatedPeer peer in story.World.Peers)
-            peer.Disk.Latency = story.Between(0, story.Chance.Next(4) == 0 ? 1 : 0.02);
-        story.Pass(Join + Story.Settle);
+        foreach (SimulatedPeer peer in scenario.World.Peers)
+            peer.Disk.Latency = scenario.RandomSeconds(0, scenario.Random.Next(4) == 0 ? 1 : 0.02);
+        scenario.Advance(Join + ScenarioContext.RecoveryTime);
 
-        DateTimeOffset end = story.World.Now + Busy;
-        var editors = new DocumentEditors(story, checks, end);
-        var faults = new DocumentFaults(story, team, shop);
-        RecordScenario.Every(story, end, TimeSpan.FromSeconds(1), () => editors.Act(story.Pick(team)));
-        RecordScenario.Every(story, end, TimeSpan.FromSeconds(5), () => editors.Act(story.Pick(shop)));
-        RecordScenario.Every(story, end, TimeSpan.FromSeconds(10), () => editors.Act(story.Pick(residents)));
-        RecordScenario.Every(story, end, TimeSpan.FromSeconds(5), () => liar.Offer(team));
-        story.World.Later(Busy / 2, () => liar.ComeBackWithLies(team));
+        DateTimeOffset end = scenario.World.Now + Busy;
+        var editors = new DocumentEditors(scenario, checks, end);
+        var faults = new DocumentFaults(scenario, team, shop);
+        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(1), () => editors.Act(scenario.Pick(team)));
+        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(5), () => editors.Act(scenario.Pick(shop)));
+        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(10), () => editors.Act(scenario.Pick(residents)));
+        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(5), () => forger.Offer(team));
+        scenario.World.Later(Busy / 2, () => forger.RestartWithForgeries(team));
         faults.Schedule(end);
-        story.Pass(Busy);
+        scenario.Advance(Busy);
         faults.End();
 
-        DateTimeOffset healed = story.World.Now;
-        story.Pass(Story.Settle);
+        DateTimeOffset healed = scenario.World.Now;
+        scenario.Advance(ScenarioContext.RecoveryTime);
         foreach (SimulatedPeer[] members in (SimulatedPeer[][])[team, shop, residents])
-            checks.Counts.Check(members[0].Home, checks.Replicas.Expect(story, members, Agree));
-        double agreed = (story.World.Now - healed).TotalSeconds;
+            checks.Counts.Check(members[0].Home, checks.Replicas.Expect(scenario, members, ConvergenceTimeout));
+        double agreed = (scenario.World.Now - healed).TotalSeconds;
         checks.Writes.Check(honest);
         checks.Deletions.Check(honest);
-        story.Calm();
-        story.ExpectTravel(1);
+        scenario.CheckRecovery();
+        scenario.ExpectRoundTrips(1);
         ReadOnlySpan<(string Name, double Value)> totals =
         [
             ("writes", checks.Ledger.Written.Count), ("deletions", checks.Ledger.Deleted.Count), ("reads", editors.Reads), ("grants", editors.Grants),
             ("additions", checks.Counts.Additions),
-            ("refused", editors.Refused), ("lies", liar.Offered), .. faults.Totals,
+            ("refused", editors.Refused), ("lies", forger.Offered), .. faults.Totals,
         ];
         foreach ((string name, double value) in totals)
-            story.Expect("Totals", value > 0, $"there were no {name} in the whole run");
-        return story.Result([.. totals, ("documents", team[0].Disk.Entries.Count), ("secondsToAgree", agreed)]);
+            scenario.Expect("Totals", value > 0, $"there were no {name} in the whole run");
+        return scenario.Result([.. totals, ("documents", team[0].Disk.Entries.Count), ("secondsToAgree", agreed)]);
     }
 }
 
 /// <summary>Creates and registers all document checkers.</summary>
 internal sealed class DocumentChecks
 {
-    public DocumentChecks(Story story)
+    public DocumentChecks(ScenarioContext scenario)
     {
-        SimulatedWorld world = story.World;
-        Writes = new(world, story.Findings, Ledger);
-        Deletions = new(world, story.Findings, Ledger);
-        Owners = new(world, story.Findings);
-        Readers = new(world, story.Findings);
-        Counts = new(world, story.Findings);
-        Replicas = new(world, story.Findings, Readers);
+        SimulatedWorld world = scenario.World;
+        Writes = new(world, scenario.Findings, Ledger);
+        Deletions = new(world, scenario.Findings, Ledger);
+        Owners = new(world, scenario.Findings);
+        Readers = new(world, scenario.Findings);
+        Counts = new(world, scenario.Findings);
+        Replicas = new(world, scenario.Findings, Readers);
         world.Observers.Add(Ledger);
-        world.Observers.Add(new PendingTruthful(world, story.Findings, Ledger));
+        world.Observers.Add(new PendingTruthful(world, scenario.Findings, Ledger));
         world.Observers.Add(Owners);
         foreach (string network in (string[])["team", "shop", "global"])
         {
-            var clear = new NothingInClear(world, story.Findings, NetworkName.Parse(Story.Name(network)));
+            var clear = new NothingInClear(world, scenario.Findings, NetworkName.Parse(ScenarioContext.Name(network)));
             clear.Hide(OnlyReadersRead.Private);
             world.Observers.Add(clear);
         }

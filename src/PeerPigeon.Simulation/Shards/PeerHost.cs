@@ -24,20 +24,20 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
     public virtual Func<Random> NewRandom(SeededRandom world) => world.Fork;
 
     /// <summary>Adapts the world's signaling connector for peers of this host.</summary>
-    public virtual ISignalingConnector Reach(ISignalingConnector hubs) => hubs;
+    public virtual ISignalingConnector Adapt(ISignalingConnector hubs) => hubs;
 
     /// <summary>Adapts the world's link transport for peers of this host.</summary>
-    public virtual ILinkTransport Reach(ILinkTransport links) => links;
+    public virtual ILinkTransport Adapt(ILinkTransport links) => links;
 
     /// <summary>Runs an action in the world on behalf of a peer of this host.</summary>
-    public virtual void Tell(Action news) => news();
+    public virtual void PostToWorld(Action action) => action();
 
     /// <summary>Starts an API call of a peer, interleaved with the other work of the actor system.</summary>
     public virtual void Begin(Func<Task> action) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () =>
     {
         Task call = action();
         _calls.Add(call, Runtime.Now);
-        Forget(call);
+        IgnoreFailure(call);
     });
 
     /// <summary>Injects a fault into actors of this host, interleaved with the other work of the actor system.</summary>
@@ -45,7 +45,7 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
     public virtual void Fail(string path) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => _faults.Fail(path));
 
     /// <summary>Exceptions that actors of this host threw and that were not injected.</summary>
-    public IReadOnlyList<string> Faults => _faults.Unwanted;
+    public IReadOnlyList<string> Faults => _faults.UnexpectedFaults;
 
     /// <summary>The number of incomplete API calls that started at or before the given time.</summary>
     public int Unanswered(DateTimeOffset since) => _calls.OpenSince(since);
@@ -65,7 +65,7 @@ internal class PeerHost(ActorSystem system, ISignatureVerifier verifier)
     public void End() => Runtime.Terminate();
 
     // A scenario ignores the result of a call. The checkers judge the outcome.
-    private static void Forget(Task task) => task.ContinueWith(
+    private static void IgnoreFailure(Task task) => task.ContinueWith(
         static failed => _ = failed.Exception, CancellationToken.None,
         TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
         TaskScheduler.Default);

@@ -36,7 +36,7 @@ internal sealed class ShardLink(Shard shard, ILink link) : ILink, ILinkReceiver
     public void Start(ILinkReceiver receiver)
     {
         _receiver = receiver;
-        shard.Tell(() => link.Start(this));
+        shard.PostToWorld(() => link.Start(this));
     }
 
     public SendOutcome TrySend(LinkFrame frame)
@@ -51,7 +51,7 @@ internal sealed class ShardLink(Shard shard, ILink link) : ILink, ILinkReceiver
     public void Close(string reason)
     {
         _isClosed = true;
-        shard.Tell(() => link.Close(reason));
+        shard.PostToWorld(() => link.Close(reason));
     }
 
     /// <summary>Runs in the world: sends a frame from the shard on the underlying link.</summary>
@@ -74,7 +74,7 @@ internal sealed class ShardLink(Shard shard, ILink link) : ILink, ILinkReceiver
         frame.Release();
     }
 
-    void ILinkReceiver.OnClosed(string reason) => shard.Enter(() =>
+    void ILinkReceiver.OnClosed(string reason) => shard.PostToShard(() =>
     {
         _isClosed = true;
         _receiver!.OnClosed(reason);

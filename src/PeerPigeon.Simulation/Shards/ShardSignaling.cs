@@ -24,10 +24,10 @@ internal sealed class ShardSignaling(Shard shard, ISignalingConnector hubs) : IS
         CancellationTokenRegistration registration = stop.Register(() =>
         {
             answer.TrySetCanceled(stop);
-            shard.Tell(abandoned.Cancel);
+            shard.PostToWorld(abandoned.Cancel);
         });
-        shard.Tell(() => ask(abandoned.Token).ContinueWith(
-            asked => shard.Enter(() =>
+        shard.PostToWorld(() => ask(abandoned.Token).ContinueWith(
+            asked => shard.PostToShard(() =>
             {
                 registration.Dispose();
                 if (asked.IsCompletedSuccessfully)
@@ -57,14 +57,14 @@ internal sealed class ShardSignaling(Shard shard, ISignalingConnector hubs) : IS
         public void Start(ISignalingReceiver receiver)
         {
             _receiver = receiver;
-            shard.Tell(() => connection.Start(this));
+            shard.PostToWorld(() => connection.Start(this));
         }
 
         public SendOutcome TrySend(ReadOnlyMemory<byte> utf8)
         {
             if (_isClosed)
                 return SendOutcome.Closed;
-            shard.Tell(() =>
+            shard.PostToWorld(() =>
             {
                 // The shard has already been given SendOutcome.Sent, so the only way to report this is to close.
                 if (connection.TrySend(utf8) == SendOutcome.Full)
@@ -76,16 +76,16 @@ internal sealed class ShardSignaling(Shard shard, ISignalingConnector hubs) : IS
         public void Close(string reason)
         {
             _isClosed = true;
-            shard.Tell(() => connection.Close(reason));
+            shard.PostToWorld(() => connection.Close(reason));
         }
 
         void ISignalingReceiver.OnMessage(ReadOnlyMemory<byte> utf8, Action? release)
         {
             release?.Invoke();
-            shard.Enter(() => _receiver!.OnMessage(utf8, release: null));
+            shard.PostToShard(() => _receiver!.OnMessage(utf8, release: null));
         }
 
-        void ISignalingReceiver.OnClosed(int? code, string reason) => shard.Enter(() =>
+        void ISignalingReceiver.OnClosed(int? code, string reason) => shard.PostToShard(() =>
         {
             _isClosed = true;
             _receiver!.OnClosed(code, reason);

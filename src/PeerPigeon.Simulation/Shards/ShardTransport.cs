@@ -20,7 +20,7 @@ internal sealed class ShardTransport(Shard shard, ILinkTransport links) : ILinkT
 
     public ValueTask DisposeAsync()
     {
-        shard.Tell(() => _ = links.DisposeAsync().AsTask());
+        shard.PostToWorld(() => _ = links.DisposeAsync().AsTask());
         return ValueTask.CompletedTask;
     }
 
@@ -34,15 +34,15 @@ internal sealed class ShardTransport(Shard shard, ILinkTransport links) : ILinkT
         public Attempt(Shard shard, ILinkAttemptObserver observer, Func<ILinkAttemptObserver, ILinkAttempt> begin)
         {
             (_shard, _observer) = (shard, observer);
-            shard.Tell(() => _inner = begin(this));
+            shard.PostToWorld(() => _inner = begin(this));
         }
 
-        public void OnSignal(SignalKind kind, RawJson data) => _shard.Tell(() => _inner.OnSignal(kind, data));
+        public void OnSignal(SignalKind kind, RawJson data) => _shard.PostToWorld(() => _inner.OnSignal(kind, data));
 
         public void Dispose()
         {
             _isOver = true;
-            _shard.Tell(() => _inner.Dispose());
+            _shard.PostToWorld(() => _inner.Dispose());
         }
 
         public void OnEmit(SignalKind kind, RawJson data) => Enter(() => _observer.OnEmit(kind, data));
@@ -51,10 +51,10 @@ internal sealed class ShardTransport(Shard shard, ILinkTransport links) : ILinkT
 
         public void OnFailed(string reason) => Enter(() => _observer.OnFailed(reason));
 
-        private void Enter(Action news) => _shard.Enter(() =>
+        private void Enter(Action callback) => _shard.PostToShard(() =>
         {
             if (!_isOver)
-                news();
+                callback();
         });
     }
 }

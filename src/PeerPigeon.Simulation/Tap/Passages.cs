@@ -8,7 +8,7 @@ namespace PeerPigeon.Simulation;
 /// <param name="Network">The network that the link's handshake named.</param>
 /// <param name="Payload">The bytes.</param>
 /// <param name="IsBinary">False for text.</param>
-internal readonly record struct LinkPassage(
+internal readonly record struct ObservedFrame(
     Participant Sender, Participant Receiver, NetworkName Network, ReadOnlyMemory<byte> Payload, bool IsBinary);
 
 /// <summary>A message observed between a participant and a hub.</summary>
@@ -17,7 +17,7 @@ internal readonly record struct LinkPassage(
 /// <param name="IsUpward">Whether the hub is the receiver.</param>
 /// <param name="Payload">The bytes.</param>
 /// <param name="Message">The decoded message; null if the codec rejects the bytes.</param>
-internal readonly record struct HubPassage(SimulatedHub Hub, Participant Peer, bool IsUpward, ReadOnlyMemory<byte> Payload, SignalMessage? Message)
+internal readonly record struct ObservedSignal(SimulatedHub Hub, Participant Peer, bool IsUpward, ReadOnlyMemory<byte> Payload, SignalMessage? Message)
 {
     /// <summary>Whether the participant had closed the connection before the message came, so that it does not count.</summary>
     public bool IsLate { get; init; }

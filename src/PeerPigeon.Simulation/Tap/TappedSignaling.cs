@@ -47,7 +47,7 @@ internal sealed class TappedSignaling(SimulatedWorld world, Participant owner) :
                 return outcome;
             world.Observers.HubMessage(hub, owner, isUpward: true, utf8);
             if (Wire.IsAnnounce(utf8.Span))
-                owner.SaidAnnounce(Wire.NetworkOf(utf8.Span));
+                owner.OnAnnounced(Wire.NetworkOf(utf8.Span));
             return outcome;
         }
 

@@ -10,7 +10,7 @@ internal static class Wire
     // The name of every simulated network except the global one starts with this prefix, and no other data contains it.
     public const string NetworkPrefix = "sim.";
 
-    private static ReadOnlySpan<byte> NetworkMember => "\"networkName\":\""u8;
+    private static ReadOnlySpan<byte> NetworkField => "\"networkName\":\""u8;
 
     public static bool IsGossip(ReadOnlySpan<byte> frame) => frame[..Math.Min(frame.Length, 96)].IndexOf("\"type\":\"gossip\""u8) >= 0;
 
@@ -28,20 +28,20 @@ internal static class Wire
 
     /// <summary>The network that a message names; the global one if none.</summary>
     public static NetworkName NetworkOf(ReadOnlySpan<byte> message) =>
-        TryMember(message, NetworkMember, out ReadOnlySpan<byte> name) ? NetworkName.Parse(Encoding.UTF8.GetString(name)) : NetworkName.Global;
+        TryGetField(message, NetworkField, out ReadOnlySpan<byte> name) ? NetworkName.Parse(Encoding.UTF8.GetString(name)) : NetworkName.Global;
 
     /// <summary>The network that a message names, as bytes; empty if none.</summary>
     public static ReadOnlySpan<byte> NetworkBytes(ReadOnlySpan<byte> message) =>
-        TryMember(message, NetworkMember, out ReadOnlySpan<byte> name) ? name : default;
+        TryGetField(message, NetworkField, out ReadOnlySpan<byte> name) ? name : default;
 
-    /// <summary>The text value after <paramref name="member"/> (<c>"name":"</c>), up to the next quote.</summary>
-    public static bool TryMember(ReadOnlySpan<byte> json, ReadOnlySpan<byte> member, out ReadOnlySpan<byte> value)
+    /// <summary>The text value after <paramref name="fieldPrefix"/> (<c>"name":"</c>), up to the next quote.</summary>
+    public static bool TryGetField(ReadOnlySpan<byte> json, ReadOnlySpan<byte> fieldPrefix, out ReadOnlySpan<byte> value)
     {
         value = default;
-        int at = json.IndexOf(member);
+        int at = json.IndexOf(fieldPrefix);
         if (at < 0)
             return false;
-        value = json[(at + member.Length)..];
+        value = json[(at + fieldPrefix.Length)..];
         int end = value.IndexOf((byte)'"');
         value = end < 0 ? value : value[..end];
         return true;

@@ -8,17 +8,17 @@ namespace PeerPigeon.Simulation;
 internal abstract class WorldObserver
 {
     /// <summary>A frame is given to a link, before any fault.</summary>
-    public virtual void LinkSent(in LinkPassage passage)
+    public virtual void LinkSent(in ObservedFrame observed)
     {
     }
 
     /// <summary>A frame came out of a link.</summary>
-    public virtual void LinkArrived(in LinkPassage passage)
+    public virtual void LinkArrived(in ObservedFrame observed)
     {
     }
 
     /// <summary>A message is sent to a hub, or came from one.</summary>
-    public virtual void HubMessage(in HubPassage passage)
+    public virtual void HubMessage(in ObservedSignal observed)
     {
     }
 
@@ -48,7 +48,7 @@ internal abstract class WorldObserver
     }
 
     /// <summary>A mesh gave a message to its application.</summary>
-    public virtual void Heard(SimulatedPeer peer, MeshMessage message)
+    public virtual void MessageReceived(SimulatedPeer peer, MeshMessage message)
     {
     }
 
@@ -58,7 +58,7 @@ internal abstract class WorldObserver
     }
 
     /// <summary>A peer started to write a document or a tombstone to its disk.</summary>
-    public virtual void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept)
+    public virtual void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
     }
 
@@ -75,16 +75,16 @@ internal sealed class Observers
 
     public void Add(WorldObserver observer) => _all.Add(observer);
 
-    public void LinkSent(in LinkPassage passage)
+    public void LinkSent(in ObservedFrame observed)
     {
         foreach (WorldObserver observer in _all)
-            observer.LinkSent(passage);
+            observer.LinkSent(observed);
     }
 
-    public void LinkArrived(in LinkPassage passage)
+    public void LinkArrived(in ObservedFrame observed)
     {
         foreach (WorldObserver observer in _all)
-            observer.LinkArrived(passage);
+            observer.LinkArrived(observed);
     }
 
     public void HubMessage(SimulatedHub hub, Participant peer, bool isUpward, ReadOnlyMemory<byte> payload, bool isLate = false)
@@ -92,9 +92,9 @@ internal sealed class Observers
         if (_all.Count == 0)
             return;
         SignalCodec.TryDecode(payload, ProtocolLimits.Default, out SignalMessage? message, out _);
-        HubPassage passage = new(hub, peer, isUpward, payload, message) { IsLate = isLate };
+        ObservedSignal observed = new(hub, peer, isUpward, payload, message) { IsLate = isLate };
         foreach (WorldObserver observer in _all)
-            observer.HubMessage(passage);
+            observer.HubMessage(observed);
     }
 
     public void LinkOpened(TappedLink link) => _all.ForEach(observer => observer.LinkOpened(link));
@@ -107,12 +107,12 @@ internal sealed class Observers
 
     public void Delivered(Participant peer, string text, int hops = 0) => _all.ForEach(observer => observer.Delivered(peer, text, hops));
 
-    public void Heard(SimulatedPeer peer, MeshMessage message) => _all.ForEach(observer => observer.Heard(peer, message));
+    public void MessageReceived(SimulatedPeer peer, MeshMessage message) => _all.ForEach(observer => observer.MessageReceived(peer, message));
 
     public void Missed(SimulatedPeer peer, MessagesMissed missed) => _all.ForEach(observer => observer.Missed(peer, missed));
 
-    public void DocumentKept(SimulatedPeer peer, NetworkName network, StoredEntry kept) =>
-        _all.ForEach(observer => observer.DocumentKept(peer, network, kept));
+    public void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept) =>
+        _all.ForEach(observer => observer.DocumentStored(peer, network, kept));
 
     public void Sample(DateTimeOffset now) => _all.ForEach(observer => observer.Sample(now));
 }

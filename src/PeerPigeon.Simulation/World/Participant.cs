@@ -109,7 +109,7 @@ public abstract class Participant
         World.Observers.LinkClosed(link);
     }
 
-    internal void SaidAnnounce(NetworkName network)
+    internal void OnAnnounced(NetworkName network)
     {
         LastChange = World.Now;
         AnnouncedSince ??= World.Now;

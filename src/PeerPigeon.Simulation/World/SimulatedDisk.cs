@@ -62,7 +62,7 @@ internal sealed class SimulatedDisk(SimulatedPeer peer)
     private void Show(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         foreach (StoredEntry change in changes)
-            peer.World.Observers.DocumentKept(peer, network, change);
+            peer.World.Observers.DocumentStored(peer, network, change);
     }
 
     private IReadOnlyList<StoredEntry> Read(NetworkName network) =>

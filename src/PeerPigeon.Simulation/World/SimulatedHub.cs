@@ -5,7 +5,7 @@ namespace PeerPigeon.Simulation;
 /// <summary>Base class of simulated hubs. A hub can crash, restart at the same address, and be slowed down.</summary>
 public abstract class SimulatedHub
 {
-    private static readonly InMemorySignalingOptions Usual = new();
+    private static readonly InMemorySignalingOptions DefaultOptions = new();
 
     private DateTimeOffset _uncertainUntil;
     private bool _isSlow;
@@ -57,12 +57,12 @@ public abstract class SimulatedHub
     public void Slow(TimeSpan? latency)
     {
         _isSlow = latency is not null;
-        Doubt(TimeSpan.FromSeconds(30));
-        Signaling.Options = latency is { } most ? Usual with { MinLatency = most / 2, MaxLatency = most } : Usual;
+        MarkStale(TimeSpan.FromSeconds(30));
+        Signaling.Options = latency is { } most ? DefaultOptions with { MinLatency = most / 2, MaxLatency = most } : DefaultOptions;
     }
 
     /// <summary>Marks its view as possibly stale for the given time.</summary>
-    internal void Doubt(TimeSpan time) => _uncertainUntil = _uncertainUntil > World.Now + time ? _uncertainUntil : World.Now + time;
+    internal void MarkStale(TimeSpan time) => _uncertainUntil = _uncertainUntil > World.Now + time ? _uncertainUntil : World.Now + time;
 
     private protected abstract IMemoryHub Begin();
 

@@ -12,7 +12,7 @@ namespace PeerPigeon.Simulation;
 public sealed class SimulatedPeer : Participant
 {
     // A hub pings every 30 s, drops a session after two missed pings, and reports that in its next push.
-    private static readonly TimeSpan VanishedForgotten = TimeSpan.FromSeconds(130);
+    private static readonly TimeSpan SessionExpiry = TimeSpan.FromSeconds(130);
 
     private readonly Dictionary<string, int> _received = new(StringComparer.Ordinal);
     private readonly IPeerKey _key;
@@ -72,7 +72,7 @@ public sealed class SimulatedPeer : Participant
     internal DateTimeOffset? LastAway { get; private set; }
 
     /// <summary>The network and expiry of the stale session that the hub may still hold after this peer vanished.</summary>
-    internal (NetworkName Network, DateTimeOffset Until)? Ghost { get; private set; }
+    internal (NetworkName Network, DateTimeOffset Until)? StaleSession { get; private set; }
 
     /// <summary>Ids that its state directory had before.</summary>
     internal ImmutableSortedSet<PeerId> FormerIds { get; init; } = [];
@@ -143,14 +143,14 @@ public sealed class SimulatedPeer : Participant
         if (IsAway)
             LastAway = World.Now;
         if (!noticed && Announced is { } network)
-            Ghost = (network, World.Now + VanishedForgotten);
+            StaleSession = (network, World.Now + SessionExpiry);
         World.Links.Crash(_transport);
         if (noticed)
             Hub.Signaling.Crash(Id);
         else
         {
             Hub.Signaling.Vanish(Id);
-            Hub.Doubt(VanishedForgotten);
+            Hub.MarkStale(SessionExpiry);
         }
 
         Died();
@@ -163,7 +163,7 @@ public sealed class SimulatedPeer : Participant
     }
 
     /// <summary>Sets the network key that it uses from its next restart on.</summary>
-    internal void GiveKey(NetworkKey key) => _options.NetworkKey = key.ToText();
+    internal void SetNetworkKey(NetworkKey key) => _options.NetworkKey = key.ToText();
 
     private static NetworkName HomeOf(MeshOptions options)
     {
@@ -193,7 +193,7 @@ public sealed class SimulatedPeer : Participant
     }
 
     /// <summary>Sends a command directly to its router in a network, to send frames that its own actors would not.</summary>
-    internal void Tell(NetworkName network, NetworkRouterProtocol.ICommand command) =>
+    internal void TellRouter(NetworkName network, NetworkRouterProtocol.ICommand command) =>
         Host.Select(_actor.Path / "networks" / Uri.EscapeDataString(network.Value) / "router").Tell(command, ActorRefs.NoSender);
 
     internal void Start()
@@ -212,12 +212,12 @@ public sealed class SimulatedPeer : Participant
     {
         SimulationTrace trace = World.Trace;
         Status = mesh.GetStatus();
-        mesh.PeerConnected += (_, e) => Host.Tell(() =>
+        mesh.PeerConnected += (_, e) => Host.PostToWorld(() =>
             trace.Add(World.Now, "peer-connected", IdText, ("peerId", e.PeerId.ToString()), ("networkName", e.NetworkName.Value), ("link", e.Link)));
-        mesh.PeerDisconnected += (_, e) => Host.Tell(() => trace.Add(
+        mesh.PeerDisconnected += (_, e) => Host.PostToWorld(() => trace.Add(
             World.Now, "peer-disconnected", IdText, ("peerId", e.PeerId.ToString()), ("networkName", e.NetworkName.Value), ("link", e.Link),
             ("reason", e.Reason)));
-        mesh.MessageReceived += (_, e) => Host.Tell(() =>
+        mesh.MessageReceived += (_, e) => Host.PostToWorld(() =>
         {
             string text = Convert.ToString(e.Content, CultureInfo.InvariantCulture)!;
             _received[e.MessageId] = _received.GetValueOrDefault(e.MessageId) + 1;
@@ -226,24 +226,24 @@ public sealed class SimulatedPeer : Participant
                 ("messageId", e.MessageId),
                 ("hops", e.Hops), ("direct", e.Direct), ("verified", e.Verified));
             World.Observers.Delivered(this, text, e.Hops);
-            World.Observers.Heard(this, e);
+            World.Observers.MessageReceived(this, e);
         });
-        mesh.MessagesMissed += (_, e) => Host.Tell(() =>
+        mesh.MessagesMissed += (_, e) => Host.PostToWorld(() =>
         {
             trace.Add(
                 World.Now, "messages-missed", IdText, ("origin", e.Origin.ToString()), ("networkName", e.NetworkName.Value), ("count", e.Count));
             World.Observers.Missed(this, e);
         });
-        MeshStatus? told = null;
+        MeshStatus? lastReported = null;
         mesh.StatusChanged += (_, e) =>
         {
             // Most changes affect only the counts, which are sampled instead.
-            if (e.Change is MeshStatusChange.Peers && told is not null && IsSameButForNumbers(e.Status, told))
+            if (e.Change is MeshStatusChange.Peers && lastReported is not null && IsSameButForNumbers(e.Status, lastReported))
                 return;
-            told = e.Status;
+            lastReported = e.Status;
             // Getting the estimate on every change of counts would be too expensive. Samples cover the time in between.
             int? estimate = e.Change is MeshStatusChange.Peers ? null : mesh.GetMembers().Estimate;
-            Host.Tell(() => OnStatusChanged(e, estimate));
+            Host.PostToWorld(() => OnStatusChanged(e, estimate));
         };
     }
 

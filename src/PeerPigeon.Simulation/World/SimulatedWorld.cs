@@ -24,7 +24,7 @@ public sealed partial class SimulatedWorld : IDisposable
 
     private readonly ActorSystem _system;
     private readonly PeerHost _host;
-    private readonly ShardCrew? _shards;
+    private readonly ShardScheduler? _shards;
     private readonly SeededKeys _keys;
     private readonly SeededRandom _random;
     private readonly SeededRandom _losses;
@@ -237,8 +237,8 @@ public sealed partial class SimulatedWorld : IDisposable
         MeshSettings settings = MeshSettings.Parse(_system.Settings.Config, options);
         var ports = new MeshPorts
         {
-            Signaling = peer.Host.Reach(new TappedSignaling(this, peer)),
-            Links = [peer.Host.Reach(transport)],
+            Signaling = peer.Host.Adapt(new TappedSignaling(this, peer)),
+            Links = [peer.Host.Adapt(transport)],
             Key = key,
             Cipher = new([], save: null, peer.Host.NewRandom(_random)()),
             Verifier = peer.Host.Verifier,

@@ -14,7 +14,7 @@ internal static class DeterministicConfig
     public const string Start = "akka.actor.deterministic.start";
 
     /// <summary>HOCON path of the maximum number of work items that may run without time advancing.</summary>
-    public const string MostSteps = "akka.actor.deterministic.steps-at-once";
+    public const string MaxSteps = "akka.actor.deterministic.steps-at-once";
 
     // The standard-output logger is not an actor. With a logger actor, ActorSystem.Create would wait for its reply before the system can be driven.
     // The CLR shutdown hook is off because it runs on another thread.

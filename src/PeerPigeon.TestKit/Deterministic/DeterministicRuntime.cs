@@ -17,11 +17,11 @@ namespace PeerPigeon.ActorKernel;
 /// </remarks>
 public sealed class DeterministicRuntime
 {
-    private static readonly TimeSpan LongestTermination = TimeSpan.FromDays(1);
-    private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TerminationTimeout = TimeSpan.FromDays(1);
+    private static readonly TimeSpan RealTimeTerminationTimeout = TimeSpan.FromMinutes(1);
 
     private readonly ReadyItems _ready;
-    private readonly RuntimeTasks _tasks;
+    private readonly RuntimeTaskScheduler _tasks;
     private ActorSystem? _system;
     private long _now;
     private long _stepsNow;     // steps run at the instant _now
@@ -135,10 +135,10 @@ public sealed class DeterministicRuntime
         bool hasEnded = Drive((this, system), static call =>
         {
             Task end = call.system.Terminate();
-            return call.Item1.RunTo(() => end.IsCompleted, LongestTermination);
+            return call.Item1.RunTo(() => end.IsCompleted, TerminationTimeout);
         });
         if (!hasEnded)
-            throw new TimeoutException($"the actor system {system.Name} had not ended after {LongestTermination.TotalDays:0} day of virtual time (seed {Seed}); an actor does not stop");
+            throw new TimeoutException($"the actor system {system.Name} had not ended after {TerminationTimeout.TotalDays:0} day of virtual time (seed {Seed}); an actor does not stop");
     }
 
     /// <summary>Schedules a mailbox that has messages to process.</summary>
@@ -151,10 +151,10 @@ public sealed class DeterministicRuntime
     }
 
     /// <summary>Schedules the continuation of an await.</summary>
-    internal void Add(Task rest)
+    internal void Add(Task continuation)
     {
-        if (!Thread.Refuses(rest))
-            _ready.Add(rest, long.MaxValue);
+        if (!Thread.Refuses(continuation))
+            _ready.Add(continuation, long.MaxValue);
     }
 
     private T Drive<TState, T>(TState state, Func<TState, T> loop)
@@ -225,8 +225,8 @@ public sealed class DeterministicRuntime
         if (_system is not ExtendedActorSystem { Provider.TerminationTask.IsCompleted: true } system)
             return false;
         // Not Wait(): Akka.NET returns null for WhenTerminated during the instant in which it starts the termination callbacks.
-        if (!SpinWait.SpinUntil(() => system.WhenTerminated is { IsCompleted: true }, LongestRest))
-            throw new TimeoutException($"the actor system {system.Name} has no actors left and had not ended after {LongestRest.TotalSeconds:0} s; something that was registered for its end does not return");
+        if (!SpinWait.SpinUntil(() => system.WhenTerminated is { IsCompleted: true }, RealTimeTerminationTimeout))
+            throw new TimeoutException($"the actor system {system.Name} has no actors left and had not ended after {RealTimeTerminationTimeout.TotalSeconds:0} s; something that was registered for its end does not return");
         return true;
     }
 
@@ -240,14 +240,14 @@ public sealed class DeterministicRuntime
 
     private bool RunOne()
     {
-        Thread.ThrowIfDisturbed();
+        Thread.ThrowIfFailed();
         if (_ready.Draw() is not { } item)
             return FireNext(Scheduler.Ticks);
         Steps++;
         if (Scheduler.Ticks != _now)
             (_now, _stepsNow) = (Scheduler.Ticks, 0);
         if (++_stepsNow > Scheduler.MostSteps)
-            throw Restless(item);
+            throw LivelockError(item);
         if (item is Akka.Dispatch.IRunnable mailbox)
         {
             // Akka.NET processes at least two messages per mailbox run, so the queue enforces the limit of one.
@@ -260,13 +260,13 @@ public sealed class DeterministicRuntime
         return true;
     }
 
-    private InvalidOperationException Restless(object item)
+    private InvalidOperationException LivelockError(object item)
     {
         _stepsNow = 0;
         _ready.Add(item, long.MaxValue);
         string who = item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue } ? $"{queue.Owner}" : "an awaiting method";
         return new($"{Scheduler.MostSteps:#,0} items ran at {Now:O} and time did not move (seed {Seed}); next would be {who}. Do actors answer each other for ever? "
-            + $"{DeterministicConfig.MostSteps} raises the limit");
+            + $"{DeterministicConfig.MaxSteps} raises the limit");
     }
 
     private bool FireNext(long end)

@@ -9,9 +9,9 @@ namespace PeerPigeon.TestKit;
 internal sealed class DrivingThread(ulong seed)
 {
     private int _driving;
-    private string? _disturbance;
+    private string? _error;
 
-    private bool IsForeign => Volatile.Read(ref _driving) is not 0 and var driving && driving != Environment.CurrentManagedThreadId;
+    private bool IsOtherThread => Volatile.Read(ref _driving) is not 0 and var driving && driving != Environment.CurrentManagedThreadId;
 
     /// <summary>Makes the calling thread the driving thread.</summary>
     public void Enter()
@@ -33,30 +33,30 @@ internal sealed class DrivingThread(ulong seed)
     /// crash the process.</exception>
     public void Check(object what, string happened)
     {
-        if (IsForeign)
-            throw new SchedulerException(Remember(what, happened));
+        if (IsOtherThread)
+            throw new SchedulerException(RecordViolation(what, happened));
     }
 
     /// <summary>Returns true and records an error if called on another thread. Throwing would raise the exception in unrelated code.</summary>
     public bool Refuses(object item)
     {
-        if (!IsForeign)
+        if (!IsOtherThread)
             return false;
-        Remember(item, "was woken");
+        RecordViolation(item, "was woken");
         return true;
     }
 
     /// <summary>Records an error that the driving thread throws at its next step.</summary>
-    public void Fail(string disturbance) => Volatile.Write(ref _disturbance, disturbance);
+    public void Fail(string error) => Volatile.Write(ref _error, error);
 
     /// <summary>Throws the recorded error, if any, and clears it.</summary>
-    public void ThrowIfDisturbed()
+    public void ThrowIfFailed()
     {
-        if (Volatile.Read(ref _disturbance) is not null)
-            throw new InvalidOperationException(Interlocked.Exchange(ref _disturbance, null));
+        if (Volatile.Read(ref _error) is not null)
+            throw new InvalidOperationException(Interlocked.Exchange(ref _error, null));
     }
 
-    private string Remember(object what, string happened)
+    private string RecordViolation(object what, string happened)
     {
         string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
             + $"(seed {seed}): its order could not be repeated. Let all work run in the runtime: no Task.Run, no ConfigureAwait(false), "

@@ -20,7 +20,7 @@ internal sealed class FaultInjector : MinimalActorRef
     }
 
     /// <summary>Exceptions that actors threw and that were not injected.</summary>
-    public List<string> Unwanted { get; } = [];
+    public List<string> UnexpectedFaults { get; } = [];
 
     /// <inheritdoc />
     public override ActorPath Path { get; }
@@ -41,7 +41,7 @@ internal sealed class FaultInjector : MinimalActorRef
         if (message is UnhandledMessage { Message: Fault, Recipient: var actor })
             throw new InjectedFaultException($"{actor.Path} was made to throw");
         if (message is Error { Cause: { } cause and not InjectedFaultException, LogSource: var source })
-            Unwanted.Add($"{source}: {cause}");
+            UnexpectedFaults.Add($"{source}: {cause}");
     }
 
     private sealed class Fault;

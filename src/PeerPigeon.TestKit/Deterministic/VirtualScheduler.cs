@@ -22,7 +22,7 @@ internal sealed class VirtualScheduler : SchedulerBase
     {
         ArgumentNullException.ThrowIfNull(scheduler);
         _start = DateTimeOffset.Parse(scheduler.GetString(DeterministicConfig.Start), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
-        MostSteps = scheduler.GetLong(DeterministicConfig.MostSteps, 5_000_000);
+        MostSteps = scheduler.GetLong(DeterministicConfig.MaxSteps, 5_000_000);
         string seed = scheduler.GetString(DeterministicConfig.Seed);
         Runtime = ulong.TryParse(seed, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number)
             ? new(this, number)
@@ -80,7 +80,7 @@ internal sealed class VirtualScheduler : SchedulerBase
         if (_timers.First is not { } work || work.Due > Ticks)
             return false;
         if (work.Interval > 0)
-            _timers.PutOffFirst(work.Due + work.Interval);
+            _timers.PostponeFirst(work.Due + work.Interval);
         else
             _timers.RemoveFirst();
         work.Run();

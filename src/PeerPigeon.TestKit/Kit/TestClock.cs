@@ -10,7 +10,7 @@ namespace PeerPigeon.TestKit;
 internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings settings, ITestKitAssertions assertions)
 {
     private TimeSpan? _end;         // deadline of the innermost Within
-    private bool _usesUpItsTime;    // the last wait runs to its timeout by design, so Within must not fail
+    private bool _lastWaitRunsToTimeout;    // the last wait runs to its timeout by design, so Within must not fail
 
     public TestKitSettings Settings => settings;
 
@@ -39,19 +39,19 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
     public void Fail(string message) => assertions.Fail("{0}", message);
 
     /// <summary>Runs the system until a condition on its state holds; false on timeout.</summary>
-    public bool Until(Func<bool> isSo, TimeSpan within, CancellationToken stop)
+    public bool Until(Func<bool> condition, TimeSpan within, CancellationToken stop)
     {
-        runtime.RunUntil(() => isSo() || stop.IsCancellationRequested, within);
+        runtime.RunUntil(() => condition() || stop.IsCancellationRequested, within);
         stop.ThrowIfCancellationRequested();
-        _usesUpItsTime = false;
-        return isSo();
+        _lastWaitRunsToTimeout = false;
+        return condition();
     }
 
     /// <summary>Lets the given time pass, but stops early if the condition becomes true.</summary>
     public bool Pass(Func<bool> happens, TimeSpan time, CancellationToken stop)
     {
         bool happened = Until(happens, time, stop);
-        _usesUpItsTime = true;
+        _lastWaitRunsToTimeout = true;
         return happened;
     }
 
@@ -85,14 +85,14 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
     {
         TimeSpan within = RemainingOrDilated(max);
         if (!Holds(condition, within, stop))
-            Fail(NotSo(within, hint));
+            Fail(ConditionFailure(within, hint));
     }
 
     public async Task ConditionAsync(Func<Task<bool>> condition, TimeSpan? max, string? hint, CancellationToken stop)
     {
         TimeSpan within = RemainingOrDilated(max);
         if (!await HoldsAsync(condition, within, stop))
-            Fail(NotSo(within, hint));
+            Fail(ConditionFailure(within, hint));
     }
 
     /// <summary>Retries an assertion until it passes. On timeout, its exception propagates.</summary>
@@ -155,7 +155,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
         return result;
     }
 
-    private static string NotSo(TimeSpan within, string? hint) => $"the condition did not become true within {within}{Show.Hint(hint)}";
+    private static string ConditionFailure(TimeSpan within, string? hint) => $"the condition did not become true within {within}{Show.Hint(hint)}";
 
     private static Exception? Record(Action assertion)
     {
@@ -201,7 +201,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
             limit = left;
         }
 
-        _usesUpItsTime = false;
+        _lastWaitRunsToTimeout = false;
         var block = new Block(Now, min, limit, hint, _end);
         _end = Now + limit;
         return block;
@@ -212,7 +212,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
         TimeSpan took = Now - block.Start;
         if (took < block.Min)
             Fail($"the block took {took}, it should have taken at least {block.Min}{Show.Hint(block.Hint)}");
-        if (!_usesUpItsTime && took > block.Max + epsilon.GetValueOrDefault())
+        if (!_lastWaitRunsToTimeout && took > block.Max + epsilon.GetValueOrDefault())
             Fail($"the block took {took}, which exceeds {block.Max}{Show.Hint(block.Hint)}");
     }
 

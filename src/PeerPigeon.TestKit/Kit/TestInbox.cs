@@ -99,33 +99,33 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
     /// <summary>Takes every message until there has been none for a while.</summary>
     public ArrayList Silence(TimeSpan? quiet, uint? most, CancellationToken stop)
     {
-        ArrayList heard = [];
+        ArrayList received = [];
         while (Take(quiet, stop) is { } taken)
         {
-            heard.Add(taken.Message);
-            if (heard.Count > most)
-                clock.Fail($"expected silence after at most {most} messages, but {heard.Count} came: {Show.List(heard)}");
+            received.Add(taken.Message);
+            if (received.Count > most)
+                clock.Fail($"expected silence after at most {most} messages, but {received.Count} came: {Show.List(received)}");
         }
 
-        return heard;
+        return received;
     }
 
     /// <summary>Takes messages while the filter returns a value. The first rejected message stays in the queue.</summary>
     public List<T> While<T>(Func<object, T?> filter, TimeSpan? max, TimeSpan? idle, int count, CancellationToken stop) =>
-        While<T>(message => filter(message) is { } kept ? (Fate.Take, kept) : (Fate.EndRow, default!), max, idle, count, stop);
+        While<T>(message => filter(message) is { } kept ? (ReceiveDecision.Take, kept) : (ReceiveDecision.Stop, default!), max, idle, count, stop);
 
     /// <summary>Takes messages of one type while a condition holds. The first rejected message stays in the queue.</summary>
     public List<T> While<T>(Predicate<T> shouldContinue, TimeSpan? max, TimeSpan? idle, int count, bool dropOthers, CancellationToken stop) =>
         While<T>(
-        message => message is not T typed ? (dropOthers ? Fate.Drop : Fate.EndRow, default!)
-            : shouldContinue(typed) ? (Fate.Take, typed)
-            : (Fate.EndRow, default!),
+        message => message is not T typed ? (dropOthers ? ReceiveDecision.Drop : ReceiveDecision.Stop, default!)
+            : shouldContinue(typed) ? (ReceiveDecision.Take, typed)
+            : (ReceiveDecision.Stop, default!),
         max,
         idle,
         count,
         stop);
 
-    private List<T> While<T>(Func<object, (Fate Fate, T Kept)> decide, TimeSpan? max, TimeSpan? idle, int count, CancellationToken stop)
+    private List<T> While<T>(Func<object, (ReceiveDecision Fate, T Kept)> decide, TimeSpan? max, TimeSpan? idle, int count, CancellationToken stop)
     {
         List<T> taken = [];
         for (TimeSpan end = clock.Now + clock.RemainingOrDilated(max); taken.Count < count;)
@@ -135,11 +135,11 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
             if (!clock.Pass(() => kit.HasMessages, idle is { } quiet && quiet >= TimeSpan.Zero && quiet < left ? quiet : left, stop))
                 break;
             kit.TryPeekOne(out MessageEnvelope next, TimeSpan.Zero, stop);
-            (Fate fate, T kept) = decide(next.Message);
-            if (fate == Fate.EndRow)
+            (ReceiveDecision decision, T kept) = decide(next.Message);
+            if (decision == ReceiveDecision.Stop)
                 break;
             TakeNow();
-            if (fate == Fate.Take)
+            if (decision == ReceiveDecision.Take)
                 taken.Add(kept);
         }
 
@@ -147,7 +147,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
     }
 
     private List<TMessage> All<TExpected, TMessage>(
-        IReadOnlyCollection<TExpected> expected, Func<TExpected, TMessage, bool> isMeant, TimeSpan max, CancellationToken stop)
+        IReadOnlyCollection<TExpected> expected, Func<TExpected, TMessage, bool> matches, TimeSpan max, CancellationToken stop)
     {
         List<TExpected> missing = [.. expected];
         List<TMessage> received = [];
@@ -159,7 +159,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
                 break;
             }
 
-            int index = taken.Message is TMessage message ? missing.FindIndex(one => isMeant(one, message)) : -1;
+            int index = taken.Message is TMessage message ? missing.FindIndex(one => matches(one, message)) : -1;
             if (index < 0)
                 clock.Fail($"expected {Show.List(missing)}, but {Show.One(taken.Message)} came from {taken.Sender}");
             missing.RemoveAt(index);
@@ -171,10 +171,10 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
 
     private MessageEnvelope? TakeNow() => kit.TryReceiveOne(out MessageEnvelope taken, TimeSpan.Zero, CancellationToken.None) ? taken : null;
 
-    private enum Fate
+    private enum ReceiveDecision
     {
         Take,
         Drop,
-        EndRow,
+        Stop,
     }
 }

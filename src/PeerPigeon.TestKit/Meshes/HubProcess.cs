@@ -26,12 +26,12 @@ internal sealed class HubProcess(ActorSystem system, HubSettings settings, Func<
     {
         _starts++;
         Gate = HubGate.Start(system, settings, newRandom(), ActorName, verifier);
-        return new Door(Gate);
+        return new MemoryHubAdapter(Gate);
     }
 
     public void End() => system.ActorSelection($"/user/{ActorName}").Tell(PoisonPill.Instance);
 
-    private sealed class Door(HubGate gate) : IMemoryHub
+    private sealed class MemoryHubAdapter(HubGate gate) : IMemoryHub
     {
         public IMemoryHubSession Open(string? peerId, IMemoryHubSocket socket) => new Session(gate.Open(peerId, new Socket(socket)));
 

@@ -13,7 +13,7 @@ namespace PeerPigeon.TestKit;
 internal sealed class SeededKeys : ISignatureVerifier
 {
     // Size of the cache of verified frames. Without it, each of a thousand peers would hash the same frame again.
-    private const int MostVerified = 1024;
+    private const int MaxVerified = 1024;
 
     private readonly Random _random;
     private readonly Dictionary<string, Key> _keys;
@@ -48,7 +48,7 @@ internal sealed class SeededKeys : ISignatureVerifier
             return true;
         if (!Verify(publicKey, frame.SignedBytes(), signature))
             return false;
-        if (_verified.Count >= MostVerified)
+        if (_verified.Count >= MaxVerified)
             _verified.Clear();
         _verified[frame.Id] = frame;
         return true;

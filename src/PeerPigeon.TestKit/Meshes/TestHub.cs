@@ -6,7 +6,7 @@ namespace PeerPigeon.TestKit;
 /// <summary>The production hub, running inside a test on in-memory connections. It can crash and restart.</summary>
 public sealed class TestHub
 {
-    private static readonly InMemorySignalingOptions Usual = new();
+    private static readonly InMemorySignalingOptions DefaultOptions = new();
 
     private readonly HubProcess _process;
 
@@ -50,8 +50,8 @@ public sealed class TestHub
     }
 
     /// <summary>Sets the maximum latency of messages to and from the hub. Null restores the default of 25 ms.</summary>
-    public void Slow(TimeSpan? latency) => Connections.Options = latency is { } most ? Usual with
+    public void Slow(TimeSpan? latency) => Connections.Options = latency is { } most ? DefaultOptions with
     {
         MinLatency = most / 2, MaxLatency = most
-    } : Usual;
+    } : DefaultOptions;
 }

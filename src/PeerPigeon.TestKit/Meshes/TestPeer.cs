@@ -9,7 +9,7 @@ namespace PeerPigeon.TestKit;
 public sealed class TestPeer
 {
     // Links and hub connections have a resolution of one millisecond.
-    private static readonly TimeSpan Forgetting = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan DisconnectDelay = TimeSpan.FromMilliseconds(2);
 
     private readonly TestWorld _world;
     private readonly MeshOptions _options;
@@ -60,7 +60,7 @@ public sealed class TestPeer
         }
 
         // Disconnect the peer before stopping its actors, so that messages sent during shutdown are not delivered.
-        _world.Advance(Forgetting);
+        _world.Advance(DisconnectDelay);
         _actor.Tell(PoisonPill.Instance);
         _world.Runtime.RunUntilIdle();
     }

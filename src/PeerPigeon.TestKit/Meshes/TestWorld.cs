@@ -185,7 +185,7 @@ public sealed class TestWorld : IDisposable
     {
         var ports = new MeshPorts
         {
-            Signaling = new HubsOf(this),
+            Signaling = new TestHubConnector(this),
             Links = [links],
             Key = key,
             Cipher = key is null ? null : new([], save: null, _random.Fork()),
@@ -199,7 +199,7 @@ public sealed class TestWorld : IDisposable
     }
 
     /// <summary>Connects a peer to the test hub that has the requested address.</summary>
-    private sealed class HubsOf(TestWorld world) : ISignalingConnector
+    private sealed class TestHubConnector(TestWorld world) : ISignalingConnector
     {
         public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop) => Find(hub) is { } found
             ? found.Connections.ConnectAsync(hub, self, stop)

@@ -13,7 +13,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
     private readonly LinkHandshake _handshake;
     private readonly ILinkAttemptObserver _observer;
     private readonly string _id;
-    private int _over;
+    private int _ended;
     private DirectLink? _opened;
     private volatile string? _fault;
     private bool _isOffer;
@@ -23,7 +23,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
         _transport = transport;
         _handshake = handshake;
         _observer = observer;
-        _id = transport.Greeter.NewSecret(16);
+        _id = transport.Handshaker.NewSecret(16);
         _stop = new(transport.Options.HandshakeTimeout, transport.Time);
         _stopping = _stop.Token;   // cached: the source may be disposed before the flow ends
     }
@@ -80,9 +80,9 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
             _fault = fault = e.Message;   // the observer must learn of every failure, also one in the application's code
         }
 
-        bool isOurs = TryEnd();
+        bool isFirstToEnd = TryEnd();
         _transport.Forget(this);
-        if (!isOurs)
+        if (!isFirstToEnd)
         {
             link?.Close("abandoned");
             return;
@@ -100,7 +100,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
     }
 
     /// <summary>Returns true for exactly one caller, the completed flow or Dispose. Only that caller disposes the token source.</summary>
-    private bool TryEnd() => Interlocked.Exchange(ref _over, 1) == 0;
+    private bool TryEnd() => Interlocked.Exchange(ref _ended, 1) == 0;
 
     private async Task<DirectLink> OfferAsync()
     {
@@ -109,7 +109,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
         DirectLink? link = null;
         try
         {
-            Emit(SignalKind.Offer, new DirectOffer(_id, ticket?.Token ?? _transport.Greeter.NewSecret(32), [.. ticket?.Urls ?? []])
+            Emit(SignalKind.Offer, new DirectOffer(_id, ticket?.Token ?? _transport.Handshaker.NewSecret(32), [.. ticket?.Urls ?? []])
             {
                 Component = _handshake.Component,
                 Need = _handshake.Need,
@@ -121,7 +121,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
             if (!answer.Accepted)
                 throw new IOException($"declined: {answer.Reason ?? "no reason given"}");
             if (answer.Token is { } token && answer.Urls.Length > 0 && (ticket is null || ticket.TryClaim()))
-                return link = await CallAsync(answer.Urls, token);
+                return link = await DialAsync(answer.Urls, token);
             return ticket is null ? throw new IOException("neither side listens") : link = await ticket.Link.WaitAsync(_stopping);
         }
         finally
@@ -134,7 +134,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
     {
         if (!DirectOffer.TryRead(data, out DirectOffer? offer, out Rejection rejection))
             throw new IOException($"malformed direct offer: {rejection.Detail}");
-        (DirectLink? link, string reason, bool isFinal) = await _transport.Dialer.CallAsync(offer.Urls, offer.Token, _handshake, _stopping);
+        (DirectLink? link, string reason, bool isFinal) = await _transport.Dialer.DialAsync(offer.Urls, offer.Token, _handshake, _stopping);
         if (link is not null)
         {
             Emit(SignalKind.Answer, new DirectAnswer(offer.Attempt, Accepted: true) { Component = _handshake.Component });
@@ -165,9 +165,9 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
         }
     }
 
-    private async Task<DirectLink> CallAsync(ImmutableArray<Uri> urls, string token)
+    private async Task<DirectLink> DialAsync(ImmutableArray<Uri> urls, string token)
     {
-        (DirectLink? link, string reason, _) = await _transport.Dialer.CallAsync(urls, token, _handshake, _stopping);
+        (DirectLink? link, string reason, _) = await _transport.Dialer.DialAsync(urls, token, _handshake, _stopping);
         return link ?? throw new IOException($"the answerer cannot be called ({reason})");
     }
 
@@ -187,7 +187,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
 
     private void Emit(SignalKind kind, SignalData data)
     {
-        if (Volatile.Read(ref _over) == 0)
+        if (Volatile.Read(ref _ended) == 0)
             _observer.OnEmit(kind, data.ToJson());
     }
 }

@@ -3,9 +3,9 @@ using System.Net.WebSockets;
 namespace PeerPigeon.Transport;
 
 /// <summary>Dials the URLs that a remote peer offered in parallel, and keeps the first connection that becomes a link.</summary>
-internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time, DirectGreeter greeter, DirectLinkCounters counters) : IDisposable
+internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time, DirectHandshaker handshaker, DirectLinkCounters counters) : IDisposable
 {
-    private const int MaxCalls = 4;
+    private const int MaxDials = 4;
 
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
     {
@@ -19,7 +19,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
     });
 
     /// <returns>A link, or the failure reason; <c>IsFinal</c> is true if the listener failed authentication.</returns>
-    public async Task<(DirectLink? Link, string Reason, bool IsFinal)> CallAsync(
+    public async Task<(DirectLink? Link, string Reason, bool IsFinal)> DialAsync(
         IEnumerable<Uri> urls, string token, LinkHandshake handshake, CancellationToken stop)
     {
         using var budget = new CancellationTokenSource(options.CallTimeout, time);
@@ -28,7 +28,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
         var isFinal = false;
         DirectLink? winner = null;
         List<Task<(DirectLink? Link, string Reason, bool IsFinal)>> calls =
-            [.. Allowed(urls).Select(url => CallAsync(url, token, handshake, calling.Token))];
+            [.. Allowed(urls).Select(url => DialAsync(url, token, handshake, calling.Token))];
         await foreach (var call in Task.WhenEach(calls))
         {
             (DirectLink? link, string why, bool final) = await call;
@@ -56,27 +56,27 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
     private List<Uri> Allowed(IEnumerable<Uri> urls)
     {
         List<Uri> allowed = [];
-        foreach (Uri url in urls.Take(MaxCalls))
+        foreach (Uri url in urls.Take(MaxDials))
         {
             if (options.MayCall?.Invoke(url) ?? true)
                 allowed.Add(url);
             else
-                counters.Forbade();
+                counters.OnDialForbidden();
         }
 
         return allowed;
     }
 
-    private async Task<(DirectLink? Link, string Reason, bool IsFinal)> CallAsync(
+    private async Task<(DirectLink? Link, string Reason, bool IsFinal)> DialAsync(
         Uri url, string token, LinkHandshake handshake, CancellationToken stop)
     {
-        counters.Called();
+        counters.OnDialed();
         OpenSocket? socket = null;
         try
         {
             OpenSocket open = await WebSocketUpgrade.ConnectAsync(_http, url, options.KeepAliveInterval, options.KeepAliveTimeout, stop);
             socket = open;
-            (DirectLink? link, DirectRefusal? refusal) = await greeter.CallAsync(open, handshake, token, stop);
+            (DirectLink? link, DirectRefusal? refusal) = await handshaker.ConnectAsync(open, handshake, token, stop);
             return (link, $"{url.Authority}: {refusal}", refusal is DirectRefusal.WrongProof or DirectRefusal.MissingProof or DirectRefusal.NoMember);
         }
         catch (Exception e) when (e is WebSocketException or HttpRequestException or IOException or OperationCanceledException)

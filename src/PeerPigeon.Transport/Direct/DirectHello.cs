@@ -10,7 +10,7 @@ namespace PeerPigeon.Transport;
 /// <remarks>
 /// {"type":"pigeon-hello","role":"caller","token":…,"nonce":…,"from":…,"to":…,"network":…,"key":…,"signature":…}.
 /// The caller chooses the nonce and the listener signs it too, which prevents replay of an old hello.
-/// Key and signature are present only if the id is the hash of the key. In that case an ECDH key share may follow: <see cref="SealShare"/>.
+/// Key and signature are present only if the id is the hash of the key. In that case an ECDH key share may follow: <see cref="LinkKeyShare"/>.
 /// An on-path attacker cannot strip the shares: the caller signs a nonce that announces one, and a listener that supports shares then signs the form
 /// that includes its own.
 /// </remarks>
@@ -21,22 +21,22 @@ internal sealed record DirectHello(
     public string? Share { get; private init; }
 
     /// <summary>
-    /// The caller's signature over <see cref="SharedBytes"/>, in addition to the one that all versions check. A listener sends only one signature.
+    /// The caller's signature over <see cref="KeyShareSignedBytes"/>, in addition to the one that all versions check. A listener sends only one signature.
     /// </summary>
     public string? ShareSignature { get; private init; }
 
-    /// <summary>In a private network, the sender's proof of membership, computed over <see cref="SharedBytes"/>.</summary>
+    /// <summary>In a private network, the sender's proof of membership, computed over <see cref="KeyShareSignedBytes"/>.</summary>
     public string? Member { get; private init; }
 
     /// <summary>Whether the caller's nonce announces a key share.</summary>
-    public bool AnnouncesShare => Nonce.StartsWith(SharingNonce, StringComparison.Ordinal);
+    public bool AnnouncesShare => Nonce.StartsWith(KeyShareNoncePrefix, StringComparison.Ordinal);
 
     public const int MaxBytes = 4096;
     public const string Caller = "caller";
     public const string Listener = "listener";
 
     /// <summary>The nonce prefix of a caller that sends a key share.</summary>
-    public const string SharingNonce = "seal1-";
+    public const string KeyShareNoncePrefix = "seal1-";
 
     private const string TypeName = "pigeon-hello";
     private static readonly ProtocolLimits Limits = new() { MaxMessageBytes = MaxBytes, MaxDepth = 2 };
@@ -51,38 +51,38 @@ internal sealed record DirectHello(
 
     /// <summary>Returns this hello with a signed key share, or unchanged if it has no proof of identity.</summary>
     /// <param name="key">The local peer's key.</param>
-    /// <param name="share">The local <see cref="SealShare.Public"/>.</param>
-    /// <param name="callers">The caller's share, if this is the listener's hello.</param>
-    public DirectHello With(IPeerKey? key, string share, string? callers)
+    /// <param name="share">The local <see cref="LinkKeyShare.Public"/>.</param>
+    /// <param name="callerShare">The caller's share, if this is the listener's hello.</param>
+    public DirectHello WithKeyShare(IPeerKey? key, string share, string? callerShare)
     {
         if (key is null || Key is null)
             return this;
         DirectHello hello = this with { Share = share };
-        string signature = Base64Url.EncodeToString(key.Sign(hello.SharedBytes(callers)));
+        string signature = Base64Url.EncodeToString(key.Sign(hello.KeyShareSignedBytes(callerShare)));
         return Role == Caller ? hello with { ShareSignature = signature } : hello with { Signature = signature };
     }
 
     /// <summary>Returns this hello with the membership proof that a private network requires.</summary>
     /// <param name="members">Creates the proof; null for an open network.</param>
-    /// <param name="callers">The caller's share, if this is the listener's hello.</param>
-    public DirectHello By(NetworkCipher? members, string? callers) =>
-        members is null ? this : this with { Member = Base64Url.EncodeToString(members.Prove(SharedBytes(callers))) };
+    /// <param name="callerShare">The caller's share, if this is the listener's hello.</param>
+    public DirectHello WithMembershipProof(NetworkCipher? members, string? callerShare) =>
+        members is null ? this : this with { Member = Base64Url.EncodeToString(members.Prove(KeyShareSignedBytes(callerShare))) };
 
     /// <summary>Whether the sender is allowed in the network.</summary>
     /// <param name="members">Verifies the proof; null for an open network.</param>
-    /// <param name="callers">The caller's share, if this is the listener's hello.</param>
-    public bool IsByMember(NetworkCipher? members, string? callers) =>
+    /// <param name="callerShare">The caller's share, if this is the listener's hello.</param>
+    public bool HasValidMembershipProof(NetworkCipher? members, string? callerShare) =>
         members is null
-        || (AnnouncesShare && Share is not null && TryDecode(Member, out byte[]? proof) && members.IsProven(SharedBytes(callers), proof));
+        || (AnnouncesShare && Share is not null && TryDecode(Member, out byte[]? proof) && members.IsProven(KeyShareSignedBytes(callerShare), proof));
 
     /// <summary>Whether the key share is signed by the caller's key.</summary>
-    public bool HasCallersShare(ISignatureVerifier verifier) =>
+    public bool HasValidShareSignature(ISignatureVerifier verifier) =>
         Key is not null && Share is not null && TryDecode(ShareSignature, out byte[]? signature)
-        && verifier.Verify(Key, SharedBytes(callers: null), signature);
+        && verifier.Verify(Key, KeyShareSignedBytes(callerShare: null), signature);
 
     /// <summary>The bytes that the share signature covers: the hello and all key shares sent so far.</summary>
-    public byte[] SharedBytes(string? callers) =>
-        Encoding.UTF8.GetBytes($"peerpigeon-direct-seal/1\n{Role}\n{Token}\n{Nonce}\n{From}\n{To}\n{Network.WireName}\n{Share}\n{callers}");
+    public byte[] KeyShareSignedBytes(string? callerShare) =>
+        Encoding.UTF8.GetBytes($"peerpigeon-direct-seal/1\n{Role}\n{Token}\n{Nonce}\n{From}\n{To}\n{Network.WireName}\n{Share}\n{callerShare}");
 
     /// <summary>Validates the hello against the expected handshake, and verifies its proof of identity.</summary>
     /// <param name="handshake">The expected peers and network.</param>
@@ -91,10 +91,10 @@ internal sealed record DirectHello(
     /// <param name="nonce">The caller's nonce, if this is the listener's hello.</param>
     /// <param name="verifier">Checks signatures.</param>
     /// <param name="isProven">Whether the sender proved its id.</param>
-    /// <param name="callers">The caller's share, if this is the listener's hello; null if the caller sent none.</param>
+    /// <param name="callerShare">The caller's share, if this is the listener's hello; null if the caller sent none.</param>
     /// <returns>Null if the hello is valid, otherwise the refusal reason.</returns>
     public DirectRefusal? Check(
-        LinkHandshake handshake, string role, string token, string? nonce, ISignatureVerifier verifier, out bool isProven, string? callers = null)
+        LinkHandshake handshake, string role, string token, string? nonce, ISignatureVerifier verifier, out bool isProven, string? callerShare = null)
     {
         isProven = false;
         if (Role != role || (nonce is not null && Nonce != nonce))
@@ -108,7 +108,7 @@ internal sealed record DirectHello(
         if (Key is null && Signature is null)
             return handshake.RequireProof ? DirectRefusal.MissingProof : null;
         isProven = verifier.TryGetId(Key, out PeerId id) && id == From && TryDecode(Signature, out byte[]? signature)
-            && verifier.Verify(Key, callers is not null && Share is not null ? SharedBytes(callers) : SignedBytes(), signature);
+            && verifier.Verify(Key, callerShare is not null && Share is not null ? KeyShareSignedBytes(callerShare) : SignedBytes(), signature);
         return isProven ? null : DirectRefusal.WrongProof;
     }
 

@@ -11,7 +11,7 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
     private long _roundTripTicks;
 
     public DirectLink(
-        OpenSocket socket, LinkHandshake handshake, bool isProven, MessageSeal? seal,
+        OpenSocket socket, LinkHandshake handshake, bool isProven, LinkCipher? seal,
         DirectLinkOptions options, TimeProvider time, DirectLinkCounters counters)
     {
         _channel = new(socket.Socket, socket.Stream, options.Limits, time, seal);

@@ -23,7 +23,7 @@ public sealed class DirectLinkCounters : LinkCounters
     public long CallsForbidden => Interlocked.Read(ref _callsForbidden);
 
     /// <summary>Current number of inbound connections that have not sent a hello yet.</summary>
-    public int HalfOpen => InPlace;
+    public int HalfOpen => SlotsInUse;
 
     /// <summary>Handshakes refused for a reason, on either side.</summary>
     public long Refused(DirectRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);
@@ -32,7 +32,7 @@ public sealed class DirectLinkCounters : LinkCounters
 
     internal void Failed() => Interlocked.Increment(ref _failed);
 
-    internal void Called() => Interlocked.Increment(ref _callsMade);
+    internal void OnDialed() => Interlocked.Increment(ref _callsMade);
 
-    internal void Forbade() => Interlocked.Increment(ref _callsForbidden);
+    internal void OnDialForbidden() => Interlocked.Increment(ref _callsForbidden);
 }

@@ -38,11 +38,11 @@ public sealed class DirectLinkTransport : ILinkTransport
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(verifier);
-        DirectLinkRules.Check(options);
+        DirectLinkOptionsValidator.Check(options);
         Options = options;
         Time = time ?? TimeProvider.System;
-        Greeter = new(options, Time, verifier, Counters, random ?? RandomNumberGenerator.Fill);
-        Dialer = new(options, Time, Greeter, Counters);
+        Handshaker = new(options, Time, verifier, Counters, random ?? RandomNumberGenerator.Fill);
+        Dialer = new(options, Time, Handshaker, Counters);
     }
 
     /// <inheritdoc />
@@ -62,7 +62,7 @@ public sealed class DirectLinkTransport : ILinkTransport
 
     internal TimeProvider Time { get; }
 
-    internal DirectGreeter Greeter { get; }
+    internal DirectHandshaker Handshaker { get; }
 
     internal DirectDialer Dialer { get; }
 
@@ -133,7 +133,7 @@ public sealed class DirectLinkTransport : ILinkTransport
                 throw new IOException("the direct transport is disposed");
             // A bind that failed is tried again: the port may be free by now.
             if (_listener is null or { IsFaulted: true })
-                _listener = DirectListener.StartAsync(Options, Greeter, Counters);
+                _listener = DirectListener.StartAsync(Options, Handshaker, Counters);
             listener = _listener;
         }
 

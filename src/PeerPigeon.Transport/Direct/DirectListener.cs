@@ -17,16 +17,16 @@ internal sealed class DirectListener : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, DirectTicket> _tickets = new(StringComparer.Ordinal);
     private readonly DirectLinkOptions _options;
-    private readonly DirectGreeter _greeter;
+    private readonly DirectHandshaker _handshaker;
     private readonly DirectLinkCounters _counters;
     private readonly WebApplication _app;
     private IReadOnlyList<Uri> _bases = [];
     private int _waiting;
 
-    private DirectListener(DirectLinkOptions options, DirectGreeter greeter, DirectLinkCounters counters)
+    private DirectListener(DirectLinkOptions options, DirectHandshaker handshaker, DirectLinkCounters counters)
     {
         _options = options;
-        _greeter = greeter;
+        _handshaker = handshaker;
         _counters = counters;
         WebApplicationBuilder builder = EmbeddedWebHost.CreateEmptyBuilder();
         if (options.OpenFiles is { } guard)
@@ -52,9 +52,9 @@ internal sealed class DirectListener : IAsyncDisposable
     public int Port => new Uri(_app.Urls.First()).Port;
 
     /// <exception cref="IOException">The address is taken, or not of this machine.</exception>
-    public static async Task<DirectListener> StartAsync(DirectLinkOptions options, DirectGreeter greeter, DirectLinkCounters counters)
+    public static async Task<DirectListener> StartAsync(DirectLinkOptions options, DirectHandshaker handshaker, DirectLinkCounters counters)
     {
-        var listener = new DirectListener(options, greeter, counters);
+        var listener = new DirectListener(options, handshaker, counters);
         try
         {
             await listener._app.StartAsync();
@@ -66,7 +66,7 @@ internal sealed class DirectListener : IAsyncDisposable
         }
 
         listener._bases = options.Advertise.IsDefaultOrEmpty
-            ? [.. listener._app.Urls.SelectMany(url => Callable(WebSocketUpgrade.WithScheme(new(url), secure: "wss", plain: "ws")))]
+            ? [.. listener._app.Urls.SelectMany(url => DialableUrls(WebSocketUpgrade.WithScheme(new(url), secure: "wss", plain: "ws")))]
             : options.Advertise;
         return listener;
     }
@@ -81,8 +81,8 @@ internal sealed class DirectListener : IAsyncDisposable
             return null;
         }
 
-        string route = _greeter.NewSecret(16);
-        var ticket = new DirectTicket(handshake, route, _greeter.NewSecret(32), [.. _bases.Select(b => Under(b, route))]);
+        string route = _handshaker.NewSecret(16);
+        var ticket = new DirectTicket(handshake, route, _handshaker.NewSecret(32), [.. _bases.Select(b => AppendRoute(b, route))]);
         _tickets[route] = ticket;
         return ticket;
     }
@@ -110,15 +110,15 @@ internal sealed class DirectListener : IAsyncDisposable
             Refuse(context, StatusCodes.Status426UpgradeRequired, DirectRefusal.NotWebSocket);
         else if (!ticket.TryEnter())
             Refuse(context, StatusCodes.Status503ServiceUnavailable, DirectRefusal.TooManyHalfOpen);
-        else if (await GreetAsync(context, ticket) is { } link)
+        else if (await HandshakeAsync(context, ticket) is { } link)
             await link.Completion;
     }
 
-    private async Task<DirectLink?> GreetAsync(HttpContext context, DirectTicket ticket)
+    private async Task<DirectLink?> HandshakeAsync(HttpContext context, DirectTicket ticket)
     {
         if (!_counters.TryEnter(_options.MaxHalfOpen))
         {
-            ticket.Left();
+            ticket.Exit();
             Refuse(context, StatusCodes.Status503ServiceUnavailable, DirectRefusal.TooManyHalfOpen);
             return null;
         }
@@ -127,7 +127,7 @@ internal sealed class DirectListener : IAsyncDisposable
         {
             LinkSockets.LimitUnsent(context.Features.Get<IConnectionSocketFeature>()?.Socket);
             OpenSocket socket = await WebSocketUpgrade.AcceptAsync(context, _options.KeepAliveInterval, _options.KeepAliveTimeout);
-            return await _greeter.ReceiveAsync(socket, ticket);
+            return await _handshaker.AcceptAsync(socket, ticket);
         }
         catch (Exception e) when (ConnectionFault.Is(e))
         {
@@ -136,8 +136,8 @@ internal sealed class DirectListener : IAsyncDisposable
         }
         finally
         {
-            ticket.Left();
-            _counters.Left();
+            ticket.Exit();
+            _counters.Exit();
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class DirectListener : IAsyncDisposable
     }
 
     // A wildcard address cannot be dialed. IPv4 comes first, because a machine often has an IPv6 address that others cannot reach.
-    private static IEnumerable<Uri> Callable(Uri bound)
+    private static IEnumerable<Uri> DialableUrls(Uri bound)
     {
         if (!IPAddress.TryParse(bound.DnsSafeHost, out IPAddress? ip) || !(ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
             return [bound];
@@ -158,7 +158,7 @@ internal sealed class DirectListener : IAsyncDisposable
             .Where(own => own.AddressFamily == AddressFamily.InterNetwork || ip.AddressFamily == AddressFamily.InterNetworkV6)
             .OrderBy(own => own.AddressFamily == AddressFamily.InterNetworkV6)
             .DefaultIfEmpty(IPAddress.Loopback)
-            .Take(DirectLinkRules.MaxAdvertised)
+            .Take(DirectLinkOptionsValidator.MaxAdvertised)
             .Select(own => new Uri($"ws://{new IPEndPoint(own, bound.Port)}"));
     }
 
@@ -172,5 +172,5 @@ internal sealed class DirectListener : IAsyncDisposable
             kestrel.ListenLocalhost(address.Port);
     }
 
-    private static Uri Under(Uri address, string route) => new UriBuilder(address) { Path = $"{address.AbsolutePath.TrimEnd('/')}/{route}" }.Uri;
+    private static Uri AppendRoute(Uri address, string route) => new UriBuilder(address) { Path = $"{address.AbsolutePath.TrimEnd('/')}/{route}" }.Uri;
 }

@@ -32,9 +32,9 @@ internal sealed class DirectTicket(LinkHandshake handshake, string route, string
         return false;
     }
 
-    public void Left() => Interlocked.Decrement(ref _callers);
+    public void Exit() => Interlocked.Decrement(ref _callers);
 
-    public void Fulfil(DirectLink link) => _link.TrySetResult(link);
+    public void Complete(DirectLink link) => _link.TrySetResult(link);
 
     /// <summary>Cancels the wait: consumes the token, and closes a link whose handshake was in progress.</summary>
     public void Abandon()
@@ -43,5 +43,5 @@ internal sealed class DirectTicket(LinkHandshake handshake, string route, string
             _ = _link.Task.ContinueWith(made => made.Result.Close("abandoned"), TaskContinuationOptions.OnlyOnRanToCompletion);
     }
 
-    public void Break(string reason) => _link.TrySetException(new IOException(reason));
+    public void Fail(string reason) => _link.TrySetException(new IOException(reason));
 }

@@ -14,7 +14,7 @@ namespace PeerPigeon.Transport;
 public sealed class BrowserCipher(MessageCipher keys, Random random)
 {
     /// <summary>The key that others are to encrypt with.</summary>
-    public string PublicKeyAt(DateTimeOffset now) => BrowserKey.Of(Base64Url.DecodeFromChars(keys.KeyAt(now).PublicKey));
+    public string PublicKeyAt(DateTimeOffset now) => LegacyKeyFormat.Of(Base64Url.DecodeFromChars(keys.KeyAt(now).PublicKey));
 
     /// <summary>Formats a public signing key as 1.1.3 does.</summary>
     /// <param name="key">P-256.</param>
@@ -22,14 +22,14 @@ public sealed class BrowserCipher(MessageCipher keys, Random random)
     {
         ArgumentNullException.ThrowIfNull(key);
         // The point is the end of a SubjectPublicKeyInfo.
-        return BrowserKey.Of(Base64Url.DecodeFromChars(key.PublicKey).AsSpan(^CurvePoint.Bytes..));
+        return LegacyKeyFormat.Of(Base64Url.DecodeFromChars(key.PublicKey).AsSpan(^CurvePoint.Bytes..));
     }
 
     /// <summary>Whether the text is a valid encryption key.</summary>
     public static bool IsKey(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return text.Length <= ProtocolLimits.MaxKeyLength && BrowserKey.TryRead(text, out _);
+        return text.Length <= ProtocolLimits.MaxKeyLength && LegacyKeyFormat.TryRead(text, out _);
     }
 
     /// <summary>Encrypts a direct message for its recipient.</summary>
@@ -39,9 +39,9 @@ public sealed class BrowserCipher(MessageCipher keys, Random random)
     /// <param name="timestamp">Milliseconds since 1970.</param>
     /// <returns>Null if <paramref name="recipient"/> is not a valid key.</returns>
     public RawJson? Seal(string recipient, RawJson message, string from, long timestamp) =>
-        BrowserEnvelope.Seal(recipient, message, from, timestamp, random);
+        LegacyEnvelope.Seal(recipient, message, from, timestamp, random);
 
     /// <summary>Decrypts the content of a direct message.</summary>
     /// <returns>False: it is not encrypted in this way, or not for this peer.</returns>
-    public bool TryOpen(RawJson content, out RawJson message) => BrowserEnvelope.TryOpen(content, keys.Agree, out message);
+    public bool TryOpen(RawJson content, out RawJson message) => LegacyEnvelope.TryOpen(content, keys.Agree, out message);
 }

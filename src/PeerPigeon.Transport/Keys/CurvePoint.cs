@@ -48,15 +48,15 @@ internal static class CurvePoint
     }
 
     /// <summary>Computes the ECDH shared secret: the x coordinate of the common point.</summary>
-    /// <returns>False if <paramref name="theirs"/> is not a point on the curve.</returns>
-    public static bool TryAgree(ECDiffieHellman ours, ReadOnlySpan<byte> theirs, [NotNullWhen(true)] out byte[]? secret)
+    /// <returns>False if <paramref name="remotePoint"/> is not a point on the curve.</returns>
+    public static bool TryAgree(ECDiffieHellman localKey, ReadOnlySpan<byte> remotePoint, [NotNullWhen(true)] out byte[]? secret)
     {
         secret = null;
-        if (!IsValid(theirs))
+        if (!IsValid(remotePoint))
             return false;
-        using var other = ECDiffieHellman.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, Q = CoordinatesOf(theirs) });
+        using var other = ECDiffieHellman.Create(new ECParameters { Curve = ECCurve.NamedCurves.nistP256, Q = CoordinatesOf(remotePoint) });
         using ECDiffieHellmanPublicKey publicKey = other.PublicKey;
-        secret = ours.DeriveRawSecretAgreement(publicKey);
+        secret = localKey.DeriveRawSecretAgreement(publicKey);
         return true;
     }
 

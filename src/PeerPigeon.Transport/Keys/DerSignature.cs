@@ -8,7 +8,7 @@ internal static class DerSignature
     public const int FixedBytes = 2 * NumberBytes;
 
     /// <summary>Bytes of the DER form at most: tag and length three times, and a zero before each number.</summary>
-    public const int MostBytes = FixedBytes + 8;
+    public const int MaxDerBytes = FixedBytes + 8;
 
     private const int NumberBytes = 32;
     private const byte Sequence = 0x30, Integer = 0x02;

@@ -79,15 +79,15 @@ public sealed class EcdsaPeerKey : IPeerKey, IDisposable
     public bool TryAgree(string publicKey, [NotNullWhen(true)] out byte[]? secret)
     {
         secret = null;
-        if (!CurvePoint.TryReadKey(publicKey, out byte[]? theirs))
+        if (!CurvePoint.TryReadKey(publicKey, out byte[]? remoteKey))
             return false;
         // By its parameters: Windows marks an exported PKCS#8 as a signing key, and refuses it for key agreement.
         ECParameters own;
         lock (_gate)
             own = _key.Key.ExportParameters(includePrivateParameters: true);
-        using var ours = ECDiffieHellman.Create(own);
+        using var localKey = ECDiffieHellman.Create(own);
         CryptographicOperations.ZeroMemory(own.D);
-        return CurvePoint.TryAgree(ours, theirs.AsSpan(^CurvePoint.Bytes..), out secret);
+        return CurvePoint.TryAgree(localKey, remoteKey.AsSpan(^CurvePoint.Bytes..), out secret);
     }
 
     /// <summary>Wipes the private key.</summary>

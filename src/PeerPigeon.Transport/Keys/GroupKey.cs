@@ -19,7 +19,7 @@ public sealed class GroupKey : IDisposable
     /// <summary>The group's name.</summary>
     public string GroupId { get; }
 
-    internal string PublicKey => BrowserKey.Of(CurvePoint.Of(_pair));
+    internal string PublicKey => LegacyKeyFormat.Of(CurvePoint.Of(_pair));
 
     /// <summary>Generates a new key for a group.</summary>
     public static GroupKey Create(string groupId)
@@ -29,8 +29,8 @@ public sealed class GroupKey : IDisposable
         ECDiffieHellman pair = EncryptionKey.NewPair(random: null);
         return new(groupId, pair, new()
         {
-            ["pub"] = BrowserKey.Of(CurvePoint.Of(signing)), ["priv"] = PrivateOf(signing),
-            ["epub"] = BrowserKey.Of(CurvePoint.Of(pair)), ["epriv"] = PrivateOf(pair),
+            ["pub"] = LegacyKeyFormat.Of(CurvePoint.Of(signing)), ["priv"] = PrivateOf(signing),
+            ["epub"] = LegacyKeyFormat.Of(CurvePoint.Of(pair)), ["epriv"] = PrivateOf(pair),
             ["groupId"] = groupId,
         });
     }
@@ -72,7 +72,7 @@ public sealed class GroupKey : IDisposable
     public RawJson Seal(RawJson message, string from, long timestamp, Random random)
     {
         ArgumentNullException.ThrowIfNull(random);
-        return BrowserEnvelope.Seal(PublicKey, message, from, timestamp, random, GroupId)!.Value;
+        return LegacyEnvelope.Seal(PublicKey, message, from, timestamp, random, GroupId)!.Value;
     }
 
     /// <summary>Decrypts the content of a broadcast.</summary>
@@ -80,7 +80,7 @@ public sealed class GroupKey : IDisposable
     public bool TryOpen(RawJson content, out RawJson message)
     {
         message = default;
-        return BrowserEnvelope.Text(content, "groupId") == GroupId && BrowserEnvelope.TryOpen(
+        return LegacyEnvelope.Text(content, "groupId") == GroupId && LegacyEnvelope.TryOpen(
             content, point => CurvePoint.TryAgree(_pair, point, out byte[]? secret) ? [secret] : [], out message);
     }
 
@@ -89,15 +89,15 @@ public sealed class GroupKey : IDisposable
     private static bool TryImport(JObject json, [NotNullWhen(true)] out ECDiffieHellman? pair)
     {
         pair = null;
-        if (json["epub"] is not JValue { Value: string open } || json["epriv"] is not JValue { Value: string hidden }
-            || !BrowserKey.TryRead(open, out byte[]? point) || !Base64Url.IsValid(hidden))
+        if (json["epub"] is not JValue { Value: string publicKey } || json["epriv"] is not JValue { Value: string privateKey }
+            || !LegacyKeyFormat.TryRead(publicKey, out byte[]? point) || !Base64Url.IsValid(privateKey))
             return false;
         try
         {
             pair = ECDiffieHellman.Create(new ECParameters
             {
                 Curve = ECCurve.NamedCurves.nistP256,
-                D = Base64Url.DecodeFromChars(hidden),
+                D = Base64Url.DecodeFromChars(privateKey),
                 Q = CurvePoint.CoordinatesOf(point),
             });
             return true;

@@ -38,7 +38,7 @@ internal sealed class HpkeContext : IDisposable
     /// <param name="context">Encrypts.</param>
     /// <param name="ephemeral">A single-use key pair; null generates one.</param>
     /// <returns>False if the recipient's key is invalid.</returns>
-    public static bool TrySend(
+    public static bool TryCreateSender(
         ReadOnlySpan<byte> recipient, ReadOnlySpan<byte> info, [NotNullWhen(true)] out byte[]? encapsulated,
         [NotNullWhen(true)] out HpkeContext? context, ECDiffieHellman? ephemeral = null)
     {
@@ -47,17 +47,17 @@ internal sealed class HpkeContext : IDisposable
         if (!CurvePoint.TryAgree(pair, recipient, out byte[]? agreed))
             return false;
         encapsulated = CurvePoint.Of(pair);
-        context = new(Shared(agreed, encapsulated, recipient), info);
+        context = new(ExtractAndExpand(agreed, encapsulated, recipient), info);
         return true;
     }
 
     /// <summary>Creates a recipient context (SetupBaseR).</summary>
     /// <returns>False if <paramref name="encapsulated"/> is not a valid key.</returns>
-    public static bool TryReceive(
+    public static bool TryCreateRecipient(
         ECDiffieHellman recipient, ReadOnlySpan<byte> encapsulated, ReadOnlySpan<byte> info, [NotNullWhen(true)] out HpkeContext? context)
     {
         context = CurvePoint.TryAgree(recipient, encapsulated, out byte[]? agreed)
-            ? new(Shared(agreed, encapsulated, CurvePoint.Of(recipient)), info)
+            ? new(ExtractAndExpand(agreed, encapsulated, CurvePoint.Of(recipient)), info)
             : null;
         return context is not null;
     }
@@ -65,18 +65,18 @@ internal sealed class HpkeContext : IDisposable
     /// <summary>Encrypts a message.</summary>
     /// <param name="number">The sequence number; it must not be reused.</param>
     /// <param name="message">The plaintext.</param>
-    /// <param name="bound">Associated data: authenticated but not encrypted.</param>
+    /// <param name="associatedData">Associated data: authenticated but not encrypted.</param>
     /// <returns>The encrypted message with its tag.</returns>
-    public byte[] Seal(ulong number, ReadOnlySpan<byte> message, ReadOnlySpan<byte> bound)
+    public byte[] Seal(ulong number, ReadOnlySpan<byte> message, ReadOnlySpan<byte> associatedData)
     {
         byte[] result = new byte[message.Length + TagBytes];
-        _cipher.Encrypt(Nonce(number), message, result.AsSpan(..^TagBytes), result.AsSpan(^TagBytes..), bound);
+        _cipher.Encrypt(Nonce(number), message, result.AsSpan(..^TagBytes), result.AsSpan(^TagBytes..), associatedData);
         return result;
     }
 
     /// <summary>Decrypts a message.</summary>
-    /// <returns>False: it was made with another key, number, info or <paramref name="bound"/>, or changed.</returns>
-    public bool TryOpen(ulong number, ReadOnlySpan<byte> encrypted, ReadOnlySpan<byte> bound, [NotNullWhen(true)] out byte[]? message)
+    /// <returns>False: it was made with another key, number, info or <paramref name="associatedData"/>, or changed.</returns>
+    public bool TryOpen(ulong number, ReadOnlySpan<byte> encrypted, ReadOnlySpan<byte> associatedData, [NotNullWhen(true)] out byte[]? message)
     {
         message = null;
         if (encrypted.Length < TagBytes)
@@ -84,7 +84,7 @@ internal sealed class HpkeContext : IDisposable
         byte[] opened = new byte[encrypted.Length - TagBytes];
         try
         {
-            _cipher.Decrypt(Nonce(number), encrypted[..^TagBytes], encrypted[^TagBytes..], opened, bound);
+            _cipher.Decrypt(Nonce(number), encrypted[..^TagBytes], encrypted[^TagBytes..], opened, associatedData);
         }
         catch (AuthenticationTagMismatchException)
         {
@@ -97,7 +97,7 @@ internal sealed class HpkeContext : IDisposable
 
     public void Dispose() => _cipher.Dispose();
 
-    private static byte[] Shared(byte[] agreed, ReadOnlySpan<byte> encapsulated, ReadOnlySpan<byte> recipient) =>
+    private static byte[] ExtractAndExpand(byte[] agreed, ReadOnlySpan<byte> encapsulated, ReadOnlySpan<byte> recipient) =>
         Expand(Extract([], Kem, "eae_prk"u8, agreed), Kem, "shared_secret"u8, [.. encapsulated, .. recipient], SecretBytes);
 
     private static byte[] Extract(byte[] salt, ReadOnlySpan<byte> suite, ReadOnlySpan<byte> label, ReadOnlySpan<byte> input) =>

@@ -18,11 +18,11 @@ public sealed class MessageCipher : IDisposable
     /// <summary>How long a key is announced. It can decrypt messages for twice as long after that.</summary>
     public static readonly TimeSpan KeyLifetime = TimeSpan.FromDays(7);
 
-    private const int RememberedContexts = 256;
+    private const int MaxCachedContexts = 256;
     private const long MessagesPerShare = 1L << 20;
 
     // Larger messages are compressed, because a frame may have no room for the 33% overhead of base64.
-    private const int PackedFrom = 128 * 1024;
+    private const int CompressionThreshold = 128 * 1024;
 
     private static readonly TimeSpan ShareLifetime = TimeSpan.FromHours(1);
 
@@ -30,9 +30,9 @@ public sealed class MessageCipher : IDisposable
     private readonly Action<IReadOnlyList<EncryptionKey>>? _save;
     private readonly Random? _random;
     private readonly List<EncryptionKey> _keys;
-    private readonly Dictionary<string, Sending> _sending = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SenderContext> _sending = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HpkeContext> _receiving = new(StringComparer.Ordinal);
-    private bool _hasEnded;
+    private bool _disposed;
 
     /// <summary>Creates a cipher with previously saved keys.</summary>
     /// <param name="keys">The keys, newest last. If empty, the first is generated on demand.</param>
@@ -65,7 +65,7 @@ public sealed class MessageCipher : IDisposable
                 return;
             _keys.RemoveAll(expired.Contains);
             Array.ForEach(expired, key => key.Dispose());
-            Forget(_receiving);
+            DisposeAndClear(_receiving);
             Save();
         }
     }
@@ -79,19 +79,19 @@ public sealed class MessageCipher : IDisposable
     /// <returns>Null if <paramref name="recipient"/> is not a valid key.</returns>
     public SealedContent? Seal(string recipient, string info, ReadOnlySpan<byte> message, ReadOnlySpan<byte> bound, DateTimeOffset now)
     {
-        bool isPacked = message.Length >= PackedFrom;
+        bool isPacked = message.Length >= CompressionThreshold;
         if (isPacked)
-            message = Pack(message);
+            message = Compress(message);
         lock (_gate)
         {
             string name = $"{recipient}\n{info}";
-            if (!_sending.TryGetValue(name, out Sending? to) || now - to.Since >= ShareLifetime || to.Count == MessagesPerShare)
+            if (!_sending.TryGetValue(name, out SenderContext? to) || now - to.Since >= ShareLifetime || to.Count == MessagesPerShare)
             {
-                if (Begin(recipient, info, now) is not { } begun)
+                if (CreateSenderContext(recipient, info, now) is not { } begun)
                     return null;
                 to?.Context.Dispose();
-                if (_sending.Count >= RememberedContexts)
-                    Forget(_sending);
+                if (_sending.Count >= MaxCachedContexts)
+                    DisposeAndClear(_sending);
                 _sending[name] = to = begun;
             }
 
@@ -112,27 +112,27 @@ public sealed class MessageCipher : IDisposable
             string name = $"{key.Name}\n{Base64Url.EncodeToString(message.Share.Span)}\n{info}";
             if (!_receiving.TryGetValue(name, out HpkeContext? context))
             {
-                if (!HpkeContext.TryReceive(key.Pair, message.Share.Span, Encoding.UTF8.GetBytes(info), out context))
+                if (!HpkeContext.TryCreateRecipient(key.Pair, message.Share.Span, Encoding.UTF8.GetBytes(info), out context))
                     return false;
-                if (_receiving.Count >= RememberedContexts)
-                    Forget(_receiving);
+                if (_receiving.Count >= MaxCachedContexts)
+                    DisposeAndClear(_receiving);
                 _receiving[name] = context;
             }
 
-            return context.TryOpen((ulong)message.Number, message.Data.Span, bound, out opened) && (!message.IsPacked || TryUnpack(ref opened));
+            return context.TryOpen((ulong)message.Number, message.Data.Span, bound, out opened) && (!message.IsPacked || TryDecompress(ref opened));
         }
     }
 
     /// <summary>The ECDH shared secret of each local key with a remote key, newest first. Each takes about 0.1 ms.</summary>
-    /// <param name="theirs">A public key: <see cref="CurvePoint"/>.</param>
-    internal IEnumerable<byte[]> Agree(byte[] theirs)
+    /// <param name="remotePoint">A public key: <see cref="CurvePoint"/>.</param>
+    internal IEnumerable<byte[]> Agree(byte[] remotePoint)
     {
         for (var age = 1; ; age++)
         {
             byte[]? secret;
             lock (_gate)
             {
-                if (age > _keys.Count || !CurvePoint.TryAgree(_keys[^age].Pair, theirs, out secret))
+                if (age > _keys.Count || !CurvePoint.TryAgree(_keys[^age].Pair, remotePoint, out secret))
                     yield break;
             }
 
@@ -145,32 +145,32 @@ public sealed class MessageCipher : IDisposable
     {
         lock (_gate)
         {
-            Forget(_sending);
-            Forget(_receiving);
+            DisposeAndClear(_sending);
+            DisposeAndClear(_receiving);
             _keys.ForEach(key => key.Dispose());
             _keys.Clear();
-            _hasEnded = true;
+            _disposed = true;
         }
     }
 
     private void Save()
     {
-        if (!_hasEnded)
+        if (!_disposed)
             _save?.Invoke(_keys);
     }
 
-    private Sending? Begin(string recipient, string info, DateTimeOffset now)
+    private SenderContext? CreateSenderContext(string recipient, string info, DateTimeOffset now)
     {
         if (recipient.Length > ProtocolLimits.MaxKeyLength || !Base64Url.IsValid(recipient))
             return null;
         byte[] point = Base64Url.DecodeFromChars(recipient);
-        return HpkeContext.TrySend(
+        return HpkeContext.TryCreateSender(
             point, Encoding.UTF8.GetBytes(info), out byte[]? share, out HpkeContext? context, EncryptionKey.NewPair(_random))
             ? new(EncryptionKey.NameOf(point), share, context, now)
             : null;
     }
 
-    private static byte[] Pack(ReadOnlySpan<byte> message)
+    private static byte[] Compress(ReadOnlySpan<byte> message)
     {
         var packed = new MemoryStream();
         using (var stream = new DeflateStream(packed, CompressionLevel.Optimal))
@@ -178,7 +178,7 @@ public sealed class MessageCipher : IDisposable
         return packed.ToArray();
     }
 
-    private static bool TryUnpack(ref byte[]? message)
+    private static bool TryDecompress(ref byte[]? message)
     {
         // Limit the decompressed size to that of a frame.
         byte[] buffer = new byte[ProtocolLimits.Default.MaxFrameBytes + 1];
@@ -196,14 +196,14 @@ public sealed class MessageCipher : IDisposable
         return message is not null;
     }
 
-    private static void Forget<T>(Dictionary<string, T> contexts) where T : IDisposable
+    private static void DisposeAndClear<T>(Dictionary<string, T> contexts) where T : IDisposable
     {
         foreach (T context in contexts.Values)
             context.Dispose();
         contexts.Clear();
     }
 
-    private sealed class Sending(string key, byte[] share, HpkeContext context, DateTimeOffset since) : IDisposable
+    private sealed class SenderContext(string key, byte[] share, HpkeContext context, DateTimeOffset since) : IDisposable
     {
         public string Key => key;
 

@@ -25,7 +25,7 @@ public sealed class NetworkCipher : IDisposable
     private const int HeadBytes = SaltBytes + CommitmentBytes + NumberBytes;
 
     // Derived keys of recent senders; deriving one again takes microseconds.
-    private const int RememberedKeys = 1_024;
+    private const int MaxCachedKeys = 1_024;
 
     private static readonly ProtocolLimits Unlimited = new() { MaxMessageBytes = int.MaxValue };
 
@@ -33,12 +33,12 @@ public sealed class NetworkCipher : IDisposable
     private readonly ImmutableArray<MessageSecret> _secrets;
     private readonly Random _random;
     private readonly TimeProvider _time;
-    private readonly byte[] _names;
-    private readonly Dictionary<UInt128, Derived> _opening = [];
+    private readonly byte[] _recordNameKey;
+    private readonly Dictionary<UInt128, DerivedKey> _decryptionKeys = [];
     private MessageSecret? _current;
-    private Derived? _sealing;
+    private DerivedKey? _encryptionKey;
     private long _number;
-    private bool _hasEnded;
+    private bool _disposed;
 
     private static ReadOnlySpan<byte> Head => "{\"sealed\":\""u8;
 
@@ -57,7 +57,7 @@ public sealed class NetworkCipher : IDisposable
         byte[] salt = Encoding.UTF8.GetBytes($"peerpigeon-network/1\n{network.WireName}");
         _secrets = [.. key.Messages.Select(message => message with { Secret = HKDF.Extract(HashAlgorithmName.SHA256, message.Secret, salt) })];
         // Independent of the network name, so that subscriptions survive a change of the home network.
-        _names = HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Meeting, KeyBytes, "peerpigeon-network/1"u8.ToArray(), "record names"u8.ToArray());
+        _recordNameKey = HKDF.DeriveKey(HashAlgorithmName.SHA256, key.Meeting, KeyBytes, "peerpigeon-network/1"u8.ToArray(), "record names"u8.ToArray());
     }
 
     /// <summary>What encryption adds to a message, in bytes.</summary>
@@ -72,20 +72,20 @@ public sealed class NetworkCipher : IDisposable
         byte[] result = new byte[HeadBytes + message.Length + TagBytes];
         lock (_gate)
         {
-            ObjectDisposedException.ThrowIf(_hasEnded, this);
+            ObjectDisposedException.ThrowIf(_disposed, this);
             MessageSecret secret = _secrets.FirstOrDefault(one => one.From <= now) ?? _secrets[^1];
-            if (_sealing is null || secret != _current)
+            if (_encryptionKey is null || secret != _current)
             {
                 Span<byte> salt = stackalloc byte[SaltBytes];
                 _random.NextBytes(salt);
-                _sealing?.Dispose();
-                (_sealing, _current, _number) = (new Derived(secret.Secret, salt), secret, 0);
+                _encryptionKey?.Dispose();
+                (_encryptionKey, _current, _number) = (new DerivedKey(secret.Secret, salt), secret, 0);
             }
 
             Span<byte> head = result.AsSpan(0, HeadBytes);
-            _sealing.Head.CopyTo(head);
+            _encryptionKey.Head.CopyTo(head);
             BinaryPrimitives.WriteInt64BigEndian(head[^NumberBytes..], _number++);
-            _sealing.Cipher.Encrypt(
+            _encryptionKey.Cipher.Encrypt(
                 Nonce(head), message, result.AsSpan(HeadBytes, message.Length), result.AsSpan(^TagBytes..), Encoding.UTF8.GetBytes(bound));
         }
 
@@ -103,7 +103,7 @@ public sealed class NetworkCipher : IDisposable
         byte[] opened = new byte[encrypted.Length - Overhead];
         lock (_gate)
         {
-            if (_hasEnded || Find(head) is not { } derived)
+            if (_disposed || Find(head) is not { } derived)
                 return false;
             try
             {
@@ -155,12 +155,12 @@ public sealed class NetworkCipher : IDisposable
         byte[] bytes = Base64Url.DecodeFromChars(text);
         if (bytes.Length < Overhead)
             return false;
-        using Derived derived = new(_secrets[0].Secret, bytes.AsSpan(0, SaltBytes));
+        using DerivedKey derived = new(_secrets[0].Secret, bytes.AsSpan(0, SaltBytes));
         return bytes.AsSpan().StartsWith(derived.Head);
     }
 
     /// <summary>The keyed hash that hides a record's name. Without the network key, a name can be neither recovered nor tested.</summary>
-    public byte[] NameOf(string record) => HMACSHA256.HashData(_names, Encoding.UTF8.GetBytes(record));
+    public byte[] NameOf(string record) => HMACSHA256.HashData(_recordNameKey, Encoding.UTF8.GetBytes(record));
 
     /// <summary>Creates a membership proof with one MAC per message key; the verifier needs only one to match.</summary>
     /// <param name="transcript">The data that the proof is bound to.</param>
@@ -182,9 +182,9 @@ public sealed class NetworkCipher : IDisposable
             return false;
         foreach (MessageSecret secret in _secrets)
         {
-            ReadOnlySpan<byte> ours = Prove(secret, transcript);
+            ReadOnlySpan<byte> expected = Prove(secret, transcript);
             for (int i = 0; i < proofs.Length; i += ProofBytes)
-                isProven |= CryptographicOperations.FixedTimeEquals(ours, proofs.Slice(i, ProofBytes));
+                isProven |= CryptographicOperations.FixedTimeEquals(expected, proofs.Slice(i, ProofBytes));
         }
 
         return isProven;
@@ -195,9 +195,9 @@ public sealed class NetworkCipher : IDisposable
     {
         lock (_gate)
         {
-            _hasEnded = true;
-            _sealing?.Dispose();
-            Forget();
+            _disposed = true;
+            _encryptionKey?.Dispose();
+            ClearCache();
         }
     }
 
@@ -205,34 +205,34 @@ public sealed class NetworkCipher : IDisposable
         HMACSHA256.HashData(HKDF.Expand(HashAlgorithmName.SHA256, secret.Secret, KeyBytes, "link"u8.ToArray()), transcript).AsSpan(0, ProofBytes);
 
     // The commitment is derived from the salt, so it is enough as the cache key.
-    private Derived? Find(ReadOnlySpan<byte> head)
+    private DerivedKey? Find(ReadOnlySpan<byte> head)
     {
         ReadOnlySpan<byte> salt = head[..SaltBytes], commitment = head.Slice(SaltBytes, CommitmentBytes);
         UInt128 name = BinaryPrimitives.ReadUInt128BigEndian(commitment);
-        if (_opening.TryGetValue(name, out Derived? known))
+        if (_decryptionKeys.TryGetValue(name, out DerivedKey? known))
             return CryptographicOperations.FixedTimeEquals(known.Head, head[..^NumberBytes]) ? known : null;
         foreach (MessageSecret secret in _secrets)
         {
-            var derived = new Derived(secret.Secret, salt);
+            var derived = new DerivedKey(secret.Secret, salt);
             if (!CryptographicOperations.FixedTimeEquals(derived.Head, head[..^NumberBytes]))
             {
                 derived.Dispose();
                 continue;
             }
 
-            if (_opening.Count >= RememberedKeys)
-                Forget();
-            return _opening[name] = derived;
+            if (_decryptionKeys.Count >= MaxCachedKeys)
+                ClearCache();
+            return _decryptionKeys[name] = derived;
         }
 
         return null;
     }
 
-    private void Forget()
+    private void ClearCache()
     {
-        foreach (Derived derived in _opening.Values)
+        foreach (DerivedKey derived in _decryptionKeys.Values)
             derived.Dispose();
-        _opening.Clear();
+        _decryptionKeys.Clear();
     }
 
     private static byte[] Nonce(ReadOnlySpan<byte> head)
@@ -242,9 +242,9 @@ public sealed class NetworkCipher : IDisposable
         return nonce;
     }
 
-    private sealed class Derived : IDisposable
+    private sealed class DerivedKey : IDisposable
     {
-        public Derived(byte[] secret, ReadOnlySpan<byte> salt)
+        public DerivedKey(byte[] secret, ReadOnlySpan<byte> salt)
         {
             byte[] derived = HKDF.Expand(HashAlgorithmName.SHA256, secret, KeyBytes + CommitmentBytes, [.. "message"u8, .. salt]);
             Cipher = new(derived.AsSpan(0, KeyBytes), TagBytes);

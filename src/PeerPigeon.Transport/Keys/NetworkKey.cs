@@ -52,7 +52,7 @@ public sealed class NetworkKey
     /// <param name="from">When the new key becomes active. Every member should have it by then.</param>
     /// <param name="random">For simulations; null uses a cryptographically secure source.</param>
     public NetworkKey Rotate(DateTimeOffset from, Random? random = null) =>
-        new(Meeting, [new(NewSecret(random), Whole(from)), .. Messages.Take(MaxMessageKeys - 1)]);
+        new(Meeting, [new(NewSecret(random), TruncateToSeconds(from)), .. Messages.Take(MaxMessageKeys - 1)]);
 
     /// <summary>Returns a copy without the superseded message keys. Data stored under those keys can no longer be read.</summary>
     public NetworkKey WithoutOld(DateTimeOffset now)
@@ -122,7 +122,7 @@ public sealed class NetworkKey
         if (error is not null)
             return false;
         var read = new NetworkKey(meeting!, messages.ToImmutable());
-        if (!string.Equals(read.Check(), check, StringComparison.Ordinal))
+        if (!string.Equals(read.Checksum(), check, StringComparison.Ordinal))
         {
             error = $"the network key was changed, or is not whole; {CopyAgain}";
             return false;
@@ -140,7 +140,7 @@ public sealed class NetworkKey
     internal NetworkKey ForHandshakes() => new(Meeting, [.. Messages.Reverse().Select(message => message with { From = DateTimeOffset.MinValue })]);
 
     /// <summary>The text form of the key. Keep it secret: it grants membership.</summary>
-    public string ToText() => $"{Lines()}check {Check()}\n";
+    public string ToText() => $"{Lines()}check {Checksum()}\n";
 
     /// <summary>A description without key material.</summary>
     public override string ToString() => $"network key with {Messages.Length} message keys";
@@ -163,7 +163,7 @@ public sealed class NetworkKey
         return text.ToString();
     }
 
-    private string Check() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Lines())))[..CheckDigits];
+    private string Checksum() => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Lines())))[..CheckDigits];
 
     private static byte[] NewSecret(Random? random)
     {
@@ -175,7 +175,7 @@ public sealed class NetworkKey
         return secret;
     }
 
-    private static DateTimeOffset Whole(DateTimeOffset time) => DateTimeOffset.FromUnixTimeSeconds(time.ToUnixTimeSeconds());
+    private static DateTimeOffset TruncateToSeconds(DateTimeOffset time) => DateTimeOffset.FromUnixTimeSeconds(time.ToUnixTimeSeconds());
 
     private static bool TryDecode(string text, [NotNullWhen(true)] out byte[]? secret)
     {

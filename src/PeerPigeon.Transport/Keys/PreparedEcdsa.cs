@@ -27,7 +27,7 @@ internal sealed class PreparedEcdsa(ECDsa key) : IDisposable
     {
         if ((_signing ??= OpenSslKeyContext.ForSigning(key)) is not { } context)
             return key.SignData(data, HashAlgorithmName.SHA256, Format);
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes], der = stackalloc byte[DerSignature.MostBytes];
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes], der = stackalloc byte[DerSignature.MaxDerBytes];
         SHA256.HashData(data, hash);
         return DerSignature.ToFixed(der[..context.Sign(hash, der)]);
     }
@@ -38,7 +38,7 @@ internal sealed class PreparedEcdsa(ECDsa key) : IDisposable
             return false;
         if ((_verifying ??= OpenSslKeyContext.ForVerifying(key)) is not { } context)
             return key.VerifyData(data, signature, HashAlgorithmName.SHA256, Format);
-        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes], der = stackalloc byte[DerSignature.MostBytes];
+        Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes], der = stackalloc byte[DerSignature.MaxDerBytes];
         SHA256.HashData(data, hash);
         return context.Verify(hash, der[..DerSignature.FromFixed(signature, der)]);
     }

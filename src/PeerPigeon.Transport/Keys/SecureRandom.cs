@@ -10,13 +10,13 @@ namespace PeerPigeon.Transport;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SecureRandom : Random
 {
-    private const int StockNumbers = 64;
+    private const int BufferLength = 64;
 
     [ThreadStatic]
-    private static ulong[]? _stock;
+    private static ulong[]? _buffer;
 
     [ThreadStatic]
-    private static int _left;
+    private static int _remaining;
 
     /// <inheritdoc />
     public override int Next() => Next(int.MaxValue);
@@ -61,13 +61,13 @@ public sealed class SecureRandom : Random
 
     private static ulong NextUInt64()
     {
-        ulong[] stock = _stock ??= new ulong[StockNumbers];
-        if (_left == 0)
+        ulong[] buffer = _buffer ??= new ulong[BufferLength];
+        if (_remaining == 0)
         {
-            RandomNumberGenerator.Fill(MemoryMarshal.AsBytes(stock.AsSpan()));
-            _left = stock.Length;
+            RandomNumberGenerator.Fill(MemoryMarshal.AsBytes(buffer.AsSpan()));
+            _remaining = buffer.Length;
         }
 
-        return stock[--_left];
+        return buffer[--_remaining];
     }
 }

@@ -1,9 +1,9 @@
 namespace PeerPigeon.Transport;
 
 /// <summary>Receives the items of a <see cref="DeliveryQueue{T}"/>, one at a time.</summary>
-internal interface IDeliverTo<in T>
+internal interface IDeliveryTarget<in T>
 {
-    /// <summary>Checked before each item. The target must call <see cref="DeliveryQueue{T}.Poke"/> when it becomes true again.</summary>
+    /// <summary>Checked before each item. The target must call <see cref="DeliveryQueue{T}.Resume"/> when it becomes true again.</summary>
     bool CanTake { get; }
 
     void Take(T item);
@@ -11,7 +11,7 @@ internal interface IDeliverTo<in T>
 
 /// <summary>A delay queue that delivers items by due time, then by arrival order. It uses one lazily created timer.</summary>
 /// <remarks>The lock is there for real clocks, whose timers fire on any thread; under a virtual clock nobody contends for it.</remarks>
-internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliverTo<T> target)
+internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliveryTarget<T> target)
 {
     private readonly Lock _gate = new();
     private readonly PriorityQueue<T, (long Due, long Order)> _items = new();
@@ -47,7 +47,7 @@ internal sealed class DeliveryQueue<T>(MemoryClock clock, IDeliverTo<T> target)
     }
 
     /// <summary>Resumes delivery after the target can accept items again.</summary>
-    public void Poke()
+    public void Resume()
     {
         lock (_gate)
             Arm();

@@ -14,7 +14,7 @@ namespace PeerPigeon.Transport;
 public sealed class InMemoryNetwork
 {
     private readonly List<MemoryConnection> _connections = [];
-    private readonly ConcurrentDictionary<PeerId, (MemoryLine? Up, MemoryLine? Down)> _lines = new();
+    private readonly ConcurrentDictionary<PeerId, (MemoryBottleneck? Up, MemoryBottleneck? Down)> _lines = new();
     private readonly Lock _rulesGate = new();
     private volatile MemoryPartition[] _partitions = [];
     private volatile HashSet<(PeerId, PeerId)> _unlinkable = [];
@@ -28,7 +28,7 @@ public sealed class InMemoryNetwork
     {
         ArgumentNullException.ThrowIfNull(time);
         Clock = new(time);
-        Agenda = new(Clock);
+        MemoryScheduler = new(Clock);
         Handshakes = new(this);
         Seed = seed;
         _options = options ?? new();
@@ -46,7 +46,7 @@ public sealed class InMemoryNetwork
 
     internal MemoryClock Clock { get; }
 
-    internal Agenda Agenda { get; }
+    internal MemoryScheduler MemoryScheduler { get; }
 
     internal MemoryHandshakes Handshakes { get; }
 
@@ -72,16 +72,16 @@ public sealed class InMemoryNetwork
         ArgumentOutOfRangeException.ThrowIfNegative(bufferBytes);
         _lines[peer] = (Line(upBytesPerSecond), Line(downBytesPerSecond));
 
-        MemoryLine? Line(long? rate) => rate is null ? null : new(rate.Value, bufferBytes);
+        MemoryBottleneck? Line(long? rate) => rate is null ? null : new(rate.Value, bufferBytes);
     }
 
     /// <summary>Applies the sender's upstream and the receiver's downstream bandwidth limit to a frame.</summary>
-    /// <inheritdoc cref="MemoryLine.Pass" path="/returns" />
+    /// <inheritdoc cref="MemoryBottleneck.Transmit" path="/returns" />
     internal (long SentAt, long PassedAt) Transmit(PeerId from, PeerId to, long bytes)
     {
         long now = Clock.Now;
-        (long SentAt, long PassedAt) up = _lines.GetValueOrDefault(from).Up?.Pass(now, bytes) ?? (now, now);
-        (long SentAt, long PassedAt) down = _lines.GetValueOrDefault(to).Down?.Pass(now, bytes) ?? (now, now);
+        (long SentAt, long PassedAt) up = _lines.GetValueOrDefault(from).Up?.Transmit(now, bytes) ?? (now, now);
+        (long SentAt, long PassedAt) down = _lines.GetValueOrDefault(to).Down?.Transmit(now, bytes) ?? (now, now);
         return (Math.Max(up.SentAt, down.SentAt), Math.Max(up.PassedAt, down.PassedAt));
     }
 
@@ -119,7 +119,7 @@ public sealed class InMemoryNetwork
             throw new ArgumentException("only a transport made by this network can crash", nameof(transport));
         Interlocked.Increment(ref Counters.CrashCount);
         memory.IsGone = true;
-        Agenda.Post(() =>
+        MemoryScheduler.Post(() =>
         {
             foreach (MemoryLink end in EndsOf(memory))
                 end.Crash();
@@ -149,7 +149,7 @@ public sealed class InMemoryNetwork
     internal void Leave(MemoryTransport transport)
     {
         transport.IsGone = true;
-        Agenda.Post(() =>
+        MemoryScheduler.Post(() =>
         {
             foreach (MemoryLink end in EndsOf(transport))
                 end.Close("transport disposed");
@@ -164,7 +164,7 @@ public sealed class InMemoryNetwork
         connection.One.Finished = connection.Other.Finished = () =>
         {
             if (Interlocked.Decrement(ref open) == 0)
-                Agenda.Post(() => Forget(connection));
+                MemoryScheduler.Post(() => Forget(connection));
         };
     }
 
@@ -184,7 +184,7 @@ public sealed class InMemoryNetwork
         return partition;
     }
 
-    private void Recheck() => Agenda.Post(() =>
+    private void Recheck() => MemoryScheduler.Post(() =>
     {
         foreach (MemoryConnection connection in _connections)
             connection.Recheck(this);

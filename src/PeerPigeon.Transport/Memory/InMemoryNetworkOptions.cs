@@ -45,5 +45,5 @@ public sealed record InMemoryNetworkOptions
     public int MaxFrameBytes { get; init; } = ProtocolLimits.Default.MaxFrameBytes;
 
     /// <summary>Samples a latency, in milliseconds.</summary>
-    internal long Latency(SeededRandom random) => random.Between(MemoryClock.Milliseconds(MinLatency), MemoryClock.Milliseconds(MaxLatency));
+    internal long Latency(RandomStream random) => random.Between(MemoryClock.Milliseconds(MinLatency), MemoryClock.Milliseconds(MaxLatency));
 }

@@ -14,7 +14,7 @@ public sealed class InMemorySignaling : ISignalingConnector
     private readonly Dictionary<Uri, IMemoryHub> _hubs = [];
     private readonly List<MemoryHubConnection> _connections = [];
     private readonly ulong _seed;
-    private readonly SeededRandom _random;
+    private readonly RandomStream _random;
     private volatile InMemorySignalingOptions _options;
     private ulong _ordinal;
 
@@ -22,9 +22,9 @@ public sealed class InMemorySignaling : ISignalingConnector
     public InMemorySignaling(TimeProvider time, ulong seed, InMemorySignalingOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(time);
-        Agenda = new(new(time));
+        MemoryScheduler = new(new(time));
         _seed = seed;
-        _random = new(SeededRandom.Derive(seed, ulong.MaxValue));
+        _random = new(RandomStream.Derive(seed, ulong.MaxValue));
         _options = options ?? new();
     }
 
@@ -38,35 +38,35 @@ public sealed class InMemorySignaling : ISignalingConnector
     /// <summary>Counters of connections, messages and injected faults.</summary>
     public InMemorySignalingCounters Counters { get; } = new();
 
-    internal Agenda Agenda { get; }
+    internal MemoryScheduler MemoryScheduler { get; }
 
     /// <summary>Registers a hub at an address, replacing any existing one. Connections to unregistered addresses are refused.</summary>
     public void Listen(Uri address, IMemoryHub hub)
     {
         ArgumentNullException.ThrowIfNull(address);
         ArgumentNullException.ThrowIfNull(hub);
-        Agenda.Post(() => _hubs[address] = hub);
+        MemoryScheduler.Post(() => _hubs[address] = hub);
     }
 
     /// <summary>Removes the hub at an address: its connections break, and new ones are refused.</summary>
     public void Stop(Uri address)
     {
         ArgumentNullException.ThrowIfNull(address);
-        Agenda.Post(() => _hubs.Remove(address));
-        Each(c => c.Hub == address, c => c.Break("hub gone"));
+        MemoryScheduler.Post(() => _hubs.Remove(address));
+        ForEachConnection(c => c.Hub == address, c => c.Break("hub gone"));
     }
 
     /// <summary>Breaks a peer's connections; both sides notice at once.</summary>
-    public void Cut(PeerId peer) => Each(c => c.Self == peer, c => c.Break("cut"));
+    public void Cut(PeerId peer) => ForEachConnection(c => c.Self == peer, c => c.Break("cut"));
 
     /// <summary>Breaks every connection; both sides notice at once.</summary>
-    public void CutAll() => Each(_ => true, c => c.Break("cut"));
+    public void CutAll() => ForEachConnection(_ => true, c => c.Break("cut"));
 
     /// <summary>Simulates a crash of the peer's process: it receives nothing more, and hubs see its connections close.</summary>
-    public void Crash(PeerId peer) => Each(c => c.Self == peer, c => c.Crash(noticed: true));
+    public void Crash(PeerId peer) => ForEachConnection(c => c.Self == peer, c => c.Crash(noticed: true));
 
     /// <summary>Simulates the loss of the peer's machine: it receives nothing more, and hubs detect that only by pinging it.</summary>
-    public void Vanish(PeerId peer) => Each(c => c.Self == peer, c => c.Crash(noticed: false));
+    public void Vanish(PeerId peer) => ForEachConnection(c => c.Self == peer, c => c.Crash(noticed: false));
 
     /// <inheritdoc />
     public Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop)
@@ -75,7 +75,7 @@ public sealed class InMemorySignaling : ISignalingConnector
         // Continuations run inline on the clock's thread, because the thread pool would break determinism.
         var opened = new TaskCompletionSource<ISignalingConnection>();
         CancellationTokenRegistration registration = stop.Register(() => opened.TrySetCanceled(stop));
-        Agenda.Post(() => Knock(hub, self, opened, registration));
+        MemoryScheduler.Post(() => BeginConnect(hub, self, opened, registration));
         return opened.Task;
     }
 
@@ -84,20 +84,20 @@ public sealed class InMemorySignaling : ISignalingConnector
     {
         ArgumentNullException.ThrowIfNull(hub);
         var found = new TaskCompletionSource<IMemoryHub?>();
-        Agenda.Post(() => Agenda.After(Options.Latency(_random), () => found.TrySetResult(_hubs.GetValueOrDefault(hub))));
-        IMemoryHub server = await found.Task.WaitAsync(stop) ?? throw new SignalingException($"hub {HubAddress.Shown(hub)} does not answer; is it running there?");
+        MemoryScheduler.Post(() => MemoryScheduler.After(Options.Latency(_random), () => found.TrySetResult(_hubs.GetValueOrDefault(hub))));
+        IMemoryHub server = await found.Task.WaitAsync(stop) ?? throw new SignalingException($"hub {HubAddress.Redact(hub)} does not answer; is it running there?");
         return await server.ListNetworksAsync();
     }
 
-    internal void Forget(MemoryHubConnection connection) => Agenda.Post(() => _connections.Remove(connection));
+    internal void Forget(MemoryHubConnection connection) => MemoryScheduler.Post(() => _connections.Remove(connection));
 
-    private void Knock(Uri hub, PeerId self, TaskCompletionSource<ISignalingConnection> opened, CancellationTokenRegistration registration)
+    private void BeginConnect(Uri hub, PeerId self, TaskCompletionSource<ISignalingConnection> opened, CancellationTokenRegistration registration)
     {
         InMemorySignalingOptions options = Options;
-        ulong seed = SeededRandom.Derive(_seed, ++_ordinal);
+        ulong seed = RandomStream.Derive(_seed, ++_ordinal);
         long latency = options.Latency(_random);
         bool refused = _random.Chance(options.Refusal);
-        Agenda.After(latency, () =>
+        MemoryScheduler.After(latency, () =>
         {
             registration.Dispose();
             if (opened.Task.IsCompleted)
@@ -105,7 +105,7 @@ public sealed class InMemorySignaling : ISignalingConnector
             if (refused || !_hubs.TryGetValue(hub, out IMemoryHub? server))
             {
                 Interlocked.Increment(ref Counters.Refused);
-                opened.TrySetException(new SignalingException($"hub {HubAddress.Shown(hub)} refused the connection of {self}; is it running there?"));
+                opened.TrySetException(new SignalingException($"hub {HubAddress.Redact(hub)} refused the connection of {self}; is it running there?"));
                 return;
             }
 
@@ -118,7 +118,7 @@ public sealed class InMemorySignaling : ISignalingConnector
         });
     }
 
-    private void Each(Func<MemoryHubConnection, bool> which, Action<MemoryHubConnection> act) => Agenda.Post(() =>
+    private void ForEachConnection(Func<MemoryHubConnection, bool> which, Action<MemoryHubConnection> act) => MemoryScheduler.Post(() =>
     {
         foreach (MemoryHubConnection connection in _connections.FindAll(c => which(c)))
             act(connection);

@@ -23,5 +23,5 @@ public sealed record InMemorySignalingOptions
     public long SendLimit { get; init; } = 1 << 20;
 
     /// <summary>Samples a latency, in milliseconds.</summary>
-    internal long Latency(SeededRandom random) => random.Between(MemoryClock.Milliseconds(MinLatency), MemoryClock.Milliseconds(MaxLatency));
+    internal long Latency(RandomStream random) => random.Between(MemoryClock.Milliseconds(MinLatency), MemoryClock.Milliseconds(MaxLatency));
 }

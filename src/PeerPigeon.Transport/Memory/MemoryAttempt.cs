@@ -16,12 +16,12 @@ internal sealed class MemoryAttempt(InMemoryNetwork network, MemoryTransport own
     /// <summary>Opened, failed or abandoned.</summary>
     public bool IsOver => _over || owner.IsGone;
 
-    public bool ProvesItself => handshake.Key is { } key && key.Id == handshake.Local;
+    public bool HasIdentityProof => handshake.Key is { } key && key.Id == handshake.Local;
 
     public void OnSignal(SignalKind kind, RawJson data)
     {
         if (kind == SignalKind.Answer)
-            network.Agenda.Post(() => network.Handshakes.OnAnswer(this, data));
+            network.MemoryScheduler.Post(() => network.Handshakes.OnAnswer(this, data));
     }
 
     public void Dispose()

@@ -31,7 +31,7 @@ internal sealed class MemoryConnection(MemoryLink one, MemoryTransport ownerOfOn
         if (!severed)
             return;
         int severance = ++_severances;
-        network.Agenda.After(network.Options.DetectionTime, () =>
+        network.MemoryScheduler.After(network.Options.DetectionTime, () =>
         {
             if (!_isSevered || severance != _severances)
                 return;

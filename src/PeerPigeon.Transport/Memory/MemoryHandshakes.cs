@@ -23,8 +23,8 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
             return;
         string id = (++_ordinal).ToString("x16", CultureInfo.InvariantCulture);
         _pairs[id] = new(id, attempt);
-        network.Agenda.After(network.Options.HandshakeTimeout, () => _pairs.Remove(id));
-        TimeOut(attempt);
+        network.MemoryScheduler.After(network.Options.HandshakeTimeout, () => _pairs.Remove(id));
+        ScheduleTimeout(attempt);
         attempt.Emit(SignalKind.Offer, MemorySignal.Offer(id, attempt.Handshake, attempt.Owner.NamesAttempts));
     }
 
@@ -36,12 +36,12 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
             Refuse(attempt, "the offer is not a memory-offer with an attempt");
         else if (!_pairs.TryGetValue(id, out Pair? pair) || pair.Answerer is not null)
             Refuse(attempt, $"attempt {id} is unknown, over, or taken up before");
-        else if (!Fits(pair.Offerer.Handshake, attempt.Handshake))
+        else if (!Matches(pair.Offerer.Handshake, attempt.Handshake))
             Refuse(attempt, $"attempt {id} was made for other peers or another network");
         else
         {
             pair.Answerer = attempt;
-            TimeOut(attempt);
+            ScheduleTimeout(attempt);
             attempt.Emit(SignalKind.Answer, MemorySignal.Answer(id, attempt.Handshake));
         }
     }
@@ -65,7 +65,7 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
     {
         LinkHandshake handshake = offerer.Handshake;
         ulong ordinal = ++_ordinal;
-        var random = new SeededRandom(SeededRandom.Derive(network.Seed, ordinal));
+        var random = new RandomStream(RandomStream.Derive(network.Seed, ordinal));
         if (network.CannotLink(handshake.Local, handshake.Remote))
         {
             Interlocked.Increment(ref network.Counters.HandshakesBlockedCount);
@@ -74,7 +74,7 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
         {
             Interlocked.Increment(ref network.Counters.HandshakesLostCount);
         }
-        else if ((handshake.RequireProof && !answerer.ProvesItself) || (answerer.Handshake.RequireProof && !offerer.ProvesItself))
+        else if ((handshake.RequireProof && !answerer.HasIdentityProof) || (answerer.Handshake.RequireProof && !offerer.HasIdentityProof))
         {
             Refuse(offerer, "a required proof of identity is missing");
             Refuse(answerer, "a required proof of identity is missing");
@@ -82,19 +82,19 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
         else
         {
             Interlocked.Increment(ref network.Counters.Opened);
-            var one = new MemoryLink(network, handshake.Local, handshake.Remote, handshake.Network, answerer.ProvesItself, random.Next());
-            var other = new MemoryLink(network, handshake.Remote, handshake.Local, handshake.Network, offerer.ProvesItself, random.Next());
+            var one = new MemoryLink(network, handshake.Local, handshake.Remote, handshake.Network, answerer.HasIdentityProof, random.Next());
+            var other = new MemoryLink(network, handshake.Remote, handshake.Local, handshake.Network, offerer.HasIdentityProof, random.Next());
             MemoryLink.Join(one, other);
             network.Register(new MemoryConnection(one, offerer.Owner, other, answerer.Owner));
-            network.Agenda.After(network.Options.Latency(random), () => offerer.Open(one));
-            network.Agenda.After(network.Options.Latency(random), () => answerer.Open(other));
+            network.MemoryScheduler.After(network.Options.Latency(random), () => offerer.Open(one));
+            network.MemoryScheduler.After(network.Options.Latency(random), () => answerer.Open(other));
         }
     }
 
-    private void TimeOut(MemoryAttempt attempt)
+    private void ScheduleTimeout(MemoryAttempt attempt)
     {
         TimeSpan bound = network.Options.HandshakeTimeout;
-        network.Agenda.After(bound, () =>
+        network.MemoryScheduler.After(bound, () =>
         {
             if (attempt.IsOver)
                 return;
@@ -109,6 +109,6 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
         attempt.Fail(reason);
     }
 
-    private static bool Fits(LinkHandshake offerer, LinkHandshake answerer) =>
+    private static bool Matches(LinkHandshake offerer, LinkHandshake answerer) =>
         offerer.Local == answerer.Remote && offerer.Remote == answerer.Local && offerer.Network == answerer.Network;
 }

@@ -6,8 +6,8 @@ namespace PeerPigeon.Transport;
 internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSocket
 {
     private readonly InMemorySignaling _signaling;
-    private readonly MemoryHubLine _up;
-    private readonly MemoryHubLine _down;
+    private readonly MemoryHubPipe _up;
+    private readonly MemoryHubPipe _down;
     private readonly HubEnd _hubEnd;
     private readonly ClientEnd _clientEnd;
 
@@ -18,8 +18,8 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
         Self = self;
         _hubEnd = new(this);
         _clientEnd = new(this);
-        _up = new(signaling, SeededRandom.Derive(seed, 0), _hubEnd, () => Break("broken"));
-        _down = new(signaling, SeededRandom.Derive(seed, 1), _clientEnd, () => Break("broken"));
+        _up = new(signaling, RandomStream.Derive(seed, 0), _hubEnd, () => Break("broken"));
+        _down = new(signaling, RandomStream.Derive(seed, 1), _clientEnd, () => Break("broken"));
     }
 
     public Uri Hub { get; }
@@ -41,7 +41,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
     void ISignalingConnection.Close(string reason)
     {
         if (_up.Close(1000, reason))
-            _signaling.Agenda.After(_signaling.Options.CloseTimeout, () => _down.Break(reason));
+            _signaling.MemoryScheduler.After(_signaling.Options.CloseTimeout, () => _down.Break(reason));
     }
 
     SendOutcome IMemoryHubSocket.TrySend(ReadOnlyMemory<byte> utf8) => _down.Send(utf8);
@@ -51,7 +51,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
     void IMemoryHubSocket.Close(int code, string reason)
     {
         if (_down.Close(code, reason))
-            _signaling.Agenda.After(_signaling.Options.CloseTimeout, () => _up.Break(reason));
+            _signaling.MemoryScheduler.After(_signaling.Options.CloseTimeout, () => _up.Break(reason));
     }
 
     /// <summary>Aborts the connection and notifies both ends.</summary>
@@ -73,7 +73,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
             _up.IsDead = true;
     }
 
-    private sealed class HubEnd(MemoryHubConnection owner) : IDeliverTo<MemoryHubItem>
+    private sealed class HubEnd(MemoryHubConnection owner) : IDeliveryTarget<MemoryHubItem>
     {
         private volatile bool _busy;
 
@@ -86,7 +86,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
             switch (item.Kind)
             {
                 case MemoryHubItemKind.Message:
-                    owner._up.Arrived(item);
+                    owner._up.OnDelivered(item);
                     Interlocked.Increment(ref owner._signaling.Counters.Upward);
                     Session!.OnActivity();
                     ValueTask taken = Session.OnMessageAsync(item.Payload, isBinary: false);
@@ -112,13 +112,13 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
             awaiter.OnCompleted(() =>
             {
                 _busy = false;
-                owner._up.Poke();
+                owner._up.Resume();
                 awaiter.GetResult();
             });
         }
     }
 
-    private sealed class ClientEnd(MemoryHubConnection owner) : IDeliverTo<MemoryHubItem>
+    private sealed class ClientEnd(MemoryHubConnection owner) : IDeliveryTarget<MemoryHubItem>
     {
         private volatile ISignalingReceiver? _receiver;
         private int _started;
@@ -131,7 +131,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
             if (Interlocked.Exchange(ref _started, 1) != 0)
                 throw new InvalidOperationException($"the connection to {owner.Hub} was started before; it has one receiver");
             _receiver = receiver;
-            owner._down.Poke();
+            owner._down.Resume();
         }
 
         public void Stop() => owner._down.Stop();
@@ -141,7 +141,7 @@ internal sealed class MemoryHubConnection : ISignalingConnection, IMemoryHubSock
             switch (item.Kind)
             {
                 case MemoryHubItemKind.Message:
-                    owner._down.Arrived(item);
+                    owner._down.OnDelivered(item);
                     Interlocked.Increment(ref owner._signaling.Counters.Downward);
                     _receiver!.OnMessage(item.Payload, release: null);
                     break;

@@ -6,11 +6,11 @@ namespace PeerPigeon.Transport;
 internal readonly record struct MemoryItem(ReadOnlyMemory<byte> Payload, bool IsBinary, string? CloseReason);
 
 /// <summary>One end of an in-memory link. It queues incoming frames, and applies random latency and faults to outgoing ones.</summary>
-internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
+internal sealed class MemoryLink : ILink, IFrameOwner, IDeliveryTarget<MemoryItem>
 {
     private readonly InMemoryNetwork _network;
     private readonly DeliveryQueue<MemoryItem> _inbox;
-    private readonly SeededRandom _random;
+    private readonly RandomStream _random;
     private readonly Lock _sending = new();
     private readonly Queue<(long SentAt, long Cost)> _unsent = [];
     private MemoryLink _remote = null!;
@@ -81,7 +81,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
     /// <summary>Called once, when this end has closed.</summary>
     public Action? Finished { get; set; }
 
-    bool IDeliverTo<MemoryItem>.CanTake =>
+    bool IDeliveryTarget<MemoryItem>.CanTake =>
         _receiver is not null && (_aborted || Interlocked.Read(ref _unreleased) <= _network.Options.ReceiveWindow);
 
     public static void Join(MemoryLink one, MemoryLink other)
@@ -97,9 +97,9 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
             throw new InvalidOperationException($"the link to {Remote} was started before; a link has one receiver");
         _receiver = receiver;
         if (_finished)
-            _network.Agenda.Post(() => receiver.OnClosed(_reason ?? "closed before it was started"));
+            _network.MemoryScheduler.Post(() => receiver.OnClosed(_reason ?? "closed before it was started"));
         else
-            _inbox.Poke();
+            _inbox.Resume();
     }
 
     public SendOutcome TrySend(LinkFrame frame)
@@ -151,7 +151,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
             return;
         _reason ??= reason;
         SendClose(reason);
-        _network.Agenda.After(_network.Options.CloseTimeout, () =>
+        _network.MemoryScheduler.After(_network.Options.CloseTimeout, () =>
         {
             Abort(reason);
             if (!_network.Blocks(Local, Remote))
@@ -178,17 +178,17 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
             return;
         _crashed = true;
         _closing = true;
-        GoSilent();
+        ScheduleRemoteTimeout();
         Retire();
     }
 
     void IFrameOwner.OnReleased(InboundFrame frame)
     {
         Interlocked.Add(ref _unreleased, -LinkCost.Of(frame.Payload.Length));
-        _inbox.Poke();
+        _inbox.Resume();
     }
 
-    void IDeliverTo<MemoryItem>.Take(MemoryItem item)
+    void IDeliveryTarget<MemoryItem>.Take(MemoryItem item)
     {
         if (_crashed)
             return;
@@ -253,8 +253,8 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
     }
 
     // As on a real network, the remote end finds out by a timeout, even if a partition is healed in the meantime.
-    private void GoSilent() =>
-        _network.Agenda.After(_network.Options.DetectionTime, () => _remote.Abort($"nothing heard from {Local}"));
+    private void ScheduleRemoteTimeout() =>
+        _network.MemoryScheduler.After(_network.Options.DetectionTime, () => _remote.Abort($"nothing heard from {Local}"));
 
     // After everything accepted before, so that a close never overtakes a held-back frame.
     private void SendClose(string reason)
@@ -267,7 +267,7 @@ internal sealed class MemoryLink : ILink, IFrameOwner, IDeliverTo<MemoryItem>
             if (!_network.Blocks(Local, Remote))
                 _remote._inbox.Enqueue(new(default, false, reason), Math.Max(_lastOfAll, _network.Clock.Now + _network.Options.Latency(_random)));
             else
-                GoSilent();
+                ScheduleRemoteTimeout();
         }
     }
 }

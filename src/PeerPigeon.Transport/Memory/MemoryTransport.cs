@@ -26,14 +26,14 @@ internal sealed class MemoryTransport(InMemoryNetwork network, PeerId self, bool
     public ILinkAttempt Offer(LinkHandshake handshake, ILinkAttemptObserver observer)
     {
         var attempt = Attempt(handshake, observer);
-        network.Agenda.Post(() => network.Handshakes.Offer(attempt));
+        network.MemoryScheduler.Post(() => network.Handshakes.Offer(attempt));
         return attempt;
     }
 
     public ILinkAttempt Answer(LinkHandshake handshake, RawJson offer, ILinkAttemptObserver observer)
     {
         var attempt = Attempt(handshake, observer);
-        network.Agenda.Post(() => network.Handshakes.Answer(attempt, offer));
+        network.MemoryScheduler.Post(() => network.Handshakes.Answer(attempt, offer));
         return attempt;
     }
 

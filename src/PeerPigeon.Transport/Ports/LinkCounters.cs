@@ -8,7 +8,7 @@ public abstract class LinkCounters
     private long _closed;
     private long _oversize;
     private long _fullSends;
-    private int _inPlace;
+    private int _slotsInUse;
 
     private protected LinkCounters()
     {
@@ -27,7 +27,7 @@ public abstract class LinkCounters
     public long FullSends => Interlocked.Read(ref _fullSends);
 
     /// <summary>The number of slots currently taken with <see cref="TryEnter"/>.</summary>
-    private protected int InPlace => Volatile.Read(ref _inPlace);
+    private protected int SlotsInUse => Volatile.Read(ref _slotsInUse);
 
     internal void Opened() => Interlocked.Increment(ref _opened);
 
@@ -42,11 +42,11 @@ public abstract class LinkCounters
     /// <summary>Takes a slot; false if <paramref name="bound"/> slots are already taken.</summary>
     internal bool TryEnter(int bound)
     {
-        if (Interlocked.Increment(ref _inPlace) <= bound)
+        if (Interlocked.Increment(ref _slotsInUse) <= bound)
             return true;
-        Left();
+        Exit();
         return false;
     }
 
-    internal void Left() => Interlocked.Decrement(ref _inPlace);
+    internal void Exit() => Interlocked.Decrement(ref _slotsInUse);
 }

@@ -23,8 +23,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     /// <summary>The close reason of a hub whose share for "global" is used up. Its close code is the same as for other refusals.</summary>
     public const string GlobalShareUsed = "the relay takes no more connections in the network 'global' (relay.global-share)";
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PongTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(10);
 
@@ -45,8 +45,8 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
     private volatile RelayFault? _fault;
     private CancellationTokenSource? _dialing;
     private Uri? _hub;
-    private TimeSpan _pause = FirstPause;
-    private bool _isPaused;
+    private TimeSpan _backoff = InitialBackoff;
+    private bool _isBackingOff;
     private bool _isDisposed;
 
     public RelayClient(IRelayConnector connector, PeerId self, NetworkName network, TimeProvider time)
@@ -76,7 +76,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
                 _fault = null;
             }
 
-            (_hub, _pause) = (hub, FirstPause);
+            (_hub, _backoff) = (hub, InitialBackoff);
             Resume();
         }
     }
@@ -95,14 +95,14 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
             if (hasNetworkChanged)
             {
                 CancelDial();
-                _pause = FirstPause;
+                _backoff = InitialBackoff;
             }
 
             if (_active is { } active)
             {
                 active.IsAwaitingPong = true;
                 active.Send(RelayFrame.Ping);
-                _pongTimer.Change(hasNetworkChanged ? FirstPause : PongTimeout, Timeout.InfiniteTimeSpan);
+                _pongTimer.Change(hasNetworkChanged ? InitialBackoff : PongTimeout, Timeout.InfiniteTimeSpan);
             }
 
             Resume();
@@ -175,13 +175,13 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
     private void Resume()
     {
-        _isPaused = false;
+        _isBackingOff = false;
         DialIfNeeded();
     }
 
     private void DialIfNeeded()
     {
-        if (_isDisposed || _isPaused || _dialing is not null || _hub is null || _channels.IsEmpty || _active is { IsSuspect: false })
+        if (_isDisposed || _isBackingOff || _dialing is not null || _hub is null || _channels.IsEmpty || _active is { IsSuspect: false })
             return;
         _dialing = new();
         _ = DialAsync(_hub, _dialing);
@@ -219,7 +219,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
 
             _dialing = null;
             if (socket is null)
-                Pause(fault!);
+                BackOff(fault!);
             else
                 Activate(new(this, socket));
         }
@@ -300,17 +300,17 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
         }
     }
 
-    private void Pause(RelayFault fault)
+    private void BackOff(RelayFault fault)
     {
-        (_fault, _isPaused) = (fault, true);
-        _retryTimer.Change(_pause * (0.5 + Random.Shared.NextDouble()), Timeout.InfiniteTimeSpan);
-        _pause = 2 * _pause < MaxPause ? 2 * _pause : MaxPause;
+        (_fault, _isBackingOff) = (fault, true);
+        _retryTimer.Change(_backoff * (0.5 + Random.Shared.NextDouble()), Timeout.InfiniteTimeSpan);
+        _backoff = 2 * _backoff < MaxBackoff ? 2 * _backoff : MaxBackoff;
     }
 
     private void OnAccepted()
     {
         lock (_gate)
-            (_fault, _pause) = (null, FirstPause);
+            (_fault, _backoff) = (null, InitialBackoff);
     }
 
     private void OnClosed(Connection connection, string reason)
@@ -321,7 +321,7 @@ internal sealed partial class RelayClient : IPacketRelay, IDisposable
             if (_active != connection)
                 return;
             _active = null;
-            Pause(new(reason, IsFull: reason == GlobalShareUsed));
+            BackOff(new(reason, IsFull: reason == GlobalShareUsed));
         }
     }
 }

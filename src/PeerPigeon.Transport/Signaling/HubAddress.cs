@@ -34,7 +34,7 @@ internal static class HubAddress
     public static Uri RelayOf(Uri hub, PeerId self) => new($"{WithPeer(hub, self).AbsoluteUri}&{RelayFrame.QueryParameter}=1");
 
     /// <summary>The URL for logs and errors, with the token's value redacted.</summary>
-    public static string Shown(Uri hub) => WithoutToken(hub) is var bare && ReferenceEquals(bare, hub)
+    public static string Redact(Uri hub) => WithoutToken(hub) is var bare && ReferenceEquals(bare, hub)
         ? hub.ToString()
         : $"{bare}{(bare.Query.Length > 0 ? '&' : '?')}{Token}=…";
 

@@ -8,7 +8,7 @@ namespace PeerPigeon.Transport;
 /// <summary>Asks a hub over HTTP for its list of networks.</summary>
 internal sealed class HubListReader(WebSocketSignalingOptions options, TimeProvider time) : IDisposable
 {
-    private readonly HubPages _pages = new(options.MaxListBytes, options.Proxy, time);
+    private readonly HubHttpClient _pages = new(options.MaxListBytes, options.Proxy, time);
 
     public async Task<ImmutableArray<NetworkListing>> ReadAsync(Uri hub, string? token, CancellationToken stop)
     {

@@ -114,11 +114,11 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw Unreachable(hub, $"no answer within {_options.ConnectTimeout.TotalSeconds} s{_proxy.On(hub)}; check the address");
+            throw Unreachable(hub, $"no answer within {_options.ConnectTimeout.TotalSeconds} s{_proxy.DescribeProxyFor(hub)}; check the address");
         }
         catch (Exception e) when (e is HttpRequestException or WebSocketException or IOException)
         {
-            throw Unreachable(hub, $"{HttpFault.Cause(e, hub)}{_proxy.On(hub)}", HttpFault.StatusOf(e));
+            throw Unreachable(hub, $"{HttpFault.Cause(e, hub)}{_proxy.DescribeProxyFor(hub)}", HttpFault.StatusOf(e));
         }
     }
 
@@ -135,7 +135,7 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     public static string Describe(Uri hub)
     {
         ArgumentNullException.ThrowIfNull(hub);
-        return HubAddress.Shown(hub);
+        return HubAddress.Redact(hub);
     }
 
     /// <summary>Releases the HTTP clients. Open connections stay open.</summary>
@@ -147,7 +147,7 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
 
     // The inner exception holds only the cause, because a peer reports the hub's name itself and shows the innermost message.
     private static SignalingException Unreachable(Uri hub, string cause, HttpStatusCode? status = null) => new(
-        $"hub {HubAddress.Shown(hub)} cannot be reached: {cause}",
+        $"hub {HubAddress.Redact(hub)} cannot be reached: {cause}",
         new IOException(cause, status is null ? null : new HttpRequestException(cause, inner: null, status)));
 
     private static void Check(Uri hub)

@@ -7,7 +7,7 @@ namespace PeerPigeon.Transport;
 /// writes small frames together and serves many frames from one read.
 /// </summary>
 /// <remarks>
-/// The WebSocket serialises its writes, pings included. While <see cref="HoldBack"/> is set, flushes are ignored; the caller must then send another
+/// The WebSocket serialises its writes, pings included. While <see cref="DeferFlush"/> is set, flushes are ignored; the caller must then send another
 /// frame, whose flush writes everything. A WebSocket whose keep-alive fails disposes the stream
 /// under a pending read; disposing Kestrel's stream does not end that read, aborting its request does.
 /// </remarks>
@@ -15,21 +15,21 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 {
     private const int ReadBufferBytes = 16 * 1024;
     private const int WriteBufferBytes = 64 * 1024;
-    private const int BytesPerTurn = 64 * 1024;
+    private const int BytesPerYield = 64 * 1024;
 
     private readonly byte[] _read = GC.AllocateUninitializedArray<byte>(ReadBufferBytes);
     private byte[]? _write;
     private int _readStart;
     private int _readEnd;
-    private int _readInTurn;
+    private int _readSinceYield;
     private int _held;
-    private volatile bool _holdBack;
+    private volatile bool _deferFlush;
     private volatile bool _isOver;
 
-    public bool HoldBack
+    public bool DeferFlush
     {
-        get => _holdBack;
-        set => _holdBack = value;
+        get => _deferFlush;
+        set => _deferFlush = value;
     }
 
     /// <summary>Marks the closing handshake as complete, so that disposing closes gracefully and written data is still sent.</summary>
@@ -69,7 +69,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     {
         if (_readEnd > _readStart)
             return new(TakeBuffered(buffer));
-        return buffer.Length >= ReadBufferBytes ? ReadInTurnAsync(buffer, cancellationToken) : FillAsync(buffer, cancellationToken);
+        return buffer.Length >= ReadBufferBytes ? ReadWithYieldAsync(buffer, cancellationToken) : FillAsync(buffer, cancellationToken);
     }
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
@@ -83,7 +83,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     }
 
     public override Task FlushAsync(CancellationToken cancellationToken) =>
-        _holdBack || _held == 0 ? Task.CompletedTask : FlushHeldAsync(cancellationToken);
+        _deferFlush || _held == 0 ? Task.CompletedTask : FlushHeldAsync(cancellationToken);
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("asynchronous only");
 
@@ -119,22 +119,22 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     private async ValueTask<int> FillAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         (_readStart, _readEnd) = (0, 0);
-        _readEnd = await ReadInTurnAsync(_read, cancellationToken);
+        _readEnd = await ReadWithYieldAsync(_read, cancellationToken);
         return TakeBuffered(buffer);
     }
 
     // A busy socket always completes synchronously, and its thread may serve other sockets too, so yield regularly. Count bytes, not messages: the
     // WebSocket consumes any number of pongs and empty fragments without surfacing them.
-    private async ValueTask<int> ReadInTurnAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    private async ValueTask<int> ReadWithYieldAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        if (_readInTurn >= BytesPerTurn)
+        if (_readSinceYield >= BytesPerYield)
         {
-            _readInTurn = 0;
+            _readSinceYield = 0;
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         }
 
         int count = await inner.ReadAsync(buffer, cancellationToken);
-        _readInTurn += count;
+        _readSinceYield += count;
         return count;
     }
 

@@ -18,7 +18,7 @@ namespace PeerPigeon.Transport;
 public sealed class LocalRunQueue
 {
     [ThreadStatic]
-    private static Turn? _turn;
+    private static TimeSlice? _slice;
 
     private readonly TimeProvider _time;
     private long _lastRun;
@@ -53,7 +53,7 @@ public sealed class LocalRunQueue
     public void Run<TState>(Action<TState> work, TState state)
     {
         ArgumentNullException.ThrowIfNull(work);
-        if (_turn is not null)
+        if (_slice is not null)
         {
             work(state);
             return;
@@ -61,7 +61,7 @@ public sealed class LocalRunQueue
 
         long now = _time.GetTimestamp();
         if (_time.GetElapsedTime(Interlocked.Exchange(ref _lastRun, now), now) >= Rush)
-            new Turn(this, now).Run(work, state);
+            new TimeSlice(this, now).Run(work, state);
         else
             work(state);
     }
@@ -71,7 +71,7 @@ public sealed class LocalRunQueue
     public void Add(IThreadPoolWorkItem work)
     {
         if (!TryAdd(work))
-            Pool(work);
+            QueueOnThreadPool(work);
     }
 
     /// <summary>
@@ -82,9 +82,9 @@ public sealed class LocalRunQueue
     public bool TryAdd(IThreadPoolWorkItem work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        if (TurnWithTimeLeft() is not { } turn)
+        if (SliceWithTimeLeft() is not { } slice)
             return false;
-        turn.Added.Enqueue(work);
+        slice.Added.Enqueue(work);
         return true;
     }
 
@@ -93,26 +93,26 @@ public sealed class LocalRunQueue
     public void AddLast(IThreadPoolWorkItem work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        if (TurnWithTimeLeft() is { } turn)
-            (turn.Last ??= new()).Enqueue(work);
+        if (SliceWithTimeLeft() is { } slice)
+            (slice.Last ??= new()).Enqueue(work);
         else
-            Pool(work);
+            QueueOnThreadPool(work);
     }
 
-    private Turn? TurnWithTimeLeft()
+    private TimeSlice? SliceWithTimeLeft()
     {
-        if (_turn is not { } turn || turn.Queue != this)
+        if (_slice is not { } slice || slice.Queue != this)
             return null;
-        if (!turn.IsOver)
-            return turn;
-        turn.HandOver();
+        if (!slice.IsExpired)
+            return slice;
+        slice.MoveToThreadPool();
         return null;
     }
 
     [SuppressMessage("ApiDesign", "RS0030", Justification = "This is where work of links and actors runs.")]
-    private static void Pool(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+    private static void QueueOnThreadPool(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
-    private sealed class Turn(LocalRunQueue queue, long start)
+    private sealed class TimeSlice(LocalRunQueue queue, long start)
     {
         public LocalRunQueue Queue => queue;
 
@@ -120,11 +120,11 @@ public sealed class LocalRunQueue
 
         public Queue<IThreadPoolWorkItem>? Last { get; set; }
 
-        public bool IsOver => queue._time.GetElapsedTime(start) >= MostTime;
+        public bool IsExpired => queue._time.GetElapsedTime(start) >= MostTime;
 
         public void Run<TState>(Action<TState> work, TState state)
         {
-            _turn = this;
+            _slice = this;
             try
             {
                 work(state);
@@ -133,15 +133,15 @@ public sealed class LocalRunQueue
             }
             finally
             {
-                _turn = null;
-                HandOver();
+                _slice = null;
+                MoveToThreadPool();
             }
         }
 
-        public void HandOver()
+        public void MoveToThreadPool()
         {
             while (TakeNext() is { } rest)
-                Pool(rest);
+                QueueOnThreadPool(rest);
         }
 
         private IThreadPoolWorkItem? TakeNext() =>
@@ -149,9 +149,9 @@ public sealed class LocalRunQueue
 
         private void RunAdded(IThreadPoolWorkItem work)
         {
-            if (IsOver)
+            if (IsExpired)
             {
-                Pool(work);
+                QueueOnThreadPool(work);
                 return;
             }
 
@@ -162,7 +162,7 @@ public sealed class LocalRunQueue
             catch (Exception fault)
             {
                 // Rethrow on the pool, which ends the process as usual. The caller that scheduled the work must not see the exception.
-                Pool(new Fault(ExceptionDispatchInfo.Capture(fault)));
+                QueueOnThreadPool(new Fault(ExceptionDispatchInfo.Capture(fault)));
             }
         }
     }

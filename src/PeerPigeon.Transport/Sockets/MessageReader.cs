@@ -49,8 +49,8 @@ internal sealed class MessageReader(WebSocket socket, int maxBytes)
     }
 
     /// <summary>Decrypts the last message read.</summary>
-    /// <inheritdoc cref="MessageSeal.TryOpen" />
-    public bool TryTake(MessageSeal seal, [NotNullWhen(true)] out byte[]? payload, out bool isBinary)
+    /// <inheritdoc cref="LinkCipher.TryOpen" />
+    public bool TryTake(LinkCipher seal, [NotNullWhen(true)] out byte[]? payload, out bool isBinary)
     {
         bool isOpen = seal.TryOpen(_buffer.AsSpan(0, _length), out payload, out isBinary);
         Clear();

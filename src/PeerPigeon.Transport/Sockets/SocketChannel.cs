@@ -20,7 +20,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     public const int NotSealedCode = 1008;
 
     private static readonly TimeSpan StallCheck = TimeSpan.FromSeconds(1);   // a keep-alive may end the socket while nobody reads
-    private const int NotStarted = 0, Started = 1, Unwanted = 2;
+    private const int NotStarted = 0, Started = 1, ClosedBeforeStart = 2;
 
     private readonly ConcurrentQueue<LinkFrame> _queue = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -30,10 +30,10 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     private readonly SocketChannelLimits _limits;
     private readonly TimeProvider _time;
     private readonly MessageReader _reader;
-    private readonly MessageSeal? _seal;
+    private readonly LinkCipher? _seal;
     private TaskCompletionSource? _window;
-    private ITimer? _cutter;
-    private volatile Farewell? _close;
+    private ITimer? _closeTimer;
+    private volatile CloseInfo? _close;
     private volatile bool _closing;
     private volatile bool _remoteClosed;
     private int _closeCalls;
@@ -53,14 +53,14 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     /// <param name="limits">Queue sizes, message size and timeouts.</param>
     /// <param name="time">Drives the timeouts.</param>
     /// <param name="seal">The negotiated encryption; null sends plaintext.</param>
-    public SocketChannel(WebSocket socket, CoalescingStream stream, SocketChannelLimits limits, TimeProvider time, MessageSeal? seal = null)
+    public SocketChannel(WebSocket socket, CoalescingStream stream, SocketChannelLimits limits, TimeProvider time, LinkCipher? seal = null)
     {
         _socket = socket;
         _stream = stream;
         _limits = limits;
         _time = time;
         _seal = seal;
-        _reader = new(socket, limits.MaxMessageBytes + (seal is null ? 0 : MessageSeal.Overhead));
+        _reader = new(socket, limits.MaxMessageBytes + (seal is null ? 0 : LinkCipher.Overhead));
     }
 
     public long PendingBytes => Interlocked.Read(ref _pending);
@@ -85,7 +85,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
             case NotStarted:
                 _ = ReceiveAsync(receiver);
                 break;
-            case Unwanted:
+            case ClosedBeforeStart:
                 _ = Task.Run(() => receiver.OnClosed(_close?.Code, _close?.Reason ?? "closed"));
                 break;
             default:
@@ -112,7 +112,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         }
 
         _queue.Enqueue(frame);
-        Kick();
+        ScheduleDrain();
         return SendOutcome.Sent;
     }
 
@@ -126,17 +126,17 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     {
         if (Interlocked.Exchange(ref _closeCalls, 1) != 0)
             return;
-        _close = new(code, Clip(reason));
+        _close = new(code, TruncateReason(reason));
         _closing = true;
-        _cutter = _time.CreateTimer(static channel => ((SocketChannel)channel!).Cut(), this, _limits.CloseTimeout, Timeout.InfiniteTimeSpan);
-        Kick();
-        if (Interlocked.CompareExchange(ref _startState, Unwanted, NotStarted) == NotStarted)
-            _ = ReceiveAsync(NobodyListens.Instance);
+        _closeTimer = _time.CreateTimer(static channel => ((SocketChannel)channel!).Abort(), this, _limits.CloseTimeout, Timeout.InfiniteTimeSpan);
+        ScheduleDrain();
+        if (Interlocked.CompareExchange(ref _startState, ClosedBeforeStart, NotStarted) == NotStarted)
+            _ = ReceiveAsync(DiscardingReceiver.Instance);
     }
 
     void IThreadPoolWorkItem.Execute() => _ = DrainAsync();
 
-    private void Kick()
+    private void ScheduleDrain()
     {
         if (Interlocked.Exchange(ref _draining, 1) == 0)
             LocalRunQueue.Shared.Add(this);
@@ -150,7 +150,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
             {
                 while (!_remoteClosed && _queue.TryDequeue(out LinkFrame frame))
                 {
-                    _stream.HoldBack = !_queue.IsEmpty;
+                    _stream.DeferFlush = !_queue.IsEmpty;
                     if (_seal is null)
                         await SendAsync(frame.Payload, frame.IsBinary);
                     else
@@ -173,7 +173,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         catch (Exception e) when (ConnectionFault.Is(e))
         {
             _closing = true;
-            Cut();
+            Abort();
             _drained.TrySetResult();
         }
     }
@@ -184,9 +184,9 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         WebSocketMessageFlags.EndOfMessage | WebSocketMessageFlags.DisableCompression,
         CancellationToken.None);
 
-    private async ValueTask SendSealedAsync(MessageSeal seal, LinkFrame frame)
+    private async ValueTask SendSealedAsync(LinkCipher seal, LinkFrame frame)
     {
-        int length = frame.Payload.Length + MessageSeal.Overhead;
+        int length = frame.Payload.Length + LinkCipher.Overhead;
         byte[] message = ArrayPool<byte>.Shared.Rent(length);
         seal.Seal(frame, message.AsSpan(0, length));
         await SendAsync(message.AsMemory(0, length), isBinary: true);
@@ -195,7 +195,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
     private async Task SendCloseAsync()
     {
-        _stream.HoldBack = false;
+        _stream.DeferFlush = false;
         (int code, string reason) = _close ?? new(1000, "");
         if (_socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
             await _socket.CloseOutputAsync((WebSocketCloseStatus)code, reason, CancellationToken.None);
@@ -217,8 +217,8 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         finally
         {
             _closing = true;
-            if (_cutter is { } cutter)
-                await cutter.DisposeAsync();
+            if (_closeTimer is { } closeTimer)
+                await closeTimer.DisposeAsync();
             _reader.Return();
             _seal?.Dispose();
             _socket.Dispose();
@@ -249,10 +249,10 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
                     _remoteClosed = true;
                     _closing = true;
                     _stream.Finish();
-                    Kick();
+                    ScheduleDrain();
                     await _drained.Task.WaitAsync(_limits.CloseTimeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     if (!_drained.Task.IsCompleted)
-                        Cut();
+                        Abort();
                     return ((int?)_socket.CloseStatus, _socket.CloseStatusDescription is { Length: > 0 } words ? words : "closed by the remote");
                 default:
                     if (!TryTake(kind, out byte[]? payload, out bool isBinary))
@@ -265,7 +265,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
                     Interlocked.Increment(ref _framesIn);
                     Interlocked.Add(ref _unreleased, LinkCost.Of(payload.Length));
                     LocalRunQueue.Shared.Run(
-                        static come => come.receiver.OnMessage(come.payload, come.isBinary), (receiver, payload, isBinary));
+                        static received => received.receiver.OnMessage(received.payload, received.isBinary), (receiver, payload, isBinary));
                     break;
             }
         }
@@ -300,14 +300,14 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
             await window.Task.WaitAsync(StallCheck, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Cut()
+    private void Abort()
     {
         _stream.Abort();
         _socket.Abort();
         Interlocked.Exchange(ref _window, null)?.TrySetResult();
     }
 
-    private static string Clip(string reason)
+    private static string TruncateReason(string reason)
     {
         // 123 bytes fit into a close frame (RFC 6455 §5.5); cut between characters.
         while (Encoding.UTF8.GetByteCount(reason) > 120)
@@ -316,11 +316,11 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     }
 
     /// <summary>The local close code and reason. One object, so that a concurrent remote close never reads only one of them.</summary>
-    private sealed record Farewell(int Code, string Reason);
+    private sealed record CloseInfo(int Code, string Reason);
 
-    private sealed class NobodyListens : ISocketReceiver
+    private sealed class DiscardingReceiver : ISocketReceiver
     {
-        public static readonly NobodyListens Instance = new();
+        public static readonly DiscardingReceiver Instance = new();
 
         public void OnMessage(ReadOnlyMemory<byte> payload, bool isBinary)
         {

@@ -9,7 +9,7 @@ internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
 {
     private readonly Lock _gate = new();
     private readonly List<IceCandidateData> _waiting = [];
-    private SdpFacts _remote;
+    private SdpIdentity _remote;
     private IRtcConnection? _connection;
 
     /// <summary>Whether the description is known.</summary>
@@ -26,7 +26,7 @@ internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
         lock (_gate)
         {
             if (_connection is not null)
-                Pass(candidate, _connection);
+                Forward(candidate, _connection);
             else if (_waiting.Count < capacity)
                 _waiting.Add(candidate);
             else
@@ -34,21 +34,21 @@ internal sealed class CandidateQueue(int capacity, WebRtcLinkCounters counters)
         }
     }
 
-    public void Open(SdpFacts remote, IRtcConnection connection)
+    public void Open(SdpIdentity remote, IRtcConnection connection)
     {
         lock (_gate)
         {
             _remote = remote;
             Volatile.Write(ref _connection, connection);
             foreach (IceCandidateData candidate in _waiting)
-                Pass(candidate, connection);
+                Forward(candidate, connection);
             _waiting.Clear();
         }
     }
 
-    private void Pass(IceCandidateData candidate, IRtcConnection connection)
+    private void Forward(IceCandidateData candidate, IRtcConnection connection)
     {
-        string? ufrag = candidate.UsernameFragment ?? SdpFacts.UfragOf(candidate.Candidate);
+        string? ufrag = candidate.UsernameFragment ?? SdpIdentity.UfragOf(candidate.Candidate);
         if (!_remote.Owns(ufrag))
             counters.Refuse(WebRtcRefusal.StaleCandidate);
         else if (candidate.Candidate.Length > 0)

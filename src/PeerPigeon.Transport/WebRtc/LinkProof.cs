@@ -8,21 +8,21 @@ internal static class LinkProof
 {
     /// <summary>Adds the local proof, if the local id is derived from a key and the description has an attempt id, as between native peers.</summary>
     public static SessionDescription Sign(
-        SessionDescription description, LinkHandshake handshake, ReadOnlyMemory<byte> ours, ReadOnlyMemory<byte> theirs)
+        SessionDescription description, LinkHandshake handshake, ReadOnlyMemory<byte> localFingerprint, ReadOnlyMemory<byte> remoteFingerprint)
     {
         if (handshake.Key is not { } key || key.Id != handshake.Local || description.Attempt is not { } attempt)
             return description;
         bool isOffer = description.Type == SessionDescription.Offer;
         var proof = new DescriptionProof(
-            description.Type, attempt, handshake.Local, handshake.Remote, handshake.Network, isOffer ? ours : theirs, isOffer ? default : ours);
+            description.Type, attempt, handshake.Local, handshake.Remote, handshake.Network, isOffer ? localFingerprint : remoteFingerprint, isOffer ? default : localFingerprint);
         return description with { Key = key.PublicKey, Proof = Base64Url.EncodeToString(key.Sign(proof.SignedBytes())) };
     }
 
     /// <summary>Verifies that a description was signed by the remote peer.</summary>
     /// <param name="description">The received description.</param>
     /// <param name="handshake">The expected peers and network.</param>
-    /// <param name="theirs">The fingerprint that the description names.</param>
-    /// <param name="ours">The local fingerprint, if the description is an answer.</param>
+    /// <param name="remoteFingerprint">The fingerprint that the description names.</param>
+    /// <param name="localFingerprint">The local fingerprint, if the description is an answer.</param>
     /// <param name="attempt">The attempt id.</param>
     /// <param name="verifier">Checks signatures.</param>
     /// <param name="isProven">Whether the proof is valid. It is also false, without a refusal, if an optional proof is absent.</param>
@@ -30,8 +30,8 @@ internal static class LinkProof
     public static WebRtcRefusal? Check(
         SessionDescription description,
         LinkHandshake handshake,
-        ReadOnlyMemory<byte> theirs,
-        ReadOnlyMemory<byte> ours,
+        ReadOnlyMemory<byte> remoteFingerprint,
+        ReadOnlyMemory<byte> localFingerprint,
         string? attempt,
         ISignatureVerifier verifier,
         out bool isProven)
@@ -41,7 +41,7 @@ internal static class LinkProof
             return handshake.RequireProof ? WebRtcRefusal.MissingProof : null;
         bool isOffer = description.Type == SessionDescription.Offer;
         isProven = attempt is not null
-            && !theirs.IsEmpty
+            && !remoteFingerprint.IsEmpty
             && verifier.TryGetId(description.Key, out PeerId id)
             && id == handshake.Remote
             && description.Proof is { } text
@@ -49,8 +49,8 @@ internal static class LinkProof
             && verifier.Verify(
                 description.Key,
                 new DescriptionProof(
-                    description.Type, attempt, handshake.Remote, handshake.Local, handshake.Network, isOffer ? theirs : ours,
-                    isOffer ? default : theirs).SignedBytes(),
+                    description.Type, attempt, handshake.Remote, handshake.Local, handshake.Network, isOffer ? remoteFingerprint : localFingerprint,
+                    isOffer ? default : remoteFingerprint).SignedBytes(),
                 Base64Url.DecodeFromChars(text));
         return isProven ? null : WebRtcRefusal.WrongProof;
     }

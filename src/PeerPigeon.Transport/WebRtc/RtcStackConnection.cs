@@ -7,14 +7,14 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
 {
     private readonly PeerConnection _connection;
     private readonly IRtcObserver _observer;
-    private readonly Action _gone;
+    private readonly Action _onReleased;
     private volatile DataChannel? _channel;
-    private int _isGone;
+    private int _isReleased;
 
-    public RtcStackConnection(RtcEndpoint endpoint, IRtcObserver observer, Roaming? roaming, Action gone)
+    public RtcStackConnection(RtcEndpoint endpoint, IRtcObserver observer, Roaming? roaming, Action onReleased)
     {
         _observer = observer;
-        _gone = gone;
+        _onReleased = onReleased;
         _connection = endpoint.CreateConnection(this, roaming);
     }
 
@@ -59,7 +59,7 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
     public void Dispose()
     {
         _connection.Dispose();
-        Leave();
+        ReleaseEndpoint();
     }
 
     void IPeerConnectionObserver.OnDescription(bool isOffer, string sdp) => _observer.OnDescription(isOffer, sdp);
@@ -100,13 +100,13 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
 
     void IPeerConnectionObserver.OnClosed(string reason)
     {
-        Leave();
+        ReleaseEndpoint();
         _observer.OnClosed(reason);
     }
 
-    private void Leave()
+    private void ReleaseEndpoint()
     {
-        if (Interlocked.Exchange(ref _isGone, 1) == 0)
-            _gone();
+        if (Interlocked.Exchange(ref _isReleased, 1) == 0)
+            _onReleased();
     }
 }

@@ -18,7 +18,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
     private readonly ITimer _timeout;
     private string? _attempt;
     private bool _isOffer;
-    private SdpFacts _remote;
+    private SdpIdentity _remote;
     private volatile RemoteStack _remoteStack;
     private volatile string? _refusal;
     private bool _isProven;
@@ -212,7 +212,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
 
     private bool TryAccept(SessionDescription description)
     {
-        _remote = SdpFacts.Read(description.Sdp);
+        _remote = SdpIdentity.Read(description.Sdp);
         _remoteStack = description.Attempt is null ? RemoteStack.Legacy
             : description.Sdp.Contains(WebRtc.SdpExtensions.RoamingAttribute, StringComparison.Ordinal) ? RemoteStack.Roaming
             : RemoteStack.NativeWithoutRelay;

@@ -92,7 +92,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         ArgumentNullException.ThrowIfNull(receiver);
         if (Interlocked.CompareExchange(ref _receiver, receiver, null) is not null)
             throw new InvalidOperationException($"the link to {Remote} was started before; a link has one receiver");
-        ThreadPool.UnsafeQueueUserWorkItem(static link => link.HandOver(), this, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static link => link.DrainBacklog(), this, preferLocal: false);
     }
 
     public SendOutcome TrySend(LinkFrame frame)
@@ -174,7 +174,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         Interlocked.Add(ref _bytesIn, message.Length);
         Interlocked.Increment(ref _framesIn);
         var frame = new InboundFrame(message, isBinary, this);
-        if (Volatile.Read(ref _backlog) is null || !TryKeep(frame))
+        if (Volatile.Read(ref _backlog) is null || !TryAddToBacklog(frame))
             _receiver!.OnFrame(frame);
     }
 
@@ -194,7 +194,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         _receiver!.OnClosed(reason);
     }
 
-    private bool TryKeep(InboundFrame frame)
+    private bool TryAddToBacklog(InboundFrame frame)
     {
         lock (_gate)
         {
@@ -204,7 +204,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
     }
 
     // The stack's thread keeps appending until the backlog is empty, which preserves the order.
-    private void HandOver()
+    private void DrainBacklog()
     {
         while (true)
         {

@@ -7,7 +7,7 @@ public sealed class WebRtcLinkCounters : LinkCounters
     private readonly long[] _refused = new long[Enum.GetValues<WebRtcRefusal>().Length];
 
     /// <summary>Handshakes under way now.</summary>
-    public int Attempts => InPlace;
+    public int Attempts => SlotsInUse;
 
     /// <summary>What was refused or ignored for a reason, on either side.</summary>
     public long Refused(WebRtcRefusal reason) => Interlocked.Read(ref _refused[(int)reason]);

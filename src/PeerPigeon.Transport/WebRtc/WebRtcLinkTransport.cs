@@ -67,8 +67,8 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     /// <inheritdoc />
     public ILinkAttempt Offer(LinkHandshake handshake, ILinkAttemptObserver observer)
     {
-        WebRtcAttempt attempt = Begin(handshake, observer, out bool mayGoOn);
-        if (mayGoOn)
+        WebRtcAttempt attempt = Begin(handshake, observer, out bool isAdmitted);
+        if (isAdmitted)
             attempt.Offer();
         return attempt;
     }
@@ -76,8 +76,8 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     /// <inheritdoc />
     public ILinkAttempt Answer(LinkHandshake handshake, RawJson offer, ILinkAttemptObserver observer)
     {
-        WebRtcAttempt attempt = Begin(handshake, observer, out bool mayGoOn);
-        if (mayGoOn)
+        WebRtcAttempt attempt = Begin(handshake, observer, out bool isAdmitted);
+        if (isAdmitted)
             attempt.Answer(offer);
         return attempt;
     }
@@ -123,17 +123,17 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     internal void Forget(WebRtcAttempt attempt)
     {
         if (_attempts.TryRemove(attempt, out _))
-            Counters.Left();
+            Counters.Exit();
     }
 
-    private WebRtcAttempt Begin(LinkHandshake handshake, ILinkAttemptObserver observer, out bool mayGoOn)
+    private WebRtcAttempt Begin(LinkHandshake handshake, ILinkAttemptObserver observer, out bool isAdmitted)
     {
         ArgumentNullException.ThrowIfNull(handshake);
         ArgumentNullException.ThrowIfNull(observer);
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
         var attempt = new WebRtcAttempt(this, handshake, observer);
-        mayGoOn = Counters.TryEnter(Options.MaxAttempts);
-        if (mayGoOn)
+        isAdmitted = Counters.TryEnter(Options.MaxAttempts);
+        if (isAdmitted)
             _attempts[attempt] = 0;
         else
             attempt.FailLater(

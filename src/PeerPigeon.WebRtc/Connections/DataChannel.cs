@@ -48,7 +48,7 @@ public sealed class DataChannel
     {
         while (true)
         {
-            Task room = _connection.RoomAsync();
+            Task room = _connection.WaitForSpaceAsync();
             switch (TrySend(message, isBinary))
             {
                 case DataSend.Sent:

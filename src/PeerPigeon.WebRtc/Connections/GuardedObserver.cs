@@ -4,8 +4,8 @@ namespace PeerPigeon.WebRtc;
 /// Wraps the application's connection observer, so that an exception from it closes only that connection and never stops the engine.
 /// </summary>
 /// <param name="observer">The application's observer.</param>
-/// <param name="blame">Receives its exceptions.</param>
-internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<Exception> blame)
+/// <param name="onError">Receives its exceptions.</param>
+internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<Exception> onError)
 {
     private int _isMuted;
 
@@ -14,21 +14,21 @@ internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<E
     public bool TryMute() => Interlocked.Exchange(ref _isMuted, 1) == 0;
 
     /// <summary>Invokes a callback on the observer, unless muted.</summary>
-    public void Tell(Action<IPeerConnectionObserver> news)
+    public void Notify(Action<IPeerConnectionObserver> callback)
     {
         if (Volatile.Read(ref _isMuted) != 0)
             return;
         try
         {
-            news(observer);
+            callback(observer);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            blame(e);
+            onError(e);
         }
     }
 
-    /// <summary>Delivers a message without the closure allocation of <see cref="Tell"/>.</summary>
+    /// <summary>Delivers a message without the closure allocation of <see cref="Notify"/>.</summary>
     public void OnMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
     {
         if (Volatile.Read(ref _isMuted) != 0)
@@ -39,7 +39,7 @@ internal sealed class GuardedObserver(IPeerConnectionObserver observer, Action<E
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            blame(e);
+            onError(e);
         }
     }
 }

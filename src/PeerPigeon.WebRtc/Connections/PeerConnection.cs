@@ -21,7 +21,7 @@ public sealed class PeerConnection : IDisposable
         _budget = new(engine.Options.SendLimit, engine.Options.LowWater);
         SdpExtensions? extensions = roaming is null ? null : new(InitChunk.Create(SessionChannels.SctpOptionsOf(engine.Options), engine.Random));
         _negotiation = new(engine.Random, engine.Fingerprint, engine.Options.MaxMessageBytes, extensions);
-        Live = new(engine, this, observer, _budget, roaming);
+        Driver = new(engine, this, observer, _budget, roaming);
     }
 
     /// <summary>The SHA-256 fingerprint of the local certificate, 32 bytes; the same for all connections of an endpoint.</summary>
@@ -41,11 +41,11 @@ public sealed class PeerConnection : IDisposable
     /// <summary>Sends refused because <see cref="RtcOptions.SendLimit"/> was reached.</summary>
     public long FullSends => Interlocked.Read(ref _fullSends);
 
-    /// <inheritdoc cref="LiveConnection.Path" />
-    internal PathStatus? Path => Live.Path;
+    /// <inheritdoc cref="ConnectionDriver.Path" />
+    internal PathStatus? Path => Driver.Path;
 
     /// <summary>The state of this connection on the endpoint's thread.</summary>
-    internal LiveConnection Live { get; }
+    internal ConnectionDriver Driver { get; }
 
     /// <summary>Creates an offer, or restarts ICE on an open connection. The observer receives the offer.</summary>
     public bool TryOffer([NotNullWhen(false)] out string? fault)
@@ -55,7 +55,7 @@ public sealed class PeerConnection : IDisposable
             if (!_negotiation.TryOffer(out string? sdp, out fault))
                 return false;
             (IceCredentials local, (string, int) section) = (_negotiation.Local, _negotiation.Section);
-            _engine.Post(Live, now => Live.Describe(now, local, section, isOffer: true, sdp, remote: null));
+            _engine.Post(Driver, now => Driver.SetLocalDescription(now, local, section, isOffer: true, sdp, remote: null));
             return true;
         }
     }
@@ -68,11 +68,11 @@ public sealed class PeerConnection : IDisposable
         ArgumentNullException.ThrowIfNull(offer);
         lock (_negotiating)
         {
-            if (!_negotiation.TryAnswer(offer, out string? sdp, out RemoteTerms? remote, out fault))
+            if (!_negotiation.TryAnswer(offer, out string? sdp, out RemoteParameters? remote, out fault))
                 return false;
             RemoteFingerprint = remote.Fingerprint.Hash.ToArray();
             (IceCredentials local, (string, int) section) = (_negotiation.Local, _negotiation.Section);
-            _engine.Post(Live, now => Live.Describe(now, local, section, isOffer: false, sdp, remote));
+            _engine.Post(Driver, now => Driver.SetLocalDescription(now, local, section, isOffer: false, sdp, remote));
             return true;
         }
     }
@@ -85,10 +85,10 @@ public sealed class PeerConnection : IDisposable
         ArgumentNullException.ThrowIfNull(answer);
         lock (_negotiating)
         {
-            if (!_negotiation.TryAccept(answer, out RemoteTerms? remote, out fault))
+            if (!_negotiation.TryAccept(answer, out RemoteParameters? remote, out fault))
                 return false;
             RemoteFingerprint = remote.Fingerprint.Hash.ToArray();
-            _engine.Post(Live, now => Live.Accept(now, remote));
+            _engine.Post(Driver, now => Driver.SetRemoteDescription(now, remote));
             return true;
         }
     }
@@ -99,7 +99,7 @@ public sealed class PeerConnection : IDisposable
     public void AddCandidate(string candidate, string? ufrag)
     {
         ArgumentNullException.ThrowIfNull(candidate);
-        _engine.Post(Live, now => Live.AddCandidate(now, candidate, ufrag));
+        _engine.Post(Driver, now => Driver.AddCandidate(now, candidate, ufrag));
     }
 
     /// <summary>Creates an ordered, reliable channel. It opens once the connection is established, and the observer is notified.</summary>
@@ -111,32 +111,32 @@ public sealed class PeerConnection : IDisposable
         Dcep.Check(label, nameof(label));
         Dcep.Check(protocol, nameof(protocol));
         var channel = new DataChannel(this, label, protocol);
-        _engine.Post(Live, now => Live.Open(now, channel));
+        _engine.Post(Driver, now => Driver.Open(now, channel));
         return channel;
     }
 
     /// <summary>Returns bytes to the receive window after a message of this length has been processed.</summary>
-    public void Release(int bytes) => Live.Release(bytes);
+    public void Release(int bytes) => Driver.Release(bytes);
 
     /// <summary>
     /// Closes the connection gracefully. Queued messages are sent first, within <see cref="RtcOptions.CloseTimeout"/>, and the remote peer is
     /// notified.
     /// </summary>
-    public void Close() => _engine.Post(Live, Live.Close);
+    public void Close() => _engine.Post(Driver, Driver.Close);
 
     /// <summary>Aborts the connection; the observer gets no more calls.</summary>
     public void Dispose()
     {
-        if (Live.Observer.TryMute())
-            _engine.Post(Live, _ => Live.End("closed"));
+        if (Driver.Observer.TryMute())
+            _engine.Post(Driver, _ => Driver.Abort("closed"));
     }
 
     /// <summary>Takes what the other side passed to <see cref="Roaming.Announce"/>.</summary>
-    internal void ReplaceCandidates(IEnumerable<string> candidates) => _engine.Post(Live, now => Live.ReplaceCandidates(now, candidates));
+    internal void ReplaceCandidates(IEnumerable<string> candidates) => _engine.Post(Driver, now => Driver.ReplaceCandidates(now, candidates));
 
     internal DataSend TrySend(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
     {
-        if (Live.IsOver)
+        if (Driver.IsOver)
             return DataSend.Closed;
         if (!_budget.TryCharge(message.Length + SendBudget.MessageCost))
         {
@@ -149,7 +149,7 @@ public sealed class PeerConnection : IDisposable
     }
 
     /// <summary>Completes when the send buffer has space again. Call it before trying to send.</summary>
-    internal Task RoomAsync() => _budget.RoomAsync();
+    internal Task WaitForSpaceAsync() => _budget.WaitForSpaceAsync();
 
-    internal void CloseChannel(DataChannel channel) => _engine.Post(Live, _ => Live.CloseChannel(channel));
+    internal void CloseChannel(DataChannel channel) => _engine.Post(Driver, _ => Driver.CloseChannel(channel));
 }

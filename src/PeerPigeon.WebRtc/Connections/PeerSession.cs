@@ -18,15 +18,15 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private IRecordLayer? _records;
     private SessionChannels? _channels;
     private long _packets;
-    private RemoteTerms? _remote;
+    private RemoteParameters? _remote;
     private long _now;
-    private long _connectBy = WebRtc.Deadline.None;
-    private long _closeBy = WebRtc.Deadline.None;
+    private long _connectDeadline = WebRtc.Deadline.None;
+    private long _closeDeadline = WebRtc.Deadline.None;
     private int _pathChanges;
     private bool _isStarted;
     private bool _isOver;
 
-    /// <summary>Nothing happens before <see cref="Accept"/>.</summary>
+    /// <summary>Nothing happens before <see cref="SetRemoteDescription"/>.</summary>
     /// <param name="options">Bounds.</param>
     /// <param name="ice">The agent, owned by the session from now on.</param>
     /// <param name="newRecords">Makes the record layer that accepts one certificate only.</param>
@@ -64,13 +64,13 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>When <see cref="OnDeadline"/> is due.</summary>
     public long Deadline => Math.Min(
         Math.Min(Ice.Deadline, _records?.Deadline ?? WebRtc.Deadline.None),
-        Math.Min(_channels?.Association.Deadline ?? WebRtc.Deadline.None, Math.Min(_connectBy, _closeBy)));
+        Math.Min(_channels?.Association.Deadline ?? WebRtc.Deadline.None, Math.Min(_connectDeadline, _closeDeadline)));
 
     /// <summary>Applies the remote description, which starts the connection or completes an ICE restart.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="remote">The parameters from the remote description.</param>
     /// <param name="hasPacketRelay">Whether the caller carries datagrams for <see cref="IcePath.PacketRelay"/>.</param>
-    public void Accept(long now, RemoteTerms remote, bool hasPacketRelay = false)
+    public void SetRemoteDescription(long now, RemoteParameters remote, bool hasPacketRelay = false)
     {
         if (_isOver)
             return;
@@ -83,7 +83,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         foreach (string line in remote.Candidates)
             AddCandidate(now, line, null);
         if (_records is null)
-            _connectBy = now + WebRtc.Deadline.Micros(_options.ConnectTimeout);
+            _connectDeadline = now + WebRtc.Deadline.Micros(_options.ConnectTimeout);
         Advance(now);
     }
 
@@ -139,15 +139,15 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     {
         if (_isOver)
             return;
-        if (_closeBy <= now)
+        if (_closeDeadline <= now)
         {
             Abort("closed");
             return;
         }
 
-        if (_connectBy <= now)
+        if (_connectDeadline <= now)
         {
-            Abort($"no connection within {_options.ConnectTimeout.TotalSeconds:0.#} s ({Whereabouts()})");
+            Abort($"no connection within {_options.ConnectTimeout.TotalSeconds:0.#} s ({DescribeProgress()})");
             return;
         }
 
@@ -185,9 +185,9 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>Ends the session; what was accepted for sending is acknowledged first, within <see cref="RtcOptions.CloseTimeout"/>.</summary>
     public void Close(long now)
     {
-        if (_isOver || _closeBy != WebRtc.Deadline.None)
+        if (_isOver || _closeDeadline != WebRtc.Deadline.None)
             return;
-        _closeBy = now + WebRtc.Deadline.Micros(_options.CloseTimeout);
+        _closeDeadline = now + WebRtc.Deadline.Micros(_options.CloseTimeout);
         Advance(now);
     }
 
@@ -197,7 +197,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         if (_isOver)
             return;
         _isOver = true;
-        _connectBy = _closeBy = WebRtc.Deadline.None;
+        _connectDeadline = _closeDeadline = WebRtc.Deadline.None;
         _channels?.Association.Abort(reason);   // channels are notified first, because OnClosed must be the last callback
         _observer.OnClosed(reason);
     }
@@ -211,7 +211,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _records = null;
         _channels = null;
         _early.Clear();
-        _connectBy = _closeBy = WebRtc.Deadline.None;
+        _connectDeadline = _closeDeadline = WebRtc.Deadline.None;
     }
 
     void IRecordSink.OnPacket(ReadOnlySpan<byte> packet)
@@ -219,7 +219,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _packets++;
         // The remote peer may finish the handshake and send data slightly before we do.
         if (_channels is null && _records!.State == RecordState.Established)
-            Associate(_now);
+            StartSctp(_now);
         _channels?.Association.Receive(_now, packet);
     }
 
@@ -248,9 +248,9 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         if (_isOver)
             return;
         if (!_isStarted && _remote is not null && Ice.Selected is not null)
-            Start(now);
+            StartDtls(now);
         if (_records?.State == RecordState.Established && _channels is null)
-            Associate(now);
+            StartSctp(now);
 
         if (_pathChanges != Ice.PathChanges && Ice.IsRoaming)
         {
@@ -262,11 +262,11 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             Abort(Ice.Failure ?? "no way to the other side");
         else if (_records?.State == RecordState.Closed)
             Abort(_records.Failure ?? "closed by the other side");
-        else if (_closeBy != WebRtc.Deadline.None && BufferedBytes == 0)
+        else if (_closeDeadline != WebRtc.Deadline.None && BufferedBytes == 0)
             Abort("closed");
     }
 
-    private void Start(long now)
+    private void StartDtls(long now)
     {
         _isStarted = true;
         _records = _newRecords(_remote!.Fingerprint);
@@ -277,12 +277,12 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         _early.Clear();
     }
 
-    private void Associate(long now)
+    private void StartSctp(long now)
     {
-        _channels = new(_options, _remote!, _random, _observer, connected: () => _connectBy = WebRtc.Deadline.None, ended: Abort);
+        _channels = new(_options, _remote!, _random, _observer, connected: () => _connectDeadline = WebRtc.Deadline.None, ended: Abort);
         _channels.Start(now);
         _observer.OnReady(now);
     }
 
-    private string Whereabouts() => _records is null ? $"ICE {Ice.State}" : $"DTLS {_records.State}";
+    private string DescribeProgress() => _records is null ? $"ICE {Ice.State}" : $"DTLS {_records.State}";
 }

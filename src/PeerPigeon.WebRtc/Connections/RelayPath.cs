@@ -8,11 +8,11 @@ namespace PeerPigeon.WebRtc;
 internal sealed class RelayPath : IRelayReceiver, IDisposable
 {
     private readonly RtcEngine _engine;
-    private readonly LiveConnection _connection;
+    private readonly ConnectionDriver _connection;
     private readonly IRelayChannel _channel;
     private long _queuedBytes;
 
-    public RelayPath(RtcEngine engine, LiveConnection connection, IPacketRelay relay, IceSession session)
+    public RelayPath(RtcEngine engine, ConnectionDriver connection, IPacketRelay relay, IceSession session)
     {
         (_engine, _connection) = (engine, connection);
         _channel = relay.Open(KeyOf(session), this);
@@ -21,9 +21,9 @@ internal sealed class RelayPath : IRelayReceiver, IDisposable
     /// <summary>Names our end of the channel. Only the two sides know both ICE passwords; their keys differ in the lowest bit.</summary>
     public static UInt128 KeyOf(IceSession session)
     {
-        (string ours, string theirs) = (session.Local.Password, session.Remote.Password);
-        bool isFirst = string.CompareOrdinal(ours, theirs) < 0;
-        byte[] hash = SHA256.HashData(Encoding.ASCII.GetBytes(isFirst ? $"relay/1\n{ours}\n{theirs}" : $"relay/1\n{theirs}\n{ours}"));
+        (string localPassword, string remotePassword) = (session.Local.Password, session.Remote.Password);
+        bool isFirst = string.CompareOrdinal(localPassword, remotePassword) < 0;
+        byte[] hash = SHA256.HashData(Encoding.ASCII.GetBytes(isFirst ? $"relay/1\n{localPassword}\n{remotePassword}" : $"relay/1\n{remotePassword}\n{localPassword}"));
         return (BinaryPrimitives.ReadUInt128BigEndian(hash) & ~UInt128.One) | (isFirst ? UInt128.Zero : UInt128.One);
     }
 

@@ -49,7 +49,7 @@ public sealed record RtcOptions
     public DtlsProvider Dtls { get; init; }
 
     /// <summary>Wraps the endpoint's socket, for fault injection in tests.</summary>
-    internal Func<IDatagramSocket, IDatagramSocket> AroundSocket { get; init; } = static socket => socket;
+    internal Func<IDatagramSocket, IDatagramSocket> WrapSocket { get; init; } = static socket => socket;
 
     /// <summary>Lists the addresses of this machine, for tests in which that fails.</summary>
     internal Func<IEnumerable<IPAddress>> MachineAddresses { get; init; } = HostCandidates.ListAddresses;

@@ -13,7 +13,7 @@ internal sealed class SendBudget(long limit, long low)
     private long _charged;
     private long _settled;
     private long _sent;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _spaceAvailable;
     private volatile bool _wasFull;
     private volatile bool _isOver;
 
@@ -36,15 +36,15 @@ internal sealed class SendBudget(long limit, long low)
     }
 
     /// <summary>Completes when there is space again. Call it before trying to charge.</summary>
-    public Task RoomAsync()
+    public Task WaitForSpaceAsync()
     {
-        TaskCompletionSource? room = Volatile.Read(ref _room);
+        TaskCompletionSource? room = Volatile.Read(ref _spaceAvailable);
         if (room is null)
         {
             // Only store a new source. One that was read earlier may have completed, so its waiter would never block, and on the engine thread it
             // would spin forever with no other thread able to free space.
             var fresh = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            room = Interlocked.CompareExchange(ref _room, fresh, null) ?? fresh;
+            room = Interlocked.CompareExchange(ref _spaceAvailable, fresh, null) ?? fresh;
         }
 
         return _isOver ? Task.CompletedTask : room.Task;
@@ -84,17 +84,17 @@ internal sealed class SendBudget(long limit, long low)
         Interlocked.Exchange(ref _settled, total);
         if (Waiting > low)
             return false;
-        bool isNews = wasAbove || _wasFull;
-        if (isNews)
+        bool shouldNotify = wasAbove || _wasFull;
+        if (shouldNotify)
             _wasFull = false;
-        Interlocked.Exchange(ref _room, null)?.TrySetResult();
-        return isNews;
+        Interlocked.Exchange(ref _spaceAvailable, null)?.TrySetResult();
+        return shouldNotify;
     }
 
     /// <summary>Releases all waiters, because the connection has closed.</summary>
     public void End()
     {
         _isOver = true;
-        Interlocked.Exchange(ref _room, null)?.TrySetResult();
+        Interlocked.Exchange(ref _spaceAvailable, null)?.TrySetResult();
     }
 }

@@ -27,7 +27,7 @@ internal sealed class SessionChannels : IDataChannelObserver
     /// <param name="connected">Called when the association is established.</param>
     /// <param name="ended">Called with the reason when the association is over.</param>
     public SessionChannels(
-        RtcOptions options, RemoteTerms remote, RandomFill random, IPeerSessionObserver observer, Action connected, Action<string> ended)
+        RtcOptions options, RemoteParameters remote, RandomFill random, IPeerSessionObserver observer, Action connected, Action<string> ended)
     {
         (Remote, _observer, _connected, _ended) = (remote, observer, connected, ended);
         SctpOptions sctp = SctpOptionsOf(options) with { RemotePort = remote.SctpPort, ExchangedInits = remote.SctpInits };
@@ -38,7 +38,7 @@ internal sealed class SessionChannels : IDataChannelObserver
     }
 
     /// <summary>The parameters from the latest remote description.</summary>
-    public RemoteTerms Remote { get; set; }
+    public RemoteParameters Remote { get; set; }
 
     /// <summary>The SCTP association, which the session drives.</summary>
     public SctpAssociation Association => _channels.Association;

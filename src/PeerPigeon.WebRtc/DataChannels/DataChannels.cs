@@ -69,7 +69,7 @@ internal sealed class DataChannels : ISctpObserver
         _waiting.Clear();
         foreach (ChannelEnd channel in waiting)
         {
-            if (!TryNumber(channel))
+            if (!TryAssignStreamId(channel))
                 Finish(channel);
         }
     }
@@ -84,7 +84,7 @@ internal sealed class DataChannels : ISctpObserver
             return null;
         var channel = new ChannelEnd(open) { IsOwn = true };
         if (_isClient is not null)
-            return TryNumber(channel) ? channel : null;
+            return TryAssignStreamId(channel) ? channel : null;
         _waiting.Add(channel);
         return channel;
     }
@@ -153,7 +153,7 @@ internal sealed class DataChannels : ISctpObserver
             return;
         }
 
-        NowOpen(channel);
+        MarkOpen(channel);
         if (isEmpty)
             Association.Release(message.Length);
         _observer.OnMessage(channel, isText, isEmpty ? ReadOnlyMemory<byte>.Empty : message);
@@ -193,7 +193,7 @@ internal sealed class DataChannels : ISctpObserver
         if (message.Length > 0 && message[0] == Dcep.Ack)
         {
             if (channel is { IsOwn: true, IncomingReset: false })
-                NowOpen(channel);
+                MarkOpen(channel);
             else
                 Statistics.MessagesRefused++;
             return;
@@ -220,9 +220,9 @@ internal sealed class DataChannels : ISctpObserver
             return;
         }
 
-        bool theirs = _isClient is { } isClient && stream % 2 == (isClient ? 1 : 0);
-        int most = 12 + _options.MaxLabelBytes;
-        if (!theirs || Count >= _options.MaxChannels || message.Length > most || Dcep.TryReadOpen(message) is not { } open
+        bool hasRemoteParity = _isClient is { } isClient && stream % 2 == (isClient ? 1 : 0);
+        int maxOpenBytes = 12 + _options.MaxLabelBytes;
+        if (!hasRemoteParity || Count >= _options.MaxChannels || message.Length > maxOpenBytes || Dcep.TryReadOpen(message) is not { } open
             || Association.TrySend(0, stream, PayloadProtocol.Dcep, AckMessage) != SctpSend.Sent)
         {
             Refuse(stream);
@@ -241,7 +241,7 @@ internal sealed class DataChannels : ISctpObserver
             _refused.Add(stream);
     }
 
-    private void NowOpen(ChannelEnd channel)
+    private void MarkOpen(ChannelEnd channel)
     {
         if (channel.State != ChannelState.Opening)
             return;
@@ -260,7 +260,7 @@ internal sealed class DataChannels : ISctpObserver
     }
 
     // Takes the next free stream id of this side's parity, cycling below 1,024 (Chromium's limit), so that an id is not reused immediately.
-    private bool TryNumber(ChannelEnd channel)
+    private bool TryAssignStreamId(ChannelEnd channel)
     {
         byte[] open = Dcep.Write(channel.Description);
         for (var tried = 0; tried < StreamsPerSide; tried++)

@@ -12,7 +12,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     private const int MaxDatagram = 65_536;
 
     private readonly Socket _socket;
-    private readonly Socket _bell;
+    private readonly Socket _wakeSocket;
     private readonly List<Socket> _ready = new(2);
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(MaxDatagram);
     private readonly SocketAddress _from;
@@ -28,7 +28,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
         _from = new(socket.AddressFamily, SocketAddressFormat.SizeOf(socket.AddressFamily));
         _to = new(socket.AddressFamily, SocketAddressFormat.SizeOf(socket.AddressFamily));
         Local = UdpAddress.From((IPEndPoint)socket.LocalEndPoint!);
-        _bell = NewBell();
+        _wakeSocket = CreateWakeSocket();
     }
 
     /// <inheritdoc />
@@ -41,17 +41,17 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     public long DroppedSends { get; private set; }
 
     /// <summary>The wake-up socket, exposed so that tests can drop its datagrams.</summary>
-    internal Socket Bell => _bell;
+    internal Socket WakeSocket => _wakeSocket;
 
     /// <inheritdoc />
     public int Receive(IDatagramSink sink, long timeoutMicros)
     {
         _ready.Clear();
         _ready.Add(_socket);
-        _ready.Add(_bell);
+        _ready.Add(_wakeSocket);
         Socket.Select(_ready, null, null, timeoutMicros < 0 ? -1 : WholeMillis(timeoutMicros));
-        if (_ready.Contains(_bell))
-            Silence();
+        if (_ready.Contains(_wakeSocket))
+            ConsumeWakeUp();
         else if (_ready.Count == 0)
             Interlocked.Exchange(ref _woken, 0);   // a lost wake-up datagram must not block later wake-ups
         return _ready.Contains(_socket) ? Drain(sink) : 0;
@@ -76,7 +76,7 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
             return;
         try
         {
-            _bell.Send([1]);
+            _wakeSocket.Send([1]);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -88,25 +88,25 @@ internal sealed class PlainDatagramSocket : IDatagramSocket
     public void Dispose()
     {
         _socket.Dispose();
-        _bell.Dispose();
+        _wakeSocket.Dispose();
     }
 
     /// <summary>Creates a loopback socket connected to itself. Sending to it wakes a thread that is blocked in Select.</summary>
-    private static Socket NewBell()
+    private static Socket CreateWakeSocket()
     {
-        var bell = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
-        bell.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        bell.Connect(bell.LocalEndPoint!);
-        return bell;
+        var wakeSocket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { Blocking = false };
+        wakeSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        wakeSocket.Connect(wakeSocket.LocalEndPoint!);
+        return wakeSocket;
     }
 
     /// <summary>Rounds up, because some systems round down to milliseconds, which would turn a short wait into a busy loop.</summary>
     private static int WholeMillis(long micros) => (int)Math.Min((micros + 999) / 1_000, int.MaxValue / 1_000) * 1_000;
 
-    private void Silence()
+    private void ConsumeWakeUp()
     {
         Span<byte> one = stackalloc byte[1];
-        _bell.Receive(one, SocketFlags.None, out _);   // an empty socket is fine too
+        _wakeSocket.Receive(one, SocketFlags.None, out _);   // an empty socket is fine too
         Interlocked.Exchange(ref _woken, 0);
     }
 

@@ -18,7 +18,7 @@ internal abstract class DtlsRecordLayer(DtlsFingerprint expected) : IRecordLayer
     public const int FirstTimeoutMicros = 100_000;
 
     /// <inheritdoc />
-    public int Overhead => DtlsRecords.HeaderBytes + DtlsRecords.SealBytes;
+    public int Overhead => DtlsRecords.HeaderBytes + DtlsRecords.AeadOverheadBytes;
 
     /// <inheritdoc />
     public RecordState State { get; protected set; }

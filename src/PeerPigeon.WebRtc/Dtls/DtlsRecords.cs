@@ -24,10 +24,10 @@ internal static class DtlsRecords
     public const int MaxPlaintext = 16_384;
 
     /// <summary>What the AEAD ciphers add: an explicit nonce of 8 bytes (AES-GCM; ChaCha20 has none) and a tag of 16.</summary>
-    public const int SealBytes = 24;
+    public const int AeadOverheadBytes = 24;
 
     /// <summary>What ChaCha20-Poly1305 adds: a tag.</summary>
-    public const int ChaChaSealBytes = 16;
+    public const int ChaChaOverheadBytes = 16;
 
     /// <summary>IPv4 and UDP headers.</summary>
     public const int UdpOverhead = 28;

@@ -4,22 +4,22 @@ namespace PeerPigeon.WebRtc;
 internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers, ConnectionTable connections, RtcCounters counters)
 {
     /// <summary>Bytes that one connection may send before the next has its turn.</summary>
-    private const int BytesPerTurn = 256 * 1024;
+    private const int BytesPerIteration = 256 * 1024;
 
-    /// <summary>Bytes of the buffer that datagrams are written to; one send takes at most <see cref="MaxRun"/>.</summary>
+    /// <summary>Bytes of the buffer that datagrams are written to; one send takes at most <see cref="MaxBatchBytes"/>.</summary>
     private const int BufferBytes = 128 * 1024;
 
-    private const int MaxRun = 65_000;
+    private const int MaxBatchBytes = 65_000;
     private const int MaxDatagram = 8_192 + 64;
 
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BufferBytes);
 
     /// <summary>Sends what a connection may send now.</summary>
     /// <returns>False if it used up its byte quota for this loop iteration.</returns>
-    public bool TryDrain(long now, LiveConnection connection)
+    public bool TryDrain(long now, ConnectionDriver connection)
     {
         var batch = default(Batch);
-        for (var sent = 0; sent < BytesPerTurn;)
+        for (var sent = 0; sent < BytesPerIteration;)
         {
             if (BufferBytes - batch.End < MaxDatagram)
                 Send(now, connection, ref batch, next: 0);
@@ -45,7 +45,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         return false;
     }
 
-    private void Send(long now, LiveConnection connection, ref Batch batch, int next)
+    private void Send(long now, ConnectionDriver connection, ref Batch batch, int next)
     {
         if (batch.End > batch.Start)
         {
@@ -73,7 +73,7 @@ internal sealed class DatagramSender(IDatagramSocket socket, IceServers servers,
         private bool _isComplete;
 
         public readonly bool Fits(IcePath to, int length, int maxSegments) => Count > 0
-            && !_isComplete && to == Path && length <= Segment && Count < maxSegments && End - Start + length <= MaxRun;
+            && !_isComplete && to == Path && length <= Segment && Count < maxSegments && End - Start + length <= MaxBatchBytes;
 
         public void Add(IcePath to, int length)
         {

@@ -13,22 +13,22 @@ internal sealed class HostCandidates
     private const int MaxAddresses = 16;
 
     /// <summary>How long the address list is cached.</summary>
-    private const long FreshMicros = 5_000_000;
+    private const long CacheMicros = 5_000_000;
 
     private readonly UdpAddress _local;
     private readonly bool _includeLoopback;
     private readonly Func<IEnumerable<IPAddress>> _list;
-    private readonly Action<string> _trouble;
+    private readonly Action<string> _warn;
     private ImmutableArray<IceCandidate> _candidates = [];
-    private long _until = long.MinValue;
+    private long _cachedUntil = long.MinValue;
     private volatile bool _isIPv6Only;
 
     /// <param name="options">Whether loopback is wanted.</param>
     /// <param name="local">What the socket is bound to.</param>
-    /// <param name="trouble">Receives a warning if the addresses cannot be listed.</param>
-    public HostCandidates(RtcOptions options, UdpAddress local, Action<string> trouble)
+    /// <param name="warn">Receives a warning if the addresses cannot be listed.</param>
+    public HostCandidates(RtcOptions options, UdpAddress local, Action<string> warn)
     {
-        (_local, _list, _trouble) = (local, options.MachineAddresses, trouble);
+        (_local, _list, _warn) = (local, options.MachineAddresses, warn);
         _includeLoopback = options.IncludeLoopback || local.IsLoopback;
     }
 
@@ -43,29 +43,29 @@ internal sealed class HostCandidates
     /// </summary>
     public ImmutableArray<IceCandidate> Current(long now)
     {
-        if (now < _until)
+        if (now < _cachedUntil)
             return _candidates;
         try
         {
             _candidates = [.. Addresses().Take(MaxAddresses).Select(Candidate)];
             _isIPv6Only = _candidates.Where(host => !host.Address.IsLoopback).Select(host => host.Address.IsIPv4).Distinct().ToArray() is [false];
-            _until = now + FreshMicros;
+            _cachedUntil = now + CacheMicros;
         }
         catch (Exception e) when (e is NetworkInformationException or IOException or SocketException)
         {
-            _trouble($"this machine's addresses cannot be listed: {e.Message}");
+            _warn($"this machine's addresses cannot be listed: {e.Message}");
         }
 
         return _candidates;
     }
 
     /// <summary>Makes the next <see cref="Current"/> list the addresses again.</summary>
-    public void Invalidate() => _until = long.MinValue;
+    public void Invalidate() => _cachedUntil = long.MinValue;
 
     /// <summary>Every address of every interface that is up.</summary>
     public static IEnumerable<IPAddress> ListAddresses() => NetworkInterface.GetAllNetworkInterfaces()
-        .Where(card => card.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown)
-        .SelectMany(card => card.GetIPProperties().UnicastAddresses)
+        .Where(networkInterface => networkInterface.OperationalStatus is OperationalStatus.Up or OperationalStatus.Unknown)
+        .SelectMany(networkInterface => networkInterface.GetIPProperties().UnicastAddresses)
         .Select(unicast => unicast.Address);
 
     private IEnumerable<IPAddress> Addresses()

@@ -15,7 +15,7 @@ internal sealed class IceServers : IDisposable
     private readonly List<TurnRelay> _relays = [];
     private readonly byte[] _buffer = new byte[Math.Max(TurnClient.MaxDatagram, 9_000)];
     private readonly ServerResolver _resolver;
-    private readonly IServerPort _port;
+    private readonly IIceServerHost _host;
     private readonly RandomFill _random;
     private readonly UdpAddress _local;
     private UdpAddress? _guessed;
@@ -26,9 +26,9 @@ internal sealed class IceServers : IDisposable
     private volatile TurnFault? _turnFault;
 
     /// <exception cref="FormatException">A URL cannot be used; the message names it.</exception>
-    public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IServerPort port)
+    public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IIceServerHost port)
     {
-        (_local, _random, _port) = (local, random, port);
+        (_local, _random, _host) = (local, random, port);
         _resolver = new(local, port);
         foreach (IceServer server in servers)
         {
@@ -92,7 +92,7 @@ internal sealed class IceServers : IDisposable
             && !_local.IsLoopback && (guessed.IsIPv4 || !_local.IsIPv4)
                 ? guessed
                 : null;
-        Settle(now);
+        Update(now);
     }
 
     /// <summary>Our address may have changed: asks the STUN servers again, and replaces allocations that no longer work.</summary>
@@ -111,7 +111,7 @@ internal sealed class IceServers : IDisposable
 
         foreach (TurnRelay relay in _relays)
             relay.Verify(now, retryFailed: hasNetworkChanged);
-        Settle(now);
+        Update(now);
     }
 
     /// <summary>Takes a datagram if it is a server's.</summary>
@@ -122,7 +122,7 @@ internal sealed class IceServers : IDisposable
         {
             if (stun.Probe?.Receive(now, from, datagram) != true)
                 continue;
-            Settle(now);
+            Update(now);
             return true;
         }
 
@@ -130,7 +130,7 @@ internal sealed class IceServers : IDisposable
         {
             if (!relay.Owns(from))
                 continue;
-            Take(now, relay, datagram);
+            OnTurnMessage(now, relay, datagram);
             return true;
         }
 
@@ -146,11 +146,11 @@ internal sealed class IceServers : IDisposable
                 continue;
             int length = relay.Client?.Wrap(now, path.Remote, datagram, _buffer) ?? 0;
             if (length > 0)
-                relay.Send(_buffer.AsSpan(0, length), _port);
+                relay.Send(_buffer.AsSpan(0, length), _host);
             Drain(now, relay);
         }
 
-        Note();
+        UpdateDeadline();
     }
 
     /// <summary>Handles retransmissions, refreshes and timeouts.</summary>
@@ -163,7 +163,7 @@ internal sealed class IceServers : IDisposable
                 Begin(relay);
         }
 
-        Settle(now);
+        Update(now);
     }
 
     /// <summary>Releases the TURN allocations.</summary>
@@ -178,7 +178,7 @@ internal sealed class IceServers : IDisposable
     public void Dispose() => _relays.ForEach(relay => relay.Dispose());
 
     /// <summary>Completes when the dedicated transports have flushed and closed; at most a second after <see cref="Dispose"/>.</summary>
-    public Task LastWordsAsync() => Task.WhenAll(_relays.Select(relay => relay.Ended));
+    public Task WaitForCloseAsync() => Task.WhenAll(_relays.Select(relay => relay.Ended));
 
     private void Add(IceServer server, IceServerAddress address, bool isProvided)
     {
@@ -216,8 +216,8 @@ internal sealed class IceServers : IDisposable
 
         void Allocate(long now, IPEndPoint where)
         {
-            relay.Begin(now, where, _port, (then, message) => TakeFromLink(then, relay, message), Settle);
-            Settle(now);
+            relay.Begin(now, where, _host, (then, message) => OnTransportMessage(then, relay, message), Update);
+            Update(now);
         }
     }
 
@@ -229,26 +229,26 @@ internal sealed class IceServers : IDisposable
             stun.Probe.Start(now);
         }
 
-        stun.Probe.Move(now, UdpAddress.From(where));
-        Settle(now);
+        stun.Probe.ChangeServer(now, UdpAddress.From(where));
+        Update(now);
     }
 
-    private void TakeFromLink(long now, TurnRelay relay, byte[] message)
+    private void OnTransportMessage(long now, TurnRelay relay, byte[] message)
     {
         if (!relay.IsRemoved)
-            Take(now, relay, message);
+            OnTurnMessage(now, relay, message);
     }
 
-    private void Take(long now, TurnRelay relay, Span<byte> message)
+    private void OnTurnMessage(long now, TurnRelay relay, Span<byte> message)
     {
         TurnClient client = relay.Client!;
         if (client.TryUnwrap(message, out UdpAddress peer, out Span<byte> data))
-            _port.Relayed(new(peer, relay.Number), data);
+            _host.OnRelayedDatagram(new(peer, relay.Number), data);
         else if (client.Receive(now, message))
-            Settle(now);
+            Update(now);
     }
 
-    private void Settle(long now)
+    private void Update(long now)
     {
         if (_isOver)
             return;
@@ -257,11 +257,11 @@ internal sealed class IceServers : IDisposable
         foreach (TurnRelay relay in _relays)
         {
             Drain(now, relay);
-            if (relay.Note(now))
-                _port.Trouble(relay.Client!.Failure!);
+            if (relay.UpdateState(now))
+                _host.Warn(relay.Client!.Failure!);
         }
 
-        Note();
+        UpdateDeadline();
         UdpAddress[] mapped =
         [
             .. _stuns.Select(stun => stun.Probe?.Mapped)
@@ -272,14 +272,14 @@ internal sealed class IceServers : IDisposable
         _turnFault = _relays.Exists(static relay => relay.Client?.State == TurnState.Allocated)
             ? null
             : _relays.Find(static relay => relay.Fault is not null)?.Fault;
-        ImmutableArray<IceCandidate> found = Find(_guessed is { } guessed ? [.. mapped, guessed] : mapped);
+        ImmutableArray<IceCandidate> found = BuildCandidates(_guessed is { } guessed ? [.. mapped, guessed] : mapped);
         if (found.SequenceEqual(Candidates))
             return;
         Candidates = found;
-        _port.Announce(now);
+        _host.Announce(now);
     }
 
-    private ImmutableArray<IceCandidate> Find(UdpAddress[] mapped)
+    private ImmutableArray<IceCandidate> BuildCandidates(UdpAddress[] mapped)
     {
         var found = ImmutableArray.CreateBuilder<IceCandidate>();
         foreach (UdpAddress address in mapped.Distinct())
@@ -319,20 +319,20 @@ internal sealed class IceServers : IDisposable
         if (stun.Probe is not { } probe)
             return;
         for (int length; (length = probe.Poll(now, _buffer)) > 0;)
-            _port.Send(probe.Server, _buffer.AsSpan(0, length));
+            _host.Send(probe.Server, _buffer.AsSpan(0, length));
         if (probe.TryTakeFailure(out string? failure) && !stun.IsQuiet)
-            _port.Trouble(failure);
-        if (probe.TakeDoubt())
+            _host.Warn(failure);
+        if (probe.TakeShouldResolve())
             _ = _resolver.TryResolveAsync(stun, probe.Server, (then, where) => Probe(then, stun, where));
     }
 
     private void Drain(long now, TurnRelay relay)
     {
         for (int length; (length = relay.Client?.Poll(now, _buffer) ?? 0) > 0;)
-            relay.Send(_buffer.AsSpan(0, length), _port);
+            relay.Send(_buffer.AsSpan(0, length), _host);
     }
 
-    private void Note()
+    private void UpdateDeadline()
     {
         long due = Deadline.None;
         foreach (StunServer stun in _stuns)

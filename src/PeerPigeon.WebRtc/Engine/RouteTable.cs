@@ -10,15 +10,15 @@ internal sealed class RouteTable
     /// </summary>
     private const int MaxPaths = 256;
 
-    private readonly Dictionary<IcePath, LiveConnection> _routes = [];
+    private readonly Dictionary<IcePath, ConnectionDriver> _routes = [];
     private IcePath _lastPath;
-    private LiveConnection? _last;
+    private ConnectionDriver? _last;
 
     /// <summary>Paths known.</summary>
     public int Count => _routes.Count;
 
     /// <summary>The connection that datagrams from there are for.</summary>
-    public bool TryGet(IcePath path, [NotNullWhen(true)] out LiveConnection? connection)
+    public bool TryGet(IcePath path, [NotNullWhen(true)] out ConnectionDriver? connection)
     {
         if (_last is not null && path == _lastPath)
         {
@@ -33,16 +33,16 @@ internal sealed class RouteTable
     }
 
     /// <summary>Routes replies from a path that the connection sends to, unless another connection already has that path.</summary>
-    public void Expect(IcePath path, LiveConnection connection)
+    public void Expect(IcePath path, ConnectionDriver connection)
     {
         if (connection.Routes.Count < MaxPaths && _routes.TryAdd(path, connection))
             connection.Routes.Add(path);
     }
 
     /// <summary>Assigns a path to the connection after an authenticated STUN request from it, replacing any other owner.</summary>
-    public void Claim(IcePath path, LiveConnection connection)
+    public void Claim(IcePath path, ConnectionDriver connection)
     {
-        if (TryGet(path, out LiveConnection? owner) && ReferenceEquals(owner, connection))
+        if (TryGet(path, out ConnectionDriver? owner) && ReferenceEquals(owner, connection))
             return;
         if (connection.Routes.Count >= MaxPaths)
             Drop(connection);
@@ -53,7 +53,7 @@ internal sealed class RouteTable
     }
 
     /// <summary>Forgets one path that is not in use.</summary>
-    private void Drop(LiveConnection connection)
+    private void Drop(ConnectionDriver connection)
     {
         IcePath spare = connection.Routes.First(path => path != connection.Selected);
         connection.Routes.Remove(spare);
@@ -61,7 +61,7 @@ internal sealed class RouteTable
     }
 
     /// <summary>Removes all routes of a connection.</summary>
-    public void Remove(LiveConnection connection)
+    public void Remove(ConnectionDriver connection)
     {
         foreach (IcePath path in connection.Routes)
             _routes.Remove(path);

@@ -24,7 +24,7 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <exception cref="System.Net.Sockets.SocketException">The address cannot be bound.</exception>
     public RtcEndpoint(RtcOptions? options = null, TimeProvider? time = null, RandomFill? random = null)
     {
-        _engine = new(RtcRules.Check(options ?? new()), time ?? TimeProvider.System, random ?? RandomNumberGenerator.Fill, Counters);
+        _engine = new(RtcOptionsValidator.Check(options ?? new()), time ?? TimeProvider.System, random ?? RandomNumberGenerator.Fill, Counters);
         _engine.Start();
     }
 
@@ -38,7 +38,7 @@ public sealed class RtcEndpoint : IAsyncDisposable
     public RtcCounters Counters { get; } = new();
 
     /// <summary>The number of connections that are not closed.</summary>
-    public int Connections => _engine.Live;
+    public int Connections => _engine.ConnectionCount;
 
     /// <summary>The numbers of routes, username fragments, timers and connections held, for leak tests.</summary>
     internal (int Routes, int Ufrags, int Timers, int Connections) Held => _engine.Held;
@@ -75,11 +75,11 @@ public sealed class RtcEndpoint : IAsyncDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             int most = _engine.Options.MaxConnections;
-            if (_engine.Live >= most)
+            if (_engine.ConnectionCount >= most)
                 throw new InvalidOperationException(
                     $"{most} connections are there already ({nameof(RtcOptions.MaxConnections)}); close some or raise it");
             var connection = new PeerConnection(_engine, observer, roaming);
-            _engine.Add(connection.Live);
+            _engine.Add(connection.Driver);
             return connection;
         }
     }

@@ -8,10 +8,10 @@ namespace PeerPigeon.WebRtc;
 /// The event loop of an endpoint, on a dedicated thread. Each iteration runs posted work and due timers, sends pending datagrams, and then waits for
 /// incoming datagrams or the next deadline.
 /// </summary>
-internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
+internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposable
 {
     /// <summary>The most posted work items per iteration, so that datagrams are not starved.</summary>
-    private const int WishesPerTurn = 4096;
+    private const int WorkItemsPerIteration = 4096;
 
     /// <summary>The longest wait in microseconds, which bounds the delay if a wake-up is lost.</summary>
     private const long LongestSleep = 1_000_000;
@@ -20,48 +20,48 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     private const long SilenceInterval = 1_500_000;
 
     /// <summary>How long to back off after the socket wait itself failed.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan SocketErrorBackoff = TimeSpan.FromMilliseconds(10);
 
     /// <summary>How long shutdown waits for the final messages to TURN servers over TCP. Those connections time out earlier.</summary>
-    private static readonly TimeSpan LastWords = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TurnCloseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConnectionTable _connections = new();
-    private readonly TimerQueue<LiveConnection> _timers = new();
+    private readonly TimerQueue<ConnectionDriver> _timers = new();
     private readonly TimeProvider _time;
     private readonly long _began;
     private readonly RtcCounters _counters;
-    private readonly TroubleLog _troubles;
+    private readonly RtcWarningLog _warnings;
     private readonly IDatagramSocket _socket;
     private readonly Inbox _inbox;
     private readonly HostCandidates _hosts;
     private readonly IceServers _servers;
     private readonly DatagramSender _sender;
-    private readonly NameLookup _names;
+    private readonly MdnsCandidateResolver _names;
     private readonly DtlsContext _dtls;
-    private List<LiveConnection> _dirty = [];
-    private List<LiveConnection> _flushing = [];
+    private List<ConnectionDriver> _dirty = [];
+    private List<ConnectionDriver> _flushing = [];
     private long _now;
     private long _nextSilenceAt;
-    private int _live;
+    private int _connectionCount;
     private bool _isBatch;
-    private volatile bool _stops;
+    private volatile bool _isStopping;
 
     /// <summary>Binds the socket; <see cref="Start"/> does the rest.</summary>
     public RtcEngine(RtcOptions options, TimeProvider time, RandomFill random, RtcCounters counters)
     {
         (Options, Random, _time, _counters) = (options, random, time, counters);
         _began = time.GetTimestamp();
-        _troubles = new(options.Trouble, counters);
-        _socket = options.AroundSocket(DatagramSockets.Bind(new(options.Bind, options.Port), options.Sockets));
+        _warnings = new(options.Trouble, counters);
+        _socket = options.WrapSocket(DatagramSockets.Bind(new(options.Bind, options.Port), options.Sockets));
         try
         {
             _inbox = new(_socket.Wake);
-            _hosts = new(options, _socket.Local, _troubles.Tell);
+            _hosts = new(options, _socket.Local, _warnings.Report);
             _servers = new(options.IceServers, _socket.Local, random, this);
             _sender = new(_socket, _servers, _connections, counters);
             _names = new(
-                options.ResolveLocalNames ? options.NameResolver ?? new MdnsResolver(new MdnsWire(), time, RandomNumberGenerator.Fill) : null, _inbox,
+                options.ResolveLocalNames ? options.NameResolver ?? new MdnsResolver(new MdnsTransport(), time, RandomNumberGenerator.Fill) : null, _inbox,
                 counters);
             _dtls = DtlsContext.Create(options.Dtls, time.GetUtcNow());
         }
@@ -86,7 +86,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     public DtlsProvider Dtls => _dtls.Provider;
 
     /// <summary>The number of connections that are not closed. Thread-safe.</summary>
-    public int Live => Volatile.Read(ref _live);
+    public int ConnectionCount => Volatile.Read(ref _connectionCount);
 
     /// <summary>The numbers of routes, username fragments, timers and connections held, for leak tests.</summary>
     public (int Routes, int Ufrags, int Timers, int Connections) Held =>
@@ -95,7 +95,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// <summary>What the STUN and TURN servers have shown so far. From any thread.</summary>
     public (bool IsMapped, TurnFault? TurnFault) ServerStatus => (_servers.IsMapped, _servers.TurnFault);
 
-    bool IServerPort.IsIPv6Only => _hosts.IsIPv6Only;
+    bool IIceServerHost.IsIPv6Only => _hosts.IsIPv6Only;
 
     /// <summary>Starts the thread.</summary>
     public void Start() => new Thread(Run) { IsBackground = true, Name = "webrtc" }.Start();
@@ -103,15 +103,15 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// <summary>Ends every connection, and the thread. No connection may be added any more.</summary>
     public async ValueTask DisposeAsync()
     {
-        _stops = true;
+        _isStopping = true;
         Post(static _ => { });
         await _done.Task;
     }
 
     /// <summary>Takes a fresh connection. From any thread.</summary>
-    public void Add(LiveConnection connection)
+    public void Add(ConnectionDriver connection)
     {
-        Interlocked.Increment(ref _live);
+        Interlocked.Increment(ref _connectionCount);
         Post(_ => _connections.Add(connection));
     }
 
@@ -121,21 +121,21 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     /// <summary>
     /// Runs an action for one connection on the engine thread. If it throws, the connection is closed, because it would otherwise hang. Thread-safe.
     /// </summary>
-    public void Post(LiveConnection connection, Action<long> work) => _inbox.Post(_ => Guard(connection, (_, now) => work(now)));
+    public void Post(ConnectionDriver connection, Action<long> work) => _inbox.Post(_ => Guard(connection, (_, now) => work(now)));
 
     /// <summary>A message to send. From any thread.</summary>
     public void Post(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary) => _inbox.Post(channel, message, isBinary);
 
     /// <summary>Handles an exception from an observer: its connection is closed after the current call returns.</summary>
-    public void Blame(LiveConnection connection, Exception fault)
+    public void OnObserverError(ConnectionDriver connection, Exception fault)
     {
-        _troubles.Count(fault);
+        _warnings.ReportFault(fault);
         if (!connection.IsOver)
-            _inbox.Post(_ => Guard(connection, (c, _) => c.End($"its observer failed: {fault.Message}")));
+            _inbox.Post(_ => Guard(connection, (c, _) => c.Abort($"its observer failed: {fault.Message}")));
     }
 
     /// <summary>Makes the session of a connection that has its first description.</summary>
-    public PeerSession NewSession(IceCredentials local, bool isControlling, LiveConnection connection)
+    public PeerSession NewSession(IceCredentials local, bool isControlling, ConnectionDriver connection)
     {
         _servers.Start();
         return new(
@@ -147,7 +147,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     }
 
     /// <summary>Registers the username fragment by which the remote peer's checks address a connection.</summary>
-    public void Register(LiveConnection connection, string ufrag) => _connections.Register(connection, ufrag);
+    public void Register(ConnectionDriver connection, string ufrag) => _connections.Register(connection, ufrag);
 
     /// <summary>Our candidates: the addresses of this machine, and what the STUN and TURN servers found.</summary>
     public ImmutableArray<IceCandidate> Candidates(long now) => Options.RelayOnly
@@ -180,10 +180,10 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     }
 
     /// <summary>Resolves the pending mDNS names of a connection's ICE agent.</summary>
-    public void ResolveNames(LiveConnection connection, IceAgent ice) => _names.Ask(connection, ice);
+    public void ResolveNames(ConnectionDriver connection, IceAgent ice) => _names.ResolvePending(connection, ice);
 
     /// <summary>Schedules the connection to be polled for outgoing datagrams.</summary>
-    public void Touch(LiveConnection connection)
+    public void MarkDirty(ConnectionDriver connection)
     {
         if (connection.IsDirty)
             return;
@@ -207,34 +207,34 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _troubles.Count(e);
+            _warnings.ReportFault(e);
         }
     }
 
-    void IServerPort.Trouble(string what)
+    void IIceServerHost.Warn(string what)
     {
         _counters.ServerTrouble = what;
-        _troubles.Tell(what);
+        _warnings.Report(what);
     }
 
-    Task IServerPort.Delay(TimeSpan time) => Task.Delay(time, _time);
+    Task IIceServerHost.Delay(TimeSpan time) => Task.Delay(time, _time);
 
-    void IServerPort.Send(UdpAddress to, ReadOnlySpan<byte> datagram)
+    void IIceServerHost.Send(UdpAddress to, ReadOnlySpan<byte> datagram)
     {
         _counters.DatagramsOut++;
         _socket.Send(to, datagram, datagram.Length);
     }
 
-    void IServerPort.Relayed(IcePath path, Span<byte> datagram) => Dispatch(path, datagram);
+    void IIceServerHost.OnRelayedDatagram(IcePath path, Span<byte> datagram) => Dispatch(path, datagram);
 
     /// <summary>Gives every connection our current candidates.</summary>
     public void Announce(long now)
     {
         ImmutableArray<IceCandidate> candidates = Candidates(now);
-        foreach (LiveConnection connection in _connections.All)
+        foreach (ConnectionDriver connection in _connections.All)
         {
-            connection.Announce(now, candidates);
-            Touch(connection);
+            connection.SetLocalCandidates(now, candidates);
+            MarkDirty(connection);
         }
     }
 
@@ -246,9 +246,9 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         {
             // Cache the addresses now, in case listing them fails later.
             Try(now => _hosts.Current(now));
-            while (!_stops)
-                Turn();
-            EndAll();
+            while (!_isStopping)
+                RunIteration();
+            CloseAll();
         }
         finally
         {
@@ -257,11 +257,11 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         }
     }
 
-    private void Turn()
+    private void RunIteration()
     {
         _now = Now();
-        bool more = TakeWishes();
-        while (_timers.TryTake(_now, out LiveConnection? due))
+        bool more = RunPostedWork();
+        while (_timers.TryTake(_now, out ConnectionDriver? due))
             Guard(due, static (connection, now) => connection.OnDue(now));
         if (_servers.Due <= _now)
             Try(_servers.OnDeadline);
@@ -269,14 +269,14 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         Wait(more || _dirty.Count > 0);
     }
 
-    private void EndAll()
+    private void CloseAll()
     {
-        while (TakeWishes())
+        while (RunPostedWork())
         {
         }
 
-        foreach (LiveConnection connection in _connections.All)
-            Guard(connection, static (c, _) => c.End("endpoint closed"));
+        foreach (ConnectionDriver connection in _connections.All)
+            Guard(connection, static (c, _) => c.Abort("endpoint closed"));
         Flush();
         Try(_servers.Close);
     }
@@ -285,21 +285,21 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
     {
         _names.Dispose();
         _servers.Dispose();
-        foreach (LiveConnection connection in (LiveConnection[])[.. _connections.All])
-            Forget(connection);
-        Try(_ => _servers.LastWordsAsync().Wait(LastWords));
+        foreach (ConnectionDriver connection in (ConnectionDriver[])[.. _connections.All])
+            RemoveConnection(connection);
+        Try(_ => _servers.WaitForCloseAsync().Wait(TurnCloseTimeout));
         _socket.Dispose();
         _dtls.Dispose();
     }
 
-    private bool TakeWishes()
+    private bool RunPostedWork()
     {
-        for (var i = 0; i < WishesPerTurn; i++)
+        for (var i = 0; i < WorkItemsPerIteration; i++)
         {
             if (!_inbox.TryTake(out Inbox.Item item))
                 return false;
             if (item.Target is DataChannel channel)
-                Give(channel, item.Message, item.IsBinary);
+                SendMessage(channel, item.Message, item.IsBinary);
             else
                 Try((Action<long>)item.Target);
         }
@@ -307,9 +307,9 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         return true;
     }
 
-    private void Give(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
+    private void SendMessage(DataChannel channel, ReadOnlyMemory<byte> message, bool isBinary)
     {
-        LiveConnection connection = channel.Connection.Live;
+        ConnectionDriver connection = channel.Connection.Driver;
         try
         {
             connection.Send(_now, channel, message, isBinary);
@@ -319,7 +319,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
             Fail(connection, e);
         }
 
-        Touch(connection);
+        MarkDirty(connection);
     }
 
     private void Wait(bool isBusy)
@@ -329,7 +329,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         {
             timeout = Math.Clamp(Math.Min(_timers.Next, _servers.Due) - Now(), 0, LongestSleep);
             // The work item that signals shutdown may already have been consumed.
-            if (timeout != 0 && (_stops || !_inbox.MaySleep()))
+            if (timeout != 0 && (_isStopping || !_inbox.MaySleep()))
                 timeout = 0;
         }
 
@@ -341,8 +341,8 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         catch (SocketException e)
         {
             // Out of memory or file descriptors. That is temporary, and an exception on this thread would end the process.
-            _troubles.Count(e);
-            Thread.Sleep(Rest);
+            _warnings.ReportFault(e);
+            Thread.Sleep(SocketErrorBackoff);
         }
 
         _inbox.Awake();
@@ -370,21 +370,21 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
 
         if (isNamed && isTaken)
             _connections.Claim(path, connection);
-        Touch(connection);
+        MarkDirty(connection);
     }
 
     private void Flush()
     {
         (_flushing, _dirty) = (_dirty, _flushing);
-        foreach (LiveConnection connection in _flushing)
+        foreach (ConnectionDriver connection in _flushing)
         {
             connection.IsDirty = false;
             try
             {
                 connection.EndReceive(_now);
                 if (!_sender.TryDrain(_now, connection))
-                    Touch(connection);
-                connection.Publish();
+                    MarkDirty(connection);
+                connection.PublishSendState();
                 connection.PublishPath(_now);
             }
             catch (Exception e) when (e is not OutOfMemoryException)
@@ -393,24 +393,24 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
             }
 
             if (connection.IsOver && !connection.IsDirty)
-                Forget(connection);
+                RemoveConnection(connection);
             else
-                _timers.Note(connection);
+                _timers.Schedule(connection);
         }
 
         _flushing.Clear();
     }
 
-    private void Forget(LiveConnection connection)
+    private void RemoveConnection(ConnectionDriver connection)
     {
         if (!_connections.Remove(connection))
             return;
         _timers.Remove(connection);
-        connection.Bury();
-        Interlocked.Decrement(ref _live);
+        connection.Cleanup();
+        Interlocked.Decrement(ref _connectionCount);
     }
 
-    private void Guard(LiveConnection connection, Action<LiveConnection, long> step)
+    private void Guard(ConnectionDriver connection, Action<ConnectionDriver, long> step)
     {
         try
         {
@@ -421,14 +421,14 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
             Fail(connection, e);
         }
 
-        Touch(connection);
+        MarkDirty(connection);
     }
 
     /// <summary>Closes only the connection in which an internal error occurred.</summary>
-    private void Fail(LiveConnection connection, Exception fault)
+    private void Fail(ConnectionDriver connection, Exception fault)
     {
-        _troubles.Count(fault);
-        Try(_ => connection.End($"internal fault: {fault.Message}"));
+        _warnings.ReportFault(fault);
+        Try(_ => connection.Abort($"internal fault: {fault.Message}"));
     }
 
     /// <summary>Runs a step and counts its exception, so that it cannot stop the engine.</summary>
@@ -440,7 +440,7 @@ internal sealed class RtcEngine : IDatagramSink, IServerPort, IAsyncDisposable
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _troubles.Count(e);
+            _warnings.ReportFault(e);
         }
     }
 }

@@ -18,7 +18,7 @@ internal interface IEndpointServer
 /// <summary>Resolves the host names of STUN and TURN servers in the background, and delivers the result on the endpoint's thread.</summary>
 /// <param name="local">Where the endpoint is bound.</param>
 /// <param name="port">The endpoint.</param>
-internal sealed class ServerResolver(UdpAddress local, IServerPort port)
+internal sealed class ServerResolver(UdpAddress local, IIceServerHost port)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
 
@@ -53,7 +53,7 @@ internal sealed class ServerResolver(UdpAddress local, IServerPort port)
         }
 
         if (!server.IsQuiet)
-            port.Trouble(trouble);
+            port.Warn(trouble);
         return false;
     }
 

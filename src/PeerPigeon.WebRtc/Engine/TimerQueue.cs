@@ -10,25 +10,25 @@ internal sealed class TimerQueue<T>
     private readonly List<T> _heap = [];
 
     /// <summary>The earliest time at which something may be due; <see cref="Deadline.None"/> if nothing is.</summary>
-    public long Next => _heap.Count > 0 ? _heap[0].NotedDue : Deadline.None;
+    public long Next => _heap.Count > 0 ? _heap[0].ScheduledDue : Deadline.None;
 
     /// <summary>The number of scheduled items.</summary>
     public int Count => _heap.Count;
 
     /// <summary>Schedules the item, or moves its entry if its deadline is now earlier.</summary>
-    public void Note(T item)
+    public void Schedule(T item)
     {
         long due = item.Due;
-        if (due >= item.NotedDue)
+        if (due >= item.ScheduledDue)
             return;
-        item.NotedDue = due;
-        if (item.Place == 0)
+        item.ScheduledDue = due;
+        if (item.HeapPosition == 0)
         {
             _heap.Add(item);
-            item.Place = _heap.Count;
+            item.HeapPosition = _heap.Count;
         }
 
-        Rise(item);
+        SiftUp(item);
     }
 
     /// <summary>Takes out one item that is due.</summary>
@@ -40,7 +40,7 @@ internal sealed class TimerQueue<T>
             Remove(item);
             if (item.Due <= now)
                 return true;
-            Note(item);
+            Schedule(item);
         }
 
         item = null;
@@ -50,35 +50,35 @@ internal sealed class TimerQueue<T>
     /// <summary>Removes the item, if it is scheduled.</summary>
     public void Remove(T item)
     {
-        if (item.Place == 0)
+        if (item.HeapPosition == 0)
             return;
-        int at = item.Place - 1;
+        int at = item.HeapPosition - 1;
         T last = _heap[^1];
         _heap.RemoveAt(_heap.Count - 1);
-        (item.Place, item.NotedDue) = (0, Deadline.None);
+        (item.HeapPosition, item.ScheduledDue) = (0, Deadline.None);
         if (ReferenceEquals(last, item))
             return;
         Put(last, at);
-        Sink(last);
-        Rise(last);
+        SiftDown(last);
+        SiftUp(last);
     }
 
-    private void Rise(T item)
+    private void SiftUp(T item)
     {
-        int at = item.Place - 1;
-        for (int parent; at > 0 && _heap[parent = (at - 1) / 2].NotedDue > item.NotedDue; at = parent)
+        int at = item.HeapPosition - 1;
+        for (int parent; at > 0 && _heap[parent = (at - 1) / 2].ScheduledDue > item.ScheduledDue; at = parent)
             Put(_heap[parent], at);
         Put(item, at);
     }
 
-    private void Sink(T item)
+    private void SiftDown(T item)
     {
-        int at = item.Place - 1;
+        int at = item.HeapPosition - 1;
         for (int child; (child = (2 * at) + 1) < _heap.Count; at = child)
         {
-            if (child + 1 < _heap.Count && _heap[child + 1].NotedDue < _heap[child].NotedDue)
+            if (child + 1 < _heap.Count && _heap[child + 1].ScheduledDue < _heap[child].ScheduledDue)
                 child++;
-            if (_heap[child].NotedDue >= item.NotedDue)
+            if (_heap[child].ScheduledDue >= item.ScheduledDue)
                 break;
             Put(_heap[child], at);
         }
@@ -89,7 +89,7 @@ internal sealed class TimerQueue<T>
     private void Put(T item, int at)
     {
         _heap[at] = item;
-        item.Place = at + 1;
+        item.HeapPosition = at + 1;
     }
 }
 
@@ -100,8 +100,8 @@ internal interface ITimed
     long Due { get; }
 
     /// <summary>The deadline by which the queue has ordered it; initially <see cref="Deadline.None"/>.</summary>
-    long NotedDue { get; set; }
+    long ScheduledDue { get; set; }
 
     /// <summary>Its one-based position in the heap; 0 if it is not scheduled.</summary>
-    int Place { get; set; }
+    int HeapPosition { get; set; }
 }

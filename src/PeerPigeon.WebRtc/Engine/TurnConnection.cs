@@ -9,23 +9,23 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>The TCP or TLS connection to a TURN server, with asynchronous read and write loops.</summary>
 /// <param name="tlsHost">The name that the server's certificate must be valid for; null for plain TCP.</param>
-internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
+internal sealed class TurnConnection(string? tlsHost = null) : ITurnTransport
 {
     /// <summary>Messages that may wait to be written; more are dropped, as UDP would.</summary>
     private const int MaxWaiting = 256;
 
-    /// <summary>Messages that were read and may wait for <see cref="Taken"/>; then nothing more is read, and the server has to wait.</summary>
-    public const int MaxUntaken = 256;
+    /// <summary>Messages that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the server has to wait.</summary>
+    public const int MaxUnprocessed = 256;
 
     /// <summary>
     /// The timeout for sending the final messages and for the server's close. Without those messages, remote peers would think we are still
     /// connected.
     /// </summary>
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Channel<byte[]> _outgoing = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true });
-    private readonly SemaphoreSlim _untaken = new(MaxUntaken);
+    private readonly SemaphoreSlim _receiveSlots = new(MaxUnprocessed);
     private readonly CancellationTokenSource _stop = new();
     private volatile bool _isConnected;
     private volatile bool _isEnding;
@@ -34,7 +34,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
     public long Dropped { get; private set; }
 
     /// <inheritdoc />
-    public async Task RunAsync(IPEndPoint server, Action<byte[]> taken, Action<string> ended)
+    public async Task RunAsync(IPEndPoint server, Action<byte[]> onMessage, Action<string> ended)
     {
         Task reading = Task.CompletedTask, writing = Task.CompletedTask;
         Stream? stream = null;
@@ -50,7 +50,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
             }
 
             _isConnected = true;
-            reading = ReadAsync(stream, taken);
+            reading = ReadAsync(stream, onMessage);
             writing = WriteAsync(stream);
             await await Task.WhenAny(reading, writing);
             // The writer ends when everything is written. Closing with unread data would reset the connection and could discard the final messages.
@@ -86,7 +86,7 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
     }
 
     /// <inheritdoc />
-    public void Taken() => _untaken.Release();
+    public void OnProcessed() => _receiveSlots.Release();
 
     /// <summary>Ends it, after what is queued, within a second.</summary>
     public void Dispose()
@@ -95,19 +95,19 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
             return;
         _isEnding = true;
         _outgoing.Writer.TryComplete();
-        _untaken.Release();   // unblocks a waiting reader, so that it reads to the end
+        _receiveSlots.Release();   // unblocks a waiting reader, so that it reads to the end
         if (_isConnected)
-            _stop.CancelAfter(Farewell);
+            _stop.CancelAfter(CloseTimeout);
         else
             _stop.Cancel();
     }
 
-    private async Task ReadAsync(Stream connection, Action<byte[]> taken)
+    private async Task ReadAsync(Stream connection, Action<byte[]> onMessage)
     {
         var stream = new TurnStream();
         while (true)
         {
-            int count = await connection.ReadAsync(stream.Free(), _stop.Token);
+            int count = await connection.ReadAsync(stream.GetReadBuffer(), _stop.Token);
             if (count == 0)
                 return;
             stream.Advance(count);
@@ -115,8 +115,8 @@ internal sealed class TurnConnection(string? tlsHost = null) : ITurnLink
             {
                 if (_isEnding)
                     continue;
-                await _untaken.WaitAsync(_stop.Token);
-                taken(message);
+                await _receiveSlots.WaitAsync(_stop.Token);
+                onMessage(message);
             }
         }
     }

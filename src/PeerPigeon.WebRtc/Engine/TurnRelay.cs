@@ -15,29 +15,29 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     private const long Second = 1_000_000;
 
     /// <summary>The delay before replacing an allocation that had worked for a while: short enough for the connections on it to survive.</summary>
-    private const long LossPause = Second;
+    private const long ReallocateDelay = Second;
 
-    /// <summary>The initial backoff after any other failure; it doubles up to <see cref="MaxPause"/>.</summary>
-    private const long FirstPause = 30 * Second;
+    /// <summary>The initial backoff after any other failure; it doubles up to <see cref="MaxBackoff"/>.</summary>
+    private const long InitialBackoff = 30 * Second;
 
-    private const long MaxPause = 300 * Second;
+    private const long MaxBackoff = 300 * Second;
 
     /// <summary>The retry delay while the server is out of capacity or quota.</summary>
-    private const long RoomPause = 60 * Second;
+    private const long CapacityRetryDelay = 60 * Second;
 
     /// <summary>The lifetime of an allocation that is not refreshed (RFC 8656 §3.2), and so how long its port is avoided.</summary>
-    private const long LeftOverLife = 600 * Second;
+    private const long StaleAllocationLifetime = 600 * Second;
 
     /// <summary>The maximum number of consecutive ALTERNATE-SERVER redirects.</summary>
     private const int MaxRedirections = 5;
 
-    private readonly List<UdpAddress> _sentOnBy = [];
+    private readonly List<UdpAddress> _redirectedBy = [];
     private IceServer _server = server;
-    private ITurnLink? _link;
+    private ITurnTransport? _transport;
     private long _ownPortUntil;
-    private long _pause = FirstPause;
+    private long _backoff = InitialBackoff;
     private long _allocatedAt = Deadline.None;
-    private bool _isNoted;
+    private bool _isFailureHandled;
     private volatile bool _isRemoved;
 
     public int Number { get; } = number;
@@ -59,7 +59,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     public IPEndPoint? Next { get; private set; }
 
     /// <summary>Whether the server is reached from the endpoint's socket.</summary>
-    public bool IsOnSocket => _link is null;
+    public bool IsOnSocket => _transport is null;
 
     /// <summary>When to retry; none while the server works, or if only new credentials would help.</summary>
     public long RetryAt { get; private set; } = Deadline.None;
@@ -77,31 +77,31 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     /// <param name="now">Microseconds.</param>
     /// <param name="where">The server's resolved address.</param>
     /// <param name="port">Posts the dedicated transport's events to the endpoint's thread.</param>
-    /// <param name="taken">Receives the messages of a dedicated transport.</param>
+    /// <param name="onMessage">Receives the messages of a dedicated transport.</param>
     /// <param name="changed">Called when the dedicated transport has failed.</param>
-    public void Begin(long now, IPEndPoint where, IServerPort port, Action<long, byte[]> taken, Action<long> changed)
+    public void Begin(long now, IPEndPoint where, IIceServerHost port, Action<long, byte[]> onMessage, Action<long> changed)
     {
-        _link?.Dispose();
-        _link = Address.IsTcp ? new TurnConnection(Address.IsTls ? Address.Host : null)
-            : now < _ownPortUntil ? new TurnPort(local.ToIP())
+        _transport?.Dispose();
+        _transport = Address.IsTcp ? new TurnConnection(Address.IsTls ? Address.Host : null)
+            : now < _ownPortUntil ? new TurnUdpTransport(local.ToIP())
             : null;
         Client = new(UdpAddress.From(where), _server.Username!, _server.Credential!, Address.IsTcp, random);
-        (Next, RetryAt, _allocatedAt, _isNoted) = (null, Deadline.None, Deadline.None, false);
+        (Next, RetryAt, _allocatedAt, _isFailureHandled) = (null, Deadline.None, Deadline.None, false);
         Client.Start(now);
-        if (_link is not { } link)
+        if (_transport is not { } link)
             return;
         TurnClient client = Client;
-        Ended = link.RunAsync(where, message => port.Post(then => Take(then, message)), reason => port.Post(then => Lose(then, reason)));
+        Ended = link.RunAsync(where, message => port.Post(then => OnMessage(then, message)), reason => port.Post(then => OnTransportClosed(then, reason)));
 
-        void Take(long then, byte[] message)
+        void OnMessage(long then, byte[] message)
         {
-            link.Taken();
+            link.OnProcessed();
             // A replaced transport may still deliver messages.
             if (Client == client)
-                taken(then, message);
+                onMessage(then, message);
         }
 
-        void Lose(long then, string reason)
+        void OnTransportClosed(long then, string reason)
         {
             if (Client != client)
                 return;
@@ -125,7 +125,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     {
         Client?.Verify(now);
         if (retryFailed && RetryAt != Deadline.None)
-            (RetryAt, _pause) = (now, FirstPause);
+            (RetryAt, _backoff) = (now, InitialBackoff);
     }
 
     /// <summary>Releases the allocation permanently.</summary>
@@ -137,31 +137,31 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
 
     /// <summary>Updates the fault and the retry time from the allocation's state.</summary>
     /// <returns>Whether it has just failed and no alternative is tried immediately.</returns>
-    public bool Note(long now)
+    public bool UpdateState(long now)
     {
         if (Client?.State == TurnState.Allocated && _allocatedAt == Deadline.None)
         {
             (_allocatedAt, Fault) = (now, null);
-            _sentOnBy.Clear();
+            _redirectedBy.Clear();
         }
 
-        if (Client?.State != TurnState.Failed || _isNoted)
+        if (Client?.State != TurnState.Failed || _isFailureHandled)
             return false;
-        _isNoted = true;
-        _link?.Dispose();
-        if (FindsAnotherWay(now, Client))
+        _isFailureHandled = true;
+        _transport?.Dispose();
+        if (TryAlternative(now, Client))
         {
             RetryAt = now;
             return false;
         }
 
-        _sentOnBy.Clear();
+        _redirectedBy.Clear();
         Fault = new(Address, Client.Remedy == TurnRemedy.Credentials, IsProvided);
         RetryAt = Client.Remedy switch
         {
             TurnRemedy.Credentials => Deadline.None,
-            TurnRemedy.Room => now + RoomPause,
-            _ => now + NextPause(now),
+            TurnRemedy.WaitForCapacity => now + CapacityRetryDelay,
+            _ => now + NextBackoff(now),
         };
         return true;
     }
@@ -176,56 +176,56 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     }
 
     /// <summary>Sends what the client has written.</summary>
-    public void Send(ReadOnlySpan<byte> message, IServerPort port)
+    public void Send(ReadOnlySpan<byte> message, IIceServerHost port)
     {
-        if (_link is { } link)
+        if (_transport is { } link)
             link.Send(message);
         else
             port.Send(Client!.Server, message);
     }
 
     /// <inheritdoc />
-    public void Dispose() => _link?.Dispose();
+    public void Dispose() => _transport?.Dispose();
 
-    private bool FindsAnotherWay(long now, TurnClient client)
+    private bool TryAlternative(long now, TurnClient client)
     {
         if (client.Remedy == TurnRemedy.AnotherAllocation)
             return true;
         if (client.Remedy == TurnRemedy.AnotherPort && now >= _ownPortUntil)
         {
-            _ownPortUntil = now + LeftOverLife;
+            _ownPortUntil = now + StaleAllocationLifetime;
             Next = client.Server.ToEndPoint();
             return true;
         }
 
-        if (client.Remedy != TurnRemedy.AnotherServer || _sentOnBy.Count == MaxRedirections)
+        if (client.Remedy != TurnRemedy.AnotherServer || _redirectedBy.Count == MaxRedirections)
             return false;
-        _sentOnBy.Add(client.Server);
-        if (_sentOnBy.Contains(client.Alternate) || !IsAnotherLike(client.Server, client.Alternate))
+        _redirectedBy.Add(client.Server);
+        if (_redirectedBy.Contains(client.Alternate) || !IsAcceptableAlternate(client.Server, client.Alternate))
             return false;
         Next = client.Alternate.ToEndPoint();
         return true;
     }
 
     // An alternate server must have the same address family (RFC 8489 §14.15), and must not point at this machine or a link-local address.
-    private static bool IsAnotherLike(UdpAddress server, UdpAddress alternate)
+    private static bool IsAcceptableAlternate(UdpAddress server, UdpAddress alternate)
     {
         IPAddress ip = alternate.ToIP();
         return alternate.IsIPv4 == server.IsIPv4
             && (!alternate.IsLoopback || server.IsLoopback)
             && !HostCandidates.IsLinkLocal(ip)
-            && !IsNobody(ip);
+            && !IsUnspecifiedOrMulticast(ip);
     }
 
-    private static bool IsNobody(IPAddress ip) =>
+    private static bool IsUnspecifiedOrMulticast(IPAddress ip) =>
         ip.Equals(IPAddress.IPv6Any)
             || ip.IsIPv6Multicast || (ip.AddressFamily == AddressFamily.InterNetwork && ip.GetAddressBytes()[0] is 0 or >= 224);
 
-    private long NextPause(long now)
+    private long NextBackoff(long now)
     {
-        bool stood = _allocatedAt != Deadline.None && now - _allocatedAt >= FirstPause;
-        long pause = stood ? LossPause : _pause;
-        _pause = stood ? FirstPause : Math.Min(2 * _pause, MaxPause);
+        bool wasStable = _allocatedAt != Deadline.None && now - _allocatedAt >= InitialBackoff;
+        long pause = wasStable ? ReallocateDelay : _backoff;
+        _backoff = wasStable ? InitialBackoff : Math.Min(2 * _backoff, MaxBackoff);
         return pause;
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial class IceAgent
         _searches.Restart(now);
         if (hasPacketRelay)
             _pairs.AddPacketRelay();
-        _isStale = true;
+        _isDeadlineStale = true;
     }
 
     /// <summary>Replaces our candidates with the current ones, and searches for the best path.</summary>
@@ -45,7 +45,7 @@ internal sealed partial class IceAgent
         foreach (IceCandidate candidate in candidates)
             AddLocal(now, candidate);
         _pairs.RemoveWhere(path => path.Relay != 0 && _locals.Best(path) is null, _selection.Selected);
-        _pairs.Rank();
+        _pairs.UpdatePriority();
         _searches.Restart(now);
         Search(now);
         _mustAnnounce = true;
@@ -74,14 +74,14 @@ internal sealed partial class IceAgent
             _checks.Retry(pair);
         else if (pair == _selection.InUse)
             _consent.CheckBy(now);
-        _isStale = true;
+        _isDeadlineStale = true;
     }
 
     /// <summary>Whether <see cref="LocalCandidates"/> have to be sent to the other side. True once for each search.</summary>
     public bool TakeAnnouncement() => Take(ref _mustAnnounce);
 
     /// <summary>Whether the path in use went silent, which may mean that our own address changed. True once for each time.</summary>
-    public bool TakeSilence() => Take(ref _wentSilent);
+    public bool TakePathSilent() => Take(ref _wentSilent);
 
     private static bool Take(ref bool flag)
     {
@@ -107,10 +107,10 @@ internal sealed partial class IceAgent
 
     private void Search(long now)
     {
-        _isStale = true;
+        _isDeadlineStale = true;
         if (State == IceState.Disconnected)
         {
-            _selection.StartOver();
+            _selection.RecheckAll();
             return;
         }
 

@@ -27,7 +27,7 @@ internal sealed partial class IceAgent
     private readonly IceLiveness _liveness;
     private readonly IceResponder _responder;
     private long _deadline = WebRtc.Deadline.None;
-    private bool _isStale;
+    private bool _isDeadlineStale;
 
     /// <summary>Creates an agent. Until <see cref="SetRemote"/> it only responds to checks.</summary>
     /// <param name="options">Times and limits.</param>
@@ -84,10 +84,10 @@ internal sealed partial class IceAgent
     {
         get
         {
-            if (_isStale)
+            if (_isDeadlineStale)
             {
                 _deadline = ComputeDeadline();
-                _isStale = false;
+                _isDeadlineStale = false;
             }
 
             return _deadline;
@@ -95,10 +95,10 @@ internal sealed partial class IceAgent
     }
 
     /// <summary>When checking fails if no pair has succeeded; sooner if nothing is left to try.</summary>
-    private long GiveUpAt => _liveness.SearchingSince == WebRtc.Deadline.None
+    private long CheckingDeadline => _liveness.SearchingSince == WebRtc.Deadline.None
         ? WebRtc.Deadline.None
         : _liveness.SearchingSince
-            + WebRtc.Deadline.Micros(_remotes.IsComplete && !_pairs.IsAnyUndecided ? _options.Patience : _options.CheckingTimeout);
+            + WebRtc.Deadline.Micros(_remotes.IsComplete && !_pairs.IsAnyUndecided ? _options.PacTimeout : _options.CheckingTimeout);
 
     /// <summary>Adds a local candidate. A relayed candidate is also a new base.</summary>
     /// <returns>False for a duplicate or if the limit is reached; do not signal it then.</returns>
@@ -106,7 +106,7 @@ internal sealed partial class IceAgent
     {
         if (State == IceState.Closed || !_locals.TryAdd(candidate))
             return false;
-        _isStale = true;
+        _isDeadlineStale = true;
         foreach (var remote in _remotes.Known)
         {
             // The allocation was replaced: pairs that failed on the old one may work now.
@@ -126,14 +126,14 @@ internal sealed partial class IceAgent
         if (State == IceState.Closed || Remote?.SameAs(remote) == true)
             return;
         if (Remote is not null)
-            ForgetSession();
-        _isStale = true;
+            ResetSession();
+        _isDeadlineStale = true;
         _pairs.Begin(new(Local, remote));
         _checks.Begin(now);
         _liveness.Begin(now);
         _remotes.Begin(remote.Ufrag);
         PairNewRemotes();
-        foreach (var check in _responder.TakeKept(remote.Ufrag))
+        foreach (var check in _responder.TakeEarlyChecks(remote.Ufrag))
             OnCheck(now, check);
     }
 
@@ -142,7 +142,7 @@ internal sealed partial class IceAgent
     {
         if (State == IceState.Closed || !_remotes.Add(candidate))
             return;
-        _isStale = true;
+        _isDeadlineStale = true;
         PairNewRemotes();
     }
 
@@ -150,7 +150,7 @@ internal sealed partial class IceAgent
     public void EndOfRemoteCandidates()
     {
         _remotes.Complete();
-        _isStale = true;
+        _isDeadlineStale = true;
     }
 
     /// <summary>Dequeues a <c>.local</c> name to resolve by mDNS; pass the result to <see cref="OnResolved"/>.</summary>
@@ -171,7 +171,7 @@ internal sealed partial class IceAgent
     {
         if (State == IceState.Closed)
             return;
-        ForgetSession();
+        ResetSession();
         _locals.Clear();
         _role.Restart(isControlling);
         _responder.Restart(local);
@@ -181,7 +181,7 @@ internal sealed partial class IceAgent
     /// <summary>Nothing is sent or answered any more.</summary>
     public void Close()
     {
-        ForgetSession();
+        ResetSession();
         _locals.Clear();
         _responder.Stop();
         _selection.DropPrevious();
@@ -193,7 +193,7 @@ internal sealed partial class IceAgent
     {
         IceState before = State;
         _liveness.OnData(now, from);
-        _isStale |= State != before;
+        _isDeadlineStale |= State != before;
     }
 
     /// <summary>Application data went out, so an answer of some kind is expected: silence is noticed sooner.</summary>
@@ -202,16 +202,16 @@ internal sealed partial class IceAgent
     /// <summary>Handles expired timers. Calling it early is harmless.</summary>
     public void OnDeadline(long now)
     {
-        _isStale = true;
+        _isDeadlineStale = true;
         if (State is IceState.Closed or IceState.Failed)
             return;
         _checks.DropUnanswered(now);
-        Reconsider(now);
+        UpdateSelection(now);
         IceState before = State;
         if (_selection.InUse is { } pair)
             _liveness.OnDeadline(now, pair);
-        else if (now >= GiveUpAt)
-            GiveUp(now);
+        else if (now >= CheckingDeadline)
+            FailChecking(now);
         if (before == IceState.Connected && State == IceState.Disconnected)
             OnSilent(now);
         else if (now >= SearchDue)
@@ -224,14 +224,14 @@ internal sealed partial class IceAgent
     {
         if (State == IceState.Closed || !StunReader.TryParse(datagram, out var message)
             || !message.HasFingerprint || message.Method != StunMethod.Binding
-            || !TryTake(now, from, message))
+            || !TryHandle(now, from, message))
         {
             Counters.IgnoredMessages++;
             return false;
         }
 
-        _isStale = true;
-        Reconsider(now);
+        _isDeadlineStale = true;
+        UpdateSelection(now);
         return true;
     }
 
@@ -245,26 +245,26 @@ internal sealed partial class IceAgent
         to = default;
         if (_responder.TryTakeAnswer(out var answer))
         {
-            _isStale = true;
+            _isDeadlineStale = true;
             to = answer.Path;
-            return IceMessages.WriteAnswer(datagram, answer);
+            return IceMessages.WriteResponse(datagram, answer);
         }
 
         if (NextCheck(now) is not { } pair)
             return 0;
-        _isStale = true;
+        _isDeadlineStale = true;
         to = pair.Path;
         return WriteCheck(now, pair, datagram);
     }
 
-    private void ForgetSession()
+    private void ResetSession()
     {
         _selection.Restart(keepsInUse: State is IceState.Connected or IceState.Disconnected);
         _checks.Clear();
         _pairs.Clear();
         _remotes.Clear();
         _selection.IsRoaming = _consent.IsRoaming = false;
-        _isStale = true;
+        _isDeadlineStale = true;
     }
 
     private void PairNewRemotes()
@@ -272,11 +272,11 @@ internal sealed partial class IceAgent
         while (_remotes.TryTakeNew(out var remote))
         {
             _pairs.AddAll(remote, _selection.Selected);
-            _isStale = true;
+            _isDeadlineStale = true;
         }
     }
 
-    private bool TryTake(long now, IcePath from, in StunReader message) => message.Class switch
+    private bool TryHandle(long now, IcePath from, in StunReader message) => message.Class switch
     {
         StunClass.Request => OnRequest(now, from, message),
         StunClass.Success or StunClass.Error => OnResponse(now, from, message),
@@ -285,17 +285,17 @@ internal sealed partial class IceAgent
 
     private bool OnRequest(long now, IcePath from, in StunReader message)
     {
-        switch (_responder.Take(from, message, Remote, out var check))
+        switch (_responder.HandleRequest(from, message, Remote, out var check))
         {
-            case IceRequest.Wrong:
+            case IceRequestResult.Invalid:
                 return false;
-            case IceRequest.Former when _selection.Previous is { } previous && previous.Path == from:
-                _liveness.Hear(now, previous);
+            case IceRequestResult.Former when _selection.Previous is { } previous && previous.Path == from:
+                _liveness.OnReceived(now, previous);
                 break;
-            case IceRequest.Check:
+            case IceRequestResult.Check:
                 OnCheck(now, check);
                 break;
-            case IceRequest.CheckInOurRole:
+            case IceRequestResult.CheckWithRoleConflict:
                 SwitchRole();
                 OnCheck(now, check);
                 break;
@@ -309,13 +309,13 @@ internal sealed partial class IceAgent
     {
         if (Remote is null)
         {
-            _responder.Keep(check);
+            _responder.BufferEarlyCheck(check);
             return;
         }
 
         if (PairOf(check) is not { } pair)
             return;
-        _liveness.Hear(now, pair);
+        _liveness.OnReceived(now, pair);
         bool isNominated = check.UseCandidate && !IsControlling && !IsRoaming;
         if (pair.State != IcePairState.Succeeded)
         {
@@ -324,7 +324,7 @@ internal sealed partial class IceAgent
         }
         else if (isNominated)
         {
-            Agree(now, pair);
+            AcceptNomination(now, pair);
         }
     }
 
@@ -351,7 +351,7 @@ internal sealed partial class IceAgent
         pair.Measure(now - check.SentAt);
         _liveness.OnAnswer(now, pair);
         if (pair != _selection.Previous)
-            OnWorking(now, pair, isNominated: check.UseCandidate && check.IsControlling && IsControlling);
+            OnCheckSucceeded(now, pair, isNominated: check.UseCandidate && check.IsControlling && IsControlling);
         return true;
     }
 
@@ -371,18 +371,18 @@ internal sealed partial class IceAgent
         _checks.Retry(pair);
     }
 
-    private void OnWorking(long now, IcePair pair, bool isNominated)
+    private void OnCheckSucceeded(long now, IcePair pair, bool isNominated)
     {
         if (pair.State != IcePairState.Succeeded)
         {
             pair.State = IcePairState.Succeeded;
             pair.Attempts = 0;
-            _selection.OnWorking(now);
-            _pairs.Thaw(pair.Foundation);
+            _selection.OnPairSucceeded(now);
+            _pairs.Unfreeze(pair.Foundation);
         }
 
         if (pair.NominateOnSuccess || isNominated)
-            Agree(now, pair);
+            AcceptNomination(now, pair);
     }
 
     private void SwitchRole()
@@ -390,24 +390,24 @@ internal sealed partial class IceAgent
         Counters.RoleConflicts++;
         _role.Switch();
         _checks.EndNomination();
-        _pairs.Rank();
+        _pairs.UpdatePriority();
     }
 
-    private void Agree(long now, IcePair pair)
+    private void AcceptNomination(long now, IcePair pair)
     {
-        if (!_selection.Agree(now, pair))
+        if (!_selection.AcceptNomination(now, pair))
             return;
         _responder.ForgetFormer();
-        _liveness.Use(now);
+        _liveness.OnPairSelected(now);
     }
 
-    private void Reconsider(long now)
+    private void UpdateSelection(long now)
     {
-        if (State != IceState.Failed && _selection.Reconsider(now, isSilent: State == IceState.Disconnected))
-            _liveness.Use(now);
+        if (State != IceState.Failed && _selection.Update(now, isSilent: State == IceState.Disconnected))
+            _liveness.OnPairSelected(now);
     }
 
-    private void GiveUp(long now)
+    private void FailChecking(long now)
     {
         long seconds = (now - _liveness.SearchingSince) / 1_000_000;
         _liveness.Fail(
@@ -431,7 +431,7 @@ internal sealed partial class IceAgent
         Span<byte> id = stackalloc byte[Stun.TransactionBytes];
         _random(id);
         bool useCandidate = IsControlling && pair != _selection.Previous && (pair == _checks.Nominating || pair.IsNominated);
-        pair.Remember(new(new(id), now, useCandidate, IsControlling));
+        pair.AddTransaction(new(new(id), now, useCandidate, IsControlling));
         _checks.OnSent(now, pair);
         Counters.ChecksSent++;
         return IceMessages.WriteCheck(datagram, id, pair.Session, _role, useCandidate, _locals.ReflexivePriority(pair.Path));
@@ -446,6 +446,6 @@ internal sealed partial class IceAgent
         if (State == IceState.Failed)
             return WebRtc.Deadline.None;
         long check = Math.Min(Math.Min(_liveness.CheckDue, SearchDue), Math.Min(_checks.Due, _selection.Due));
-        return Math.Min(check, _selection.InUse is null ? GiveUpAt : _liveness.Due);
+        return Math.Min(check, _selection.InUse is null ? CheckingDeadline : _liveness.Due);
     }
 }

@@ -22,7 +22,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
             long next = NextWaiting() is null ? Deadline.None : _nextAt;
             foreach (var pair in pairs.All)
             {
-                if (IsRepeating(pair))
+                if (IsRetransmitting(pair))
                     next = Math.Min(next, pair.Attempts < options.MaxAttempts ? Math.Max(pair.NextSendAt, _nextAt) : pair.NextSendAt);
             }
 
@@ -88,7 +88,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
     {
         if (now < _nextAt)
             return null;
-        var next = NextWaiting() ?? NextRepeat(now);
+        var next = NextWaiting() ?? NextRetransmission(now);
         if (next is not null)
             _nextAt = now + Deadline.Micros(options.Pacing);
         return next;
@@ -99,7 +99,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
     {
         if (pair.State is IcePairState.Waiting or IcePairState.Frozen or IcePairState.Failed)
             pair.State = IcePairState.InProgress;
-        if (!IsRepeating(pair))
+        if (!IsRetransmitting(pair))
             return;
         pair.Attempts++;
         pair.NextSendAt = now + pair.Retransmit;
@@ -111,23 +111,23 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
     {
         foreach (var pair in pairs.All)
         {
-            if (!IsRepeating(pair) || pair.Attempts < options.MaxAttempts || pair.NextSendAt > now)
+            if (!IsRetransmitting(pair) || pair.Attempts < options.MaxAttempts || pair.NextSendAt > now)
                 continue;
             pair.State = IcePairState.Failed;
             if (pair == Nominating)
                 EndNomination();
-            pairs.Thaw(pair.Foundation);
+            pairs.Unfreeze(pair.Foundation);
         }
     }
 
     private IcePair? NextWaiting() => pairs.Best(IcePairState.Waiting) ?? pairs.Best(IcePairState.Frozen);
 
-    private IcePair? NextRepeat(long now)
+    private IcePair? NextRetransmission(long now)
     {
         IcePair? next = null;
         foreach (var pair in pairs.All)
         {
-            if (IsRepeating(pair)
+            if (IsRetransmitting(pair)
                 && pair.NextSendAt <= now && pair.Attempts < options.MaxAttempts && (next is null || pair.NextSendAt < next.NextSendAt))
                 next = pair;
         }
@@ -135,5 +135,5 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         return next;
     }
 
-    private bool IsRepeating(IcePair pair) => pair.State == IcePairState.InProgress || pair == Nominating;
+    private bool IsRetransmitting(IcePair pair) => pair.State == IcePairState.InProgress || pair == Nominating;
 }

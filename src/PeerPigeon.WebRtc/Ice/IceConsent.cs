@@ -6,7 +6,7 @@ namespace PeerPigeon.WebRtc;
 internal sealed class IceConsent(IceOptions options, RandomFill random)
 {
     /// <summary>The time in microseconds within which sent data should cause some response.</summary>
-    private const long AnswerTime = 1_000_000;
+    private const long ResponseTimeout = 1_000_000;
 
     /// <summary>The number of unanswered checks required before a timeout counts, so that a suspended process does not fail on resuming.</summary>
     private const int MinUnanswered = 3;
@@ -14,10 +14,10 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     private long _renewedAt;
     private long _checkAt = Deadline.None;
     private long _unansweredSince = Deadline.None;
-    private long _sentUnheardSince = Deadline.None;
+    private long _awaitingResponseSince = Deadline.None;
 
     /// <summary>When an authenticated datagram was last received, in microseconds.</summary>
-    public long LastHeard { get; private set; }
+    public long LastReceived { get; private set; }
 
     /// <summary>Whether silence leads to another path: it then counts sooner, and ends the connection later.</summary>
     public bool IsRoaming { get; set; }
@@ -29,12 +29,12 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     public int Unanswered { get; private set; }
 
     /// <summary>When to check next.</summary>
-    public long CheckDue => _sentUnheardSince == Deadline.None || Unanswered > 0 ? _checkAt : Math.Min(_checkAt, _sentUnheardSince + AnswerTime);
+    public long CheckDue => _awaitingResponseSince == Deadline.None || Unanswered > 0 ? _checkAt : Math.Min(_checkAt, _awaitingResponseSince + ResponseTimeout);
 
     /// <summary>When the pair counts as disconnected.</summary>
     public long SilentAt => Unanswered < MinUnanswered
         ? Deadline.None
-        : Math.Max(_unansweredSince, LastHeard) + DisconnectedAfter;
+        : Math.Max(_unansweredSince, LastReceived) + DisconnectedAfter;
 
     /// <summary>When the other side counts as gone.</summary>
     public long LostAt
@@ -43,10 +43,10 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
         {
             if (Unanswered < MinUnanswered)
                 return Deadline.None;
-            long lost = Math.Min(LastHeard + Deadline.Micros(options.DeadAfterSilence), _renewedAt + Deadline.Micros(options.ConsentTimeout));
-            return IsRoaming || _sentUnheardSince == Deadline.None
+            long lost = Math.Min(LastReceived + Deadline.Micros(options.DeadAfterSilence), _renewedAt + Deadline.Micros(options.ConsentTimeout));
+            return IsRoaming || _awaitingResponseSince == Deadline.None
                 ? lost
-                : Math.Min(lost, _sentUnheardSince + Deadline.Micros(options.DeadAfterTraffic));
+                : Math.Min(lost, _awaitingResponseSince + Deadline.Micros(options.DeadAfterTraffic));
         }
     }
 
@@ -62,20 +62,20 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     }
 
     /// <summary>Records an authenticated datagram from the remote peer.</summary>
-    public void Hear(long now)
+    public void OnReceived(long now)
     {
-        LastHeard = now;
-        _sentUnheardSince = Deadline.None;
+        LastReceived = now;
+        _awaitingResponseSince = Deadline.None;
     }
 
     /// <summary>Application data went out: silence is noticed sooner.</summary>
     /// <returns>When a response is overdue; none if one is already awaited.</returns>
     public long OnSent(long now)
     {
-        if (_sentUnheardSince != Deadline.None)
+        if (_awaitingResponseSince != Deadline.None)
             return Deadline.None;
-        _sentUnheardSince = now;
-        return now + AnswerTime;
+        _awaitingResponseSince = now;
+        return now + ResponseTimeout;
     }
 
     /// <summary>A consent check went out.</summary>
@@ -90,7 +90,7 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     public void Renew(long now)
     {
         _renewedAt = now;
-        Forgive();
+        ResetUnanswered();
         Span<byte> bytes = stackalloc byte[2];
         random(bytes);
         long interval = Deadline.Micros(options.ConsentInterval);
@@ -98,5 +98,5 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     }
 
     /// <summary>Resets the count of unanswered checks.</summary>
-    public void Forgive() => (Unanswered, _unansweredSince) = (0, Deadline.None);
+    public void ResetUnanswered() => (Unanswered, _unansweredSince) = (0, Deadline.None);
 }

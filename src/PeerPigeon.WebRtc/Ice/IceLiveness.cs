@@ -54,30 +54,30 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     public void Close() => State = IceState.Closed;
 
     /// <summary>Another pair is in use, or the old one works again.</summary>
-    public void Use(long now)
+    public void OnPairSelected(long now)
     {
-        selection.InUse!.LastHeard = now;
+        selection.InUse!.LastReceived = now;
         PathChanges++;
         consent.RoundTrip = selection.InUse.RoundTrip;
         consent.Renew(now);
-        consent.Hear(now);
+        consent.OnReceived(now);
         Reconnect();
         if (selection.IsRoaming)
             consent.CheckBy(now + RemeasureAfter);
     }
 
     /// <summary>An authentic check or answer came over a pair.</summary>
-    public void Hear(long now, IcePair pair)
+    public void OnReceived(long now, IcePair pair)
     {
-        pair.LastHeard = now;
+        pair.LastReceived = now;
         if (ProvesLife(pair.Path))
-            consent.Hear(now);
+            consent.OnReceived(now);
     }
 
     /// <summary>A check of ours was answered.</summary>
     public void OnAnswer(long now, IcePair pair)
     {
-        Hear(now, pair);
+        OnReceived(now, pair);
         if (pair == selection.InUse)
         {
             consent.RoundTrip = pair.RoundTrip;
@@ -92,7 +92,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     public void OnData(long now, IcePath from)
     {
         if (ProvesLife(from))
-            consent.Hear(now);
+            consent.OnReceived(now);
         if (State == IceState.Disconnected && selection.InUse?.Path == from)
         {
             PathChanges++;
@@ -109,12 +109,12 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
         }
         else if (now >= consent.LostAt)
         {
-            Fail($"nothing was heard from {pair.Path} for {(now - consent.LastHeard) / 1000} ms, and {consent.Unanswered} checks were not answered");
+            Fail($"nothing was heard from {pair.Path} for {(now - consent.LastReceived) / 1000} ms, and {consent.Unanswered} checks were not answered");
         }
         else if (State == IceState.Connected && now >= consent.SilentAt)
         {
             State = IceState.Disconnected;
-            selection.StartOver();
+            selection.RecheckAll();
         }
     }
 
@@ -125,18 +125,18 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     {
         if (State is IceState.Checking or IceState.Disconnected)
             State = IceState.Connected;
-        consent.Forgive();
+        consent.ResetUnanswered();
     }
 
     /// <summary>The old pair failed during a restart: continue with only the new checks.</summary>
     private void LeavePrevious(long now)
     {
         selection.DropPrevious();
-        consent.Forgive();
+        consent.ResetUnanswered();
         if (SearchingSince != Deadline.None)
             SearchingSince = now;
         State = SearchingSince == Deadline.None ? IceState.New : IceState.Checking;
         if (selection.Selected is not null)
-            Use(now);
+            OnPairSelected(now);
     }
 }

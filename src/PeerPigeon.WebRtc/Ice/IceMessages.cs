@@ -8,7 +8,7 @@ namespace PeerPigeon.WebRtc;
 /// <param name="Local">Our credentials that the check named.</param>
 /// <param name="Error">0 for success.</param>
 /// <param name="Unknown">The attribute that was not understood.</param>
-internal readonly record struct IceAnswer(IcePath Path, StunTransaction Transaction, IceCredentials Local, int Error, ushort Unknown);
+internal readonly record struct IceResponse(IcePath Path, StunTransaction Transaction, IceCredentials Local, int Error, ushort Unknown);
 
 /// <summary>Writes ICE connectivity checks and their responses (RFC 8445 §7).</summary>
 internal static class IceMessages
@@ -39,7 +39,7 @@ internal static class IceMessages
 
     /// <summary>Writes an answer.</summary>
     /// <returns>Its length.</returns>
-    public static int WriteAnswer(Span<byte> datagram, in IceAnswer answer)
+    public static int WriteResponse(Span<byte> datagram, in IceResponse answer)
     {
         Span<byte> id = stackalloc byte[Stun.TransactionBytes];
         answer.Transaction.CopyTo(id);

@@ -23,7 +23,7 @@ internal sealed record IceOptions
     public int MaxAttempts { get; init; } = 9;
 
     /// <summary>How long the controlling side waits for a better pair after one works.</summary>
-    public TimeSpan NominationPatience { get; init; } = TimeSpan.FromMilliseconds(50);
+    public TimeSpan NominationDelay { get; init; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Without a working pair for so long the agent fails.</summary>
     public TimeSpan CheckingTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -31,7 +31,7 @@ internal sealed record IceOptions
     /// <summary>
     /// The earliest time to fail once no candidate is left to try, since the remote peer may still reach us (the PAC timer of RFC 8863).
     /// </summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan PacTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The mean time between consent checks, varied by a fifth (RFC 7675).</summary>
     public TimeSpan ConsentInterval { get; init; } = TimeSpan.FromSeconds(5);

@@ -17,9 +17,9 @@ internal sealed record IceSession(IceCredentials Local, IceCredentials Remote);
 /// <summary>An ICE candidate pair: a remote candidate and the local base. All host interfaces are one base, because there is one socket.</summary>
 internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession session)
 {
-    private const int Remembered = 8;
+    private const int MaxTransactions = 8;
 
-    private readonly IceTransaction[] _transactions = new IceTransaction[Remembered];
+    private readonly IceTransaction[] _transactions = new IceTransaction[MaxTransactions];
     private int _next;
 
     public IcePath Path { get; } = path;
@@ -50,7 +50,7 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
 
     public long NextSendAt { get; set; }
 
-    public long LastHeard { get; set; }
+    public long LastReceived { get; set; }
 
     /// <summary>Smoothed, microseconds; 0 before the first answer.</summary>
     public long RoundTrip { get; private set; }
@@ -60,10 +60,10 @@ internal sealed class IcePair(IcePath path, IceCandidate remote, IceSession sess
     /// <summary>Whether a relay of either side is on the path. A TURN address that a check revealed has type preference 0.</summary>
     public bool IsRelayed => Path.Relay != 0 || Remote.Type == IceCandidateType.Relayed || Remote.Priority >> 24 == 0;
 
-    public void Remember(IceTransaction transaction)
+    public void AddTransaction(IceTransaction transaction)
     {
         _transactions[_next] = transaction;
-        _next = (_next + 1) % Remembered;
+        _next = (_next + 1) % MaxTransactions;
     }
 
     /// <summary>Finds and forgets the check that a response belongs to: no check is answered twice.</summary>

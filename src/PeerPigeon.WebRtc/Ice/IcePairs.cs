@@ -58,26 +58,26 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         if (_pairs.TryGetValue(path, out var pair))
         {
             pair.Remote = remote;
-            Rank(pair, local);
+            UpdatePriority(pair, local);
             return pair;
         }
 
         if (!isProven && (local is null || IceRemoteCandidates.IsWithoutScope(path.Remote)))
             return null;
         pair = new(path, remote, Session!);
-        Rank(pair, local);
+        UpdatePriority(pair, local);
         if (!MakeRoom(pair, selected))
             return null;
-        Reset(pair, selected is { IsNominated: true } ? IcePairState.Failed : IsTried(pair.Foundation) ? IcePairState.Frozen : IcePairState.Waiting);
+        Reset(pair, selected is { IsNominated: true } ? IcePairState.Failed : IsFoundationActive(pair.Foundation) ? IcePairState.Frozen : IcePairState.Waiting);
         _pairs.Add(path, pair);
         return pair;
     }
 
     /// <summary>Recomputes all priorities, after the role or the local candidates changed.</summary>
-    public void Rank()
+    public void UpdatePriority()
     {
         foreach (var pair in _pairs.Values)
-            Rank(pair, locals.Best(pair.Path));
+            UpdatePriority(pair, locals.Best(pair.Path));
     }
 
     /// <summary>The one of the highest priority in a state; no frozen one whose foundation is tried already (RFC 8445 §6.1.4.2).</summary>
@@ -86,7 +86,7 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         IcePair? best = null;
         foreach (var pair in _pairs.Values)
         {
-            if (pair.State == state && (best is null || pair.Priority > best.Priority) && (state != IcePairState.Frozen || !IsTried(pair.Foundation)))
+            if (pair.State == state && (best is null || pair.Priority > best.Priority) && (state != IcePairState.Frozen || !IsFoundationActive(pair.Foundation)))
                 best = pair;
         }
 
@@ -106,7 +106,7 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
     }
 
     /// <summary>Unfreezes the pairs of a foundation, after one of them has succeeded or failed.</summary>
-    public void Thaw(string foundation)
+    public void Unfreeze(string foundation)
     {
         foreach (var pair in _pairs.Values)
         {
@@ -131,7 +131,7 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         pair.Reset(state, Math.Max(Deadline.Micros(options.FirstRetransmit), Deadline.Micros(options.Pacing) * busy));
     }
 
-    private bool IsTried(string foundation)
+    private bool IsFoundationActive(string foundation)
     {
         foreach (var pair in _pairs.Values)
         {
@@ -153,11 +153,11 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
     }
 
     /// <summary>Computes the pair's priority (RFC 8445 §6.1.2.3) and foundation.</summary>
-    private void Rank(IcePair pair, IceCandidate? local)
+    private void UpdatePriority(IcePair pair, IceCandidate? local)
     {
-        ulong ours = IceLocalCandidates.PriorityOf(local);
-        ulong theirs = pair.Remote.Priority;
-        var (controlling, controlled) = role.IsControlling ? (ours, theirs) : (theirs, ours);
+        ulong localPriority = IceLocalCandidates.PriorityOf(local);
+        ulong remotePriority = pair.Remote.Priority;
+        var (controlling, controlled) = role.IsControlling ? (localPriority, remotePriority) : (remotePriority, localPriority);
         pair.Priority = (Math.Min(controlling, controlled) << 32) + (2 * Math.Max(controlling, controlled)) + (controlling > controlled ? 1UL : 0UL);
         pair.Foundation = $"{local?.Foundation}:{pair.Remote.Foundation}";
     }

@@ -3,10 +3,10 @@ using System.Text;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The outcome of processing an incoming STUN Binding request.</summary>
-internal enum IceRequest
+internal enum IceRequestResult
 {
     /// <summary>It is invalid or not for this agent; no response is sent.</summary>
-    Wrong,
+    Invalid,
 
     /// <summary>It is only answered with an error.</summary>
     Answered,
@@ -18,7 +18,7 @@ internal enum IceRequest
     Check,
 
     /// <summary>It is a check with a role conflict, and this agent must switch roles.</summary>
-    CheckInOurRole,
+    CheckWithRoleConflict,
 }
 
 /// <summary>A valid incoming connectivity check.</summary>
@@ -31,7 +31,7 @@ internal readonly record struct IceCheck(IcePath Path, string RemoteUfrag, uint 
 /// <summary>Validates and answers incoming connectivity checks (RFC 8445 §7.3). It buffers those that arrive before the remote description.</summary>
 internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters counters, IceCredentials local)
 {
-    private readonly Queue<IceAnswer> _answers = new();
+    private readonly Queue<IceResponse> _answers = new();
     private readonly List<IceCheck> _early = [];
     private IceCredentials? _former;
 
@@ -45,37 +45,37 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     /// <param name="message">The request.</param>
     /// <param name="remote">The remote credentials; null before they are known.</param>
     /// <param name="check">The check, if it is one.</param>
-    public IceRequest Take(IcePath from, in StunReader message, IceCredentials? remote, out IceCheck check)
+    public IceRequestResult HandleRequest(IcePath from, in StunReader message, IceCredentials? remote, out IceCheck check)
     {
         check = default;
-        if (!message.TryGet(StunAttribute.Username, out var name) || Addressee(name) is not { } addressee || !message.IsSignedWith(addressee.Key))
-            return IceRequest.Wrong;
+        if (!message.TryGet(StunAttribute.Username, out var name) || FindCredentials(name) is not { } addressee || !message.IsSignedWith(addressee.Key))
+            return IceRequestResult.Invalid;
         var sender = name[(addressee.Ufrag.Length + 1)..];
         if (addressee == Local && remote is not null && !sender.SequenceEqual(remote.UfragBytes))
-            return IceRequest.Wrong;
+            return IceRequestResult.Invalid;
 
         Span<ushort> unknown = stackalloc ushort[1];
         if (message.FindUnknown(unknown) > 0)
-            return Answer(from, message, addressee, IceRequest.Answered, StunError.UnknownAttribute, unknown[0]);
+            return Answer(from, message, addressee, IceRequestResult.Answered, StunError.UnknownAttribute, unknown[0]);
         if (addressee != Local)
-            return Answer(from, message, addressee, IceRequest.Former);
-        bool isOurRole = role.IsClaimedBy(message, out bool weYield);
-        if (isOurRole && !weYield)
-            return Answer(from, message, addressee, IceRequest.Answered, StunError.RoleConflict);
+            return Answer(from, message, addressee, IceRequestResult.Former);
+        bool hasRoleConflict = role.IsClaimedBy(message, out bool weYield);
+        if (hasRoleConflict && !weYield)
+            return Answer(from, message, addressee, IceRequestResult.Answered, StunError.RoleConflict);
         message.TryGetUInt32(StunAttribute.Priority, out uint priority);
         check = new(from, remote?.Ufrag ?? Encoding.ASCII.GetString(sender), priority, message.Has(StunAttribute.UseCandidate));
-        return Answer(from, message, addressee, isOurRole ? IceRequest.CheckInOurRole : IceRequest.Check);
+        return Answer(from, message, addressee, hasRoleConflict ? IceRequestResult.CheckWithRoleConflict : IceRequestResult.Check);
     }
 
     /// <summary>Keeps a check until the other side's credentials are known.</summary>
-    public void Keep(IceCheck check)
+    public void BufferEarlyCheck(IceCheck check)
     {
         if (_early.Count < options.MaxPeerReflexive && !_early.Exists(e => e.Path == check.Path && e.UseCandidate == check.UseCandidate))
             _early.Add(check);
     }
 
     /// <summary>The kept checks of the other side, now that its name is known.</summary>
-    public IceCheck[] TakeKept(string remoteUfrag)
+    public IceCheck[] TakeEarlyChecks(string remoteUfrag)
     {
         IceCheck[] kept = [.. _early.Where(check => check.RemoteUfrag == remoteUfrag)];
         _early.Clear();
@@ -83,7 +83,7 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     }
 
     /// <summary>The next answer to send.</summary>
-    public bool TryTakeAnswer(out IceAnswer answer) => _answers.TryDequeue(out answer);
+    public bool TryTakeAnswer(out IceResponse answer) => _answers.TryDequeue(out answer);
 
     /// <summary>Answers to other credentials from now on, and to the old ones until <see cref="ForgetFormer"/>.</summary>
     public void Restart(IceCredentials credentials)
@@ -99,7 +99,7 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     public void Stop() => _answers.Clear();
 
     /// <summary>For which of our credentials a check is.</summary>
-    private IceCredentials? Addressee(ReadOnlySpan<byte> name)
+    private IceCredentials? FindCredentials(ReadOnlySpan<byte> name)
     {
         if (IsFor(name, Local))
             return Local;
@@ -109,7 +109,7 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
             name.Length > local.UfragBytes.Length && name[local.UfragBytes.Length] == ':' && name.StartsWith(local.UfragBytes);
     }
 
-    private IceRequest Answer(IcePath to, in StunReader request, IceCredentials addressee, IceRequest outcome, int error = 0, ushort unknown = 0)
+    private IceRequestResult Answer(IcePath to, in StunReader request, IceCredentials addressee, IceRequestResult outcome, int error = 0, ushort unknown = 0)
     {
         if (_answers.Count < options.MaxPendingAnswers)
             _answers.Enqueue(new(to, new(request.Transaction), addressee, error, unknown));

@@ -39,9 +39,9 @@ internal sealed class IceRole
     public bool IsClaimedBy(in StunReader check, out bool weYield)
     {
         weYield = false;
-        if (!check.TryGetUInt64(IsControlling ? StunAttribute.IceControlling : StunAttribute.IceControlled, out ulong theirs))
+        if (!check.TryGetUInt64(IsControlling ? StunAttribute.IceControlling : StunAttribute.IceControlled, out ulong remoteTieBreaker))
             return false;
-        weYield = IsControlling ? TieBreaker < theirs : TieBreaker >= theirs;
+        weYield = IsControlling ? TieBreaker < remoteTieBreaker : TieBreaker >= remoteTieBreaker;
         return true;
     }
 

@@ -4,7 +4,7 @@ namespace PeerPigeon.WebRtc;
 internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pairs, IceCheckList checks)
 {
     /// <summary>Microseconds of silence after which a nominated pair gives way to a worse one.</summary>
-    private const long Silence = 3_000_000;
+    private const long SilenceTimeout = 3_000_000;
 
     private long _workingSince = Deadline.None;
 
@@ -20,37 +20,37 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     /// <summary>Where application datagrams go.</summary>
     public IcePair? InUse => Previous is not null && Selected is not { IsNominated: true } ? Previous : Selected;
 
-    /// <summary>When <see cref="Reconsider"/> is to nominate, even if a better pair may still come.</summary>
+    /// <summary>When <see cref="Update"/> is to nominate, even if a better pair may still come.</summary>
     public long Due => MayNominate && Selected is { IsNominated: false, State: IcePairState.Succeeded }
         ? NominationAt
         : Deadline.None;
 
     private bool MayNominate => role.IsControlling && !IsRoaming && checks.Nominating is null;
 
-    private long NominationAt => _workingSince == Deadline.None ? Deadline.None : _workingSince + Deadline.Micros(options.NominationPatience);
+    private long NominationAt => _workingSince == Deadline.None ? Deadline.None : _workingSince + Deadline.Micros(options.NominationDelay);
 
     /// <summary>A pair works now.</summary>
-    public void OnWorking(long now) => _workingSince = Math.Min(_workingSince, now);
+    public void OnPairSucceeded(long now) => _workingSince = Math.Min(_workingSince, now);
 
     /// <summary>Selects the best valid pair while none is nominated, and starts nominating it if this agent is controlling.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="isSilent">Whether the pair in use went silent, so that selecting it again counts as a change.</param>
     /// <returns>Whether the pair in use changed or recovered.</returns>
-    public bool Reconsider(long now, bool isSilent)
+    public bool Update(long now, bool isSilent)
     {
         if (Selected is { IsNominated: true } || pairs.Best(IcePairState.Succeeded) is not { } best)
             return false;
-        bool isNews = checks.Nominating is null && (Selected != best || isSilent);
-        if (isNews)
+        bool hasChanged = checks.Nominating is null && (Selected != best || isSilent);
+        if (hasChanged)
             Selected = best;
         if (MayNominate && (now >= NominationAt || !pairs.IsBetterPossible(best)))
             checks.Nominate(best);
-        return isNews && InUse == best;
+        return hasChanged && InUse == best;
     }
 
     /// <summary>Both sides know that <paramref name="pair"/> is nominated. Of several the best wins, unless it went silent.</summary>
     /// <returns>Whether it is the one in use from now on.</returns>
-    public bool Agree(long now, IcePair pair)
+    public bool AcceptNomination(long now, IcePair pair)
     {
         pair.NominateOnSuccess = false;
         if (pair == Selected && pair.IsNominated)
@@ -58,7 +58,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
         pair.IsNominated = true;
         if (pair == checks.Nominating)
             checks.EndNomination();
-        if (Selected is { IsNominated: true } current && current != pair && current.Priority > pair.Priority && now - current.LastHeard < Silence)
+        if (Selected is { IsNominated: true } current && current != pair && current.Priority > pair.Priority && now - current.LastReceived < SilenceTimeout)
             return false;
         if (Selected is { } old && old != pair)
             old.IsNominated = false;
@@ -73,7 +73,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     }
 
     /// <summary>The pair in use went silent. Every pair is tried again, as the way may have changed; the first that works is used.</summary>
-    public void StartOver()
+    public void RecheckAll()
     {
         if (InUse == Previous)
             return;

@@ -26,9 +26,9 @@ internal static class MdnsMessage
     private const int MaxLabel = 63;
     private const int MaxRecords = 64;
     private const int MaxJumps = 16;
-    private const ushort Address4 = 1;
-    private const ushort Address6 = 28;
-    private const ushort Internet = 1;
+    private const ushort TypeA = 1;
+    private const ushort TypeAaaa = 28;
+    private const ushort ClassIn = 1;
 
     /// <summary>The top bit of the class: unicast-response in a question, cache-flush in a record.</summary>
     private const ushort TopBit = 0x8000;
@@ -53,8 +53,8 @@ internal static class MdnsMessage
         }
 
         query[at++] = 0;
-        BinaryPrimitives.WriteUInt16BigEndian(query[at..], isIPv6 ? Address6 : Address4);
-        BinaryPrimitives.WriteUInt16BigEndian(query[(at + 2)..], TopBit | Internet);
+        BinaryPrimitives.WriteUInt16BigEndian(query[at..], isIPv6 ? TypeAaaa : TypeA);
+        BinaryPrimitives.WriteUInt16BigEndian(query[(at + 2)..], TopBit | ClassIn);
         return at + 4;
     }
 
@@ -95,9 +95,9 @@ internal static class MdnsMessage
             at += 10 + length;
             if (at > message.Length)
                 return;
-            bool isAddress = (BinaryPrimitives.ReadUInt16BigEndian(record), length) is (Address4, 4) or (Address6, 16);
+            bool isAddress = (BinaryPrimitives.ReadUInt16BigEndian(record), length) is (TypeA, 4) or (TypeAaaa, 16);
             bool isAlive = BinaryPrimitives.ReadUInt32BigEndian(record[4..]) > 0;
-            if (isAddress && isAlive && (BinaryPrimitives.ReadUInt16BigEndian(record[2..]) & ~TopBit) == Internet && IsNamed(message, owner, name))
+            if (isAddress && isAlive && (BinaryPrimitives.ReadUInt16BigEndian(record[2..]) & ~TopBit) == ClassIn && IsNamed(message, owner, name))
                 found.Add(new(record.Slice(10, length)));
         }
     }

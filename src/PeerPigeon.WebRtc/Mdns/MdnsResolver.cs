@@ -12,20 +12,20 @@ namespace PeerPigeon.WebRtc;
 /// <param name="wire">Owned by the resolver from now on.</param>
 /// <param name="time">Drives the timeouts and the cache.</param>
 /// <param name="random">Generates query ids, which guard against off-link spoofing.</param>
-internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill random) : IMdnsResolver
+internal sealed class MdnsResolver(IMdnsTransport wire, TimeProvider time, RandomFill random) : IMdnsResolver
 {
     /// <summary>Names that may be asked for at a time; more are not resolved.</summary>
     public const int MaxQueries = 32;
 
     /// <summary>The cache size, including negative results.</summary>
-    public const int MaxRemembered = 64;
+    public const int MaxCacheEntries = 64;
 
     private const int Port = 5353;
     private const int Attempts = 2;
 
     /// <summary>RFC 6762 §5.2 says 1 s between queries. That is too long for an address that the remote peer's checks also reveal.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Memory = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(5);
 
     private readonly Lock _guard = new();
     private readonly Dictionary<string, Query> _queries = new(StringComparer.OrdinalIgnoreCase);
@@ -56,7 +56,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
             _running++;
         }
 
-        _ = AskAsync(query);
+        _ = RunQueryAsync(query);
         return query.Answer.Task.WaitAsync(cancel);
     }
 
@@ -73,7 +73,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
         }
     }
 
-    private async Task AskAsync(Query query)
+    private async Task RunQueryAsync(Query query)
     {
         try
         {
@@ -83,7 +83,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
                 Send(query, isIPv6: true);
                 try
                 {
-                    await query.Answer.Task.WaitAsync(Patience, time, _stop.Token);
+                    await query.Answer.Task.WaitAsync(QueryTimeout, time, _stop.Token);
                 }
                 catch (TimeoutException)
                 {
@@ -101,7 +101,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
             query.Answer.TrySetResult([]);
             lock (_guard)
             {
-                query.Until = time.GetUtcNow() + Memory;
+                query.Until = time.GetUtcNow() + CacheLifetime;
                 _running--;
             }
         }
@@ -112,11 +112,11 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
         Span<byte> bytes = stackalloc byte[MdnsMessage.MaxQuery];
         int length = MdnsMessage.WriteQuery(bytes, query.Id, query.Name, isIPv6);
         if (length > 0)
-            wire.Send(bytes[..length], Take);
+            wire.Send(bytes[..length], OnResponse);
     }
 
     /// <summary>Handles a response. It must come from port 5353 (RFC 6762 §6), with the query's id, or with id 0 if it was multicast.</summary>
-    private void Take(IPEndPoint from, ReadOnlyMemory<byte> message)
+    private void OnResponse(IPEndPoint from, ReadOnlyMemory<byte> message)
     {
         if (from.Port != Port || !MdnsMessage.TryReadId(message.Span, out ushort id))
             return;
@@ -144,7 +144,7 @@ internal sealed class MdnsResolver(IMdnsWire wire, TimeProvider time, RandomFill
     {
         foreach (Query stale in _queries.Values.Where(query => query.Until <= now).ToArray())
             _queries.Remove(stale.Name);
-        return _queries.Count < MaxRemembered;
+        return _queries.Count < MaxCacheEntries;
     }
 
     private ushort NewId()

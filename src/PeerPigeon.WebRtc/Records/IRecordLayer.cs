@@ -14,7 +14,7 @@ internal enum RecordState
 }
 
 /// <summary>
-/// The layer that encrypts SCTP packets: DTLS, or <see cref="PlaintextRecordLayer"/> in simulations. It is sans-I/O: the caller moves the datagrams
+/// The layer that encrypts SCTP packets: DTLS, or none in tests. It is sans-I/O: the caller moves the datagrams
 /// and passes in the time.
 /// </summary>
 internal interface IRecordLayer : IDisposable

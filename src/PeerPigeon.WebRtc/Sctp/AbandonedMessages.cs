@@ -10,11 +10,11 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
     private const int MaxSkippedStreams = 64;
 
     private readonly List<(ushort Stream, ushort Ssn)> _skipped = [];
-    private uint _to;
-    private bool _isUnderWay;
+    private uint _advancedPeerAckPoint;
+    private bool _isOutstanding;
 
     /// <summary>Whether FORWARD-TSN has to go out.</summary>
-    public bool IsOwed { get; private set; }
+    public bool IsPending { get; private set; }
 
     /// <summary>Abandons the message of the first lost chunk.</summary>
     public void AddFirstLost()
@@ -29,7 +29,7 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
         {
             ref SentChunk chunk = ref chunks[tsn];
             if (chunk.State == ChunkState.InFlight)
-                sent.Land(tsn, ref chunk);
+                sent.RemoveFromFlight(tsn, ref chunk);
             else if (chunk.State == ChunkState.Lost)
                 sent.Lost.Remove(tsn);
             chunk.State = ChunkState.Abandoned;
@@ -45,8 +45,8 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
         TsnRing<SentChunk> chunks = sent.Chunks;
         if (chunks.Count == 0 || chunks[chunks.First].State != ChunkState.Abandoned)
         {
-            _isUnderWay = false;
-            IsOwed = false;
+            _isOutstanding = false;
+            IsPending = false;
             return;
         }
 
@@ -54,13 +54,13 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
         _skipped.Clear();
         while (chunks.Contains(to + 1) && chunks[to + 1].State == ChunkState.Abandoned && TrySkip(chunks[to + 1].Message))
             to++;
-        IsOwed |= !_isUnderWay || to != _to;
-        _to = to;
-        _isUnderWay = true;
+        IsPending |= !_isOutstanding || to != _advancedPeerAckPoint;
+        _advancedPeerAckPoint = to;
+        _isOutstanding = true;
     }
 
     /// <summary>Schedules the outstanding FORWARD-TSN again, after a timeout.</summary>
-    public void Repeat() => IsOwed = _isUnderWay;
+    public void Retransmit() => IsPending = _isOutstanding;
 
     /// <summary>Writes FORWARD-TSN, if there is room: <code>new cumulative TSN 4 | (stream 2, sequence number 2) …</code></summary>
     /// <returns>Whether it did.</returns>
@@ -68,9 +68,9 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
     {
         if (writer.Remaining < 8 + (4 * _skipped.Count))
             return false;
-        IsOwed = false;
+        IsPending = false;
         Span<byte> body = writer.Chunk(ChunkType.ForwardTsn, 0, 4 + (4 * _skipped.Count));
-        BinaryPrimitives.WriteUInt32BigEndian(body, _to);
+        BinaryPrimitives.WriteUInt32BigEndian(body, _advancedPeerAckPoint);
         for (int i = 0; i < _skipped.Count; i++)
         {
             BinaryPrimitives.WriteUInt16BigEndian(body[(4 + (4 * i))..], _skipped[i].Stream);

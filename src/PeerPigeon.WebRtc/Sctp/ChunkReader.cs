@@ -18,7 +18,7 @@ internal ref struct ChunkReader(ReadOnlySpan<byte> chunks)
     public readonly ReadOnlySpan<byte> Body => _chunks[(_start + 4).._end];
 
     /// <summary>Whether it stopped at such a chunk.</summary>
-    public bool IsBroken { get; private set; }
+    public bool IsMalformed { get; private set; }
 
     public bool Next()
     {
@@ -27,7 +27,7 @@ internal ref struct ChunkReader(ReadOnlySpan<byte> chunks)
         int length = BinaryPrimitives.ReadUInt16BigEndian(_chunks[(_next + 2)..]);
         if (length < 4 || length > _chunks.Length - _next)
         {
-            IsBroken = true;
+            IsMalformed = true;
             return false;
         }
 

@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>
-/// Processes incoming DATA and FORWARD-TSN chunks. In-sequence chunks go to <see cref="MessageAssembly"/>. Out-of-order chunks are buffered by TSN,
+/// Processes incoming DATA and FORWARD-TSN chunks. In-sequence chunks go to <see cref="MessageReassembler"/>. Out-of-order chunks are buffered by TSN,
 /// and passed on as soon as they form a complete message.
 /// </summary>
 internal sealed class DataReceiver(
-    SctpOptions options, AssociationLife life, ReceivedTsns received, ReceiveWindow window, SackWriter sacks, IncomingStreams streams,
+    SctpOptions options, AssociationContext context, ReceivedTsns received, ReceiveWindow window, SackWriter sacks, IncomingStreams streams,
     SctpStatistics statistics)
 {
-    private readonly MessageAssembly _assembly = new(options, life, window, streams, statistics);
+    private readonly MessageReassembler _assembly = new(options, context, window, streams, statistics);
 
     /// <summary>Takes a chunk with data: <code>TSN 4 | stream 2 | sequence number 2 | payload protocol 4 | payload</code></summary>
     public void OnData(byte flags, ReadOnlySpan<byte> body)
@@ -28,7 +28,7 @@ internal sealed class DataReceiver(
         if (ahead > options.OutOfOrderTsns || !window.HasRoom(payload.Length, received.FillsGap(tsn)))
         {
             statistics.ChunksOverLimit++;
-            sacks.Hurry();
+            sacks.RequestImmediateAck();
             return;
         }
 
@@ -48,8 +48,8 @@ internal sealed class DataReceiver(
         }
         else
         {
-            sacks.Hurry();
-            Keep(tsn, chunk, payload);
+            sacks.RequestImmediateAck();
+            BufferOutOfOrder(tsn, chunk, payload);
         }
     }
 
@@ -72,9 +72,9 @@ internal sealed class DataReceiver(
                 window.FreeEarly(data.Length);
         }
 
-        for (body = body[4..]; body.Length >= 4 && !life.IsOver; body = body[4..])
+        for (body = body[4..]; body.Length >= 4 && !context.IsOver; body = body[4..])
             streams.SkipTo(BinaryPrimitives.ReadUInt16BigEndian(body), BinaryPrimitives.ReadUInt16BigEndian(body[2..]));
-        if (life.IsOver)
+        if (context.IsOver)
             return;
         received.Gaps.RemoveThrough(received.Cumulative);
         Drain();
@@ -102,7 +102,7 @@ internal sealed class DataReceiver(
     {
         if (received.Gaps.Count == 0)
             return;
-        while (!life.IsOver && received.TryTakeNext(out ReceivedChunk chunk))
+        while (!context.IsOver && received.TryTakeNext(out ReceivedChunk chunk))
         {
             if (chunk.Data is not { } data)
                 continue;
@@ -112,10 +112,10 @@ internal sealed class DataReceiver(
 
         received.Gaps.RemoveThrough(received.Cumulative);
         if (received.Gaps.Count > 0)
-            sacks.Hurry();
+            sacks.RequestImmediateAck();
     }
 
-    private void Keep(uint tsn, in ReceivedChunk chunk, ReadOnlySpan<byte> payload)
+    private void BufferOutOfOrder(uint tsn, in ReceivedChunk chunk, ReadOnlySpan<byte> payload)
     {
         if (!received.TryKeep(tsn, chunk, payload))
         {
@@ -125,11 +125,11 @@ internal sealed class DataReceiver(
 
         window.HoldEarly(payload.Length);
         if (received.IsWhole(tsn, out uint first, out uint last))
-            TakeRun(first, last);
+            ReassembleRun(first, last);
     }
 
     // A whole message beyond a gap.
-    private void TakeRun(uint first, uint last)
+    private void ReassembleRun(uint first, uint last)
     {
         ReceivedChunk begin = received[first];
         long length = 0;

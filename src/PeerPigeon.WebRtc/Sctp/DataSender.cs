@@ -15,7 +15,7 @@ internal sealed class DataSender
     private readonly DataWriter _writer;
 
     public DataSender(
-        SctpOptions options, AssociationLife life, SctpPath path, SendQueue queue, SendBuffer buffer, SackWriter sacks, SctpStatistics statistics,
+        SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, SendBuffer buffer, SackWriter sacks, SctpStatistics statistics,
         uint firstTsn)
     {
         _options = options;
@@ -24,10 +24,10 @@ internal sealed class DataSender
         _buffer = buffer;
         _sent = new(firstTsn);
         _losses = new(_sent, path);
-        _timer = new(options, life, path, _sent, statistics);
+        _timer = new(options, context, path, _sent, statistics);
         _abandoned = new(_sent, queue, statistics);
         _reader = new(_sent, buffer, _losses, statistics);
-        _writer = new(options, life, path, queue, _sent, _abandoned, sacks, statistics);
+        _writer = new(options, context, path, queue, _sent, _abandoned, sacks, statistics);
     }
 
     public long Deadline => Math.Min(_timer.Deadline, _losses.Deadline);
@@ -39,7 +39,7 @@ internal sealed class DataSender
     public bool ExpectsAck => _sent.InFlight.Count > 0;
 
     /// <summary>Whether a FORWARD-TSN has to be sent.</summary>
-    public bool OwesForwardTsn => _abandoned.IsOwed;
+    public bool IsForwardTsnPending => _abandoned.IsPending;
 
     /// <summary>The last TSN that was sent.</summary>
     public uint LastTsn => _sent.Chunks.Next - 1;
@@ -52,39 +52,39 @@ internal sealed class DataSender
     {
         int inFlight = _sent.BytesInFlight;
         bool wasAlone = _sent.PacketsInFlight == 1;
-        if (!_reader.TryRead(now, body, out SackNews news))
+        if (!_reader.TryRead(now, body, out SackResult result))
             return false;
-        if (news.HadTwice)
+        if (result.HasDuplicates)
             _losses.OnDuplicates();
-        _timer.OnAckDelay(wasAlone ? news.RoundTrip : 0, news.HadTwice);
-        if (news.RoundTrip > 0)
-            _path.Measured(now, news.RoundTrip);
-        _losses.Detect(now, news.Bytes);
-        if (news.Bytes > 0)
-            _path.Congestion.OnAcked(now, news.Bytes, inFlight, _losses.LatestArrived, _sent.Packet);
-        if (news.Bytes > 0 || news.Advanced)
+        _timer.OnAckDelay(wasAlone ? result.RoundTrip : 0, result.HasDuplicates);
+        if (result.RoundTrip > 0)
+            _path.AddRttSample(now, result.RoundTrip);
+        _losses.Detect(now, result.Bytes);
+        if (result.Bytes > 0)
+            _path.Congestion.OnAcked(now, result.Bytes, inFlight, _losses.LatestArrived, _sent.Packet);
+        if (result.Bytes > 0 || result.Advanced)
             _timer.OnProgress();
         else if (_sent.PeerWindow < _options.MaxPacketBytes)
-            _timer.OnShutWindow();
+            _timer.OnZeroWindow();
         _abandoned.Advance();
         _timer.Arm(now);
-        _buffer.TellIfLow();
+        _buffer.NotifyIfLow();
         return true;
     }
 
     /// <summary>Processes the cumulative TSN ack of a SHUTDOWN.</summary>
     public void OnShutdown(long now, uint cumulative)
     {
-        if (_reader.TryTakeThrough(now, cumulative))
+        if (_reader.TryAckThrough(now, cumulative))
             _timer.Arm(now);
     }
 
     /// <summary>Sends what is outstanding again at once, in slow start: the timer has backed off while the old path was dead.</summary>
     public void OnPathChanged(long now)
     {
-        _sent.LoseAll();
+        _sent.MarkAllLost();
         _path.Reset();
-        _abandoned.Repeat();
+        _abandoned.Retransmit();
         _timer.OnProgress();
         _timer.Arm(now);
     }
@@ -95,7 +95,7 @@ internal sealed class DataSender
         if (_losses.Deadline <= now)
             _losses.Detect(now, _options.MaxPacketBytes);
         if (_timer.Deadline <= now && _timer.OnDeadline(now))
-            _abandoned.Repeat();
+            _abandoned.Retransmit();
     }
 
     /// <returns>False if there is no room.</returns>
@@ -129,7 +129,7 @@ internal sealed class DataSender
     {
         _timer.Stop();
         _losses.Stop();
-        _sent.Clear(_queue.Begun);
+        _sent.Clear(_queue.Current);
         _queue.Clear();
         _buffer.Clear();
     }

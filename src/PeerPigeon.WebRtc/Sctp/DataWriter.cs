@@ -4,15 +4,15 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>Fills packets with DATA chunks: retransmissions first, then new fragments.</summary>
 internal sealed class DataWriter(
-    SctpOptions options, AssociationLife life, SctpPath path, SendQueue queue, OutstandingData sent, AbandonedMessages abandoned, SackWriter sacks,
+    SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, OutstandingData sent, AbandonedMessages abandoned, SackWriter sacks,
     SctpStatistics statistics)
 {
     private long _lastSentAt;
     private int _lastChunkAt;
 
-    private long PacketsCap => life.Peer.ZeroChecksum
+    private long PacketsCap => context.Peer.ZeroChecksum
         ? long.MaxValue
-        : options.BrowserPackets + (path.Congestion.LeastDelay * options.BrowserPacketsPerMillisecond / 1_000);
+        : options.MaxPacketsInFlightToBrowser + (path.Congestion.LeastDelay * options.BrowserPacketsPerMillisecond / 1_000);
 
     // No further packet follows that would trigger the acknowledgement of this one.
     private bool IsLast => queue.HasNoMessage || (sent.PacketsInFlight == 1 && sent.PeerWindow - sent.BytesInFlight < options.MaxPacketBytes);
@@ -42,7 +42,7 @@ internal sealed class DataWriter(
             return false;
 
         // A browser delays the acknowledgement of a single packet unless the I bit is set (RFC 7053).
-        if (!life.Peer.ZeroChecksum && IsLast)
+        if (!context.Peer.ZeroChecksum && IsLast)
             writer.Flag(_lastChunkAt, ChunkFlags.AckNow);
         sent.EndPacket();
         _lastSentAt = now;
@@ -71,7 +71,7 @@ internal sealed class DataWriter(
 
     private void WriteNew(long now, int window, ref PacketWriter writer)
     {
-        if (sacks.HasNews && sent.BytesInFlight < window && queue.Next(now) is not null)
+        if (sacks.HasUnackedData && sent.BytesInFlight < window && queue.Next(now) is not null)
             sacks.Write(ref writer);
         while (writer.Remaining > PacketWriter.DataHeaderBytes && sent.BytesInFlight < window)
         {
@@ -101,7 +101,7 @@ internal sealed class DataWriter(
         ref SentChunk chunk = ref sent.Chunks[tsn];
         if (!Fits(chunk, writer) || chunk.Transmissions > chunk.Message.MaxRetransmits)
             return;
-        sent.Land(tsn, ref chunk);
+        sent.RemoveFromFlight(tsn, ref chunk);
         statistics.Retransmissions++;
         WriteChunk(now, tsn, ref chunk, ChunkFlags.AckNow, ref writer);
     }

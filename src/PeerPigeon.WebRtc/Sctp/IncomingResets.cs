@@ -6,7 +6,7 @@ namespace PeerPigeon.WebRtc;
 /// Handles the peer's stream reset requests (RFC 6525). A request names the last TSN before the reset. It is performed once all TSNs up to that one
 /// have arrived, and answered with "in progress" until then.
 /// </summary>
-internal sealed class IncomingResets(AssociationLife life, ControlQueue control, ReceivedTsns received, IncomingStreams streams)
+internal sealed class IncomingResets(AssociationContext context, ControlQueue control, ReceivedTsns received, IncomingStreams streams)
 {
     private uint _result = ResetResult.NothingToDo;
     private uint _lastTsn;
@@ -58,7 +58,7 @@ internal sealed class IncomingResets(AssociationLife life, ControlQueue control,
     /// <summary>Restarts the streams of the pending request, if everything before it has come.</summary>
     public void PerformIfDue()
     {
-        if (_pending is not { } ids || !IsDue || life.IsOver)
+        if (_pending is not { } ids || !IsDue || context.IsOver)
             return;
         _pending = null;
         _result = ResetResult.Performed;

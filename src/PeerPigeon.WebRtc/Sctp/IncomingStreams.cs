@@ -2,7 +2,7 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>The inbound SCTP streams. Delivers complete messages in the order of their stream sequence numbers.</summary>
 internal sealed class IncomingStreams(
-    SctpOptions options, AssociationLife life, ReceiveWindow window, SctpStatistics statistics, ISctpObserver observer)
+    SctpOptions options, AssociationContext context, ReceiveWindow window, SctpStatistics statistics, ISctpObserver observer)
 {
     private readonly Dictionary<ushort, InStream> _streams = [];
     private InStream? _lastUsed;
@@ -41,7 +41,7 @@ internal sealed class IncomingStreams(
             ushort[] passed = [.. early.Keys.Where(key => (ushort)(key - begin) <= (ushort)(ssn - begin)).OrderBy(key => (ushort)(key - begin))];
             foreach (ushort key in passed)
             {
-                if (life.IsOver || !early.Remove(key, out (uint Ppid, byte[] Message) next))
+                if (context.IsOver || !early.Remove(key, out (uint Ppid, byte[] Message) next))
                     return;
                 window.FreeEarly(next.Message.Length);
                 Deliver(id, next.Ppid, next.Message);
@@ -63,7 +63,7 @@ internal sealed class IncomingStreams(
                     window.FreeEarly(message.Length);
             }
 
-            if (!life.IsOver)
+            if (!context.IsOver)
                 observer.OnIncomingReset(id);
         }
     }
@@ -82,7 +82,7 @@ internal sealed class IncomingStreams(
         {
             if (_streams.Count >= options.StreamStates)
             {
-                life.Violated($"more than {options.StreamStates} streams in use");
+                context.AbortForViolation($"more than {options.StreamStates} streams in use");
                 return null;
             }
 
@@ -105,7 +105,7 @@ internal sealed class IncomingStreams(
 
     private void DeliverEarly(ushort id, InStream stream)
     {
-        while (!life.IsOver && stream.Early is { Count: > 0 } early && early.Remove(stream.NextSsn, out (uint Ppid, byte[] Message) next))
+        while (!context.IsOver && stream.Early is { Count: > 0 } early && early.Remove(stream.NextSsn, out (uint Ppid, byte[] Message) next))
         {
             window.FreeEarly(next.Message.Length);
             stream.NextSsn++;
@@ -115,7 +115,7 @@ internal sealed class IncomingStreams(
 
     private void Deliver(ushort id, uint ppid, byte[] message)
     {
-        if (life.IsOver)
+        if (context.IsOver)
             return;
         window.Deliver(message.Length);
         statistics.MessagesReceived++;

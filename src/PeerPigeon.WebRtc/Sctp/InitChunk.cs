@@ -86,7 +86,7 @@ internal ref struct InitChunk
         const int chunkHeaderBytes = 4;
         Span<byte> packet = stackalloc byte[128];
         var writer = new PacketWriter(packet, 0);
-        Write(ref writer, options, Math.Max(1, random.Draw()), random.Draw(), default, []);
+        Write(ref writer, options, Math.Max(1, random.NextUInt32()), random.NextUInt32(), default, []);
         return packet[(PacketWriter.HeaderBytes + chunkHeaderBytes)..writer.Length].ToArray();
     }
 

@@ -23,18 +23,18 @@ internal sealed class LossDetection(OutstandingData sent, SctpPath path)
     /// <param name="now">Microseconds.</param>
     /// <param name="chunk">As it was sent last.</param>
     /// <param name="wasLost">Whether it was taken for lost.</param>
-    /// <param name="news">The result of the SACK that is being processed.</param>
-    public void OnArrived(long now, in SentChunk chunk, bool wasLost, ref SackNews news)
+    /// <param name="result">The result of the SACK that is being processed.</param>
+    public void OnArrived(long now, in SentChunk chunk, bool wasLost, ref SackResult result)
     {
         long delay = now - chunk.SentAt;
         bool once = chunk.Transmissions == 1;
-        _reorderingSeen |= wasLost || (once && chunk.Packet < news.LatestBefore);
+        _reorderingSeen |= wasLost || (once && chunk.Packet < result.LatestBefore);
         if (chunk.Packet <= LatestArrived || (!once && delay < path.Congestion.LeastDelay))
             return;
         LatestArrived = chunk.Packet;
         _latestDelay = delay;
         if (once)
-            news.RoundTrip = Math.Max(1, delay);
+            result.RoundTrip = Math.Max(1, delay);
     }
 
     /// <summary>The peer reported duplicate TSNs, so widen the reordering window.</summary>
@@ -62,7 +62,7 @@ internal sealed class LossDetection(OutstandingData sent, SctpPath path)
             }
 
             path.Congestion.OnLost(chunk.Cost, chunk.Packet);
-            sent.Lose(tsn, ref chunk);
+            sent.MarkLost(tsn, ref chunk);
             path.Congestion.Conserve(sent.BytesInFlight + arrived);
         }
     }

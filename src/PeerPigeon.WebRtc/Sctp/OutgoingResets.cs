@@ -4,7 +4,7 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>Sends stream reset requests (RFC 6525), one at a time, and retransmits each until it is answered.</summary>
 internal sealed class OutgoingResets(
-    SctpOptions options, AssociationLife life, SctpPath path, SendQueue queue, IncomingResets incoming, ISctpObserver observer, uint firstRequest)
+    SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, IncomingResets incoming, ISctpObserver observer, uint firstRequest)
 {
     private const int RequestBytes = 16;
     private const int MaxStreams = 128;
@@ -12,13 +12,13 @@ internal sealed class OutgoingResets(
     private readonly List<OutStream> _requested = [];
     private uint _request = firstRequest;
     private uint _lastTsn;
-    private bool _isOwed;
+    private bool _isPending;
     private int _tries;
 
     public long Deadline { get; private set; } = WebRtc.Deadline.None;
 
     /// <summary>Whether a request has to go out, or streams wait for one.</summary>
-    public bool IsDue => _isOwed || queue.DueResets.Count > 0;
+    public bool IsDue => _isPending || queue.DueResets.Count > 0;
 
     /// <summary>
     /// Writes a request, unless another one is under way.
@@ -30,14 +30,14 @@ internal sealed class OutgoingResets(
     /// <returns>Whether it did.</returns>
     public bool Write(long now, uint lastTsn, ref PacketWriter writer)
     {
-        if (!life.IsOpen)
+        if (!context.IsOpen)
             return false;
         if (_requested.Count == 0 && queue.DueResets.Count > 0)
             Begin(lastTsn);
         int bytes = RequestBytes + (2 * _requested.Count);
-        if (!_isOwed || writer.Remaining < 4 + bytes + 2)
+        if (!_isPending || writer.Remaining < 4 + bytes + 2)
             return false;
-        _isOwed = false;
+        _isPending = false;
         Span<byte> body = writer.Chunk(ChunkType.ReConfig, 0, bytes);
         BinaryPrimitives.WriteUInt16BigEndian(body, ParameterType.OutgoingReset);
         BinaryPrimitives.WriteUInt16BigEndian(body[2..], (ushort)bytes);
@@ -54,9 +54,9 @@ internal sealed class OutgoingResets(
     {
         Deadline = WebRtc.Deadline.None;
         if (++_tries > 2 * options.MaxRetransmissions)
-            life.End("a stream reset was not answered");
+            context.End("a stream reset was not answered");
         else
-            _isOwed = true;
+            _isPending = true;
     }
 
     public void Stop() => Deadline = WebRtc.Deadline.None;
@@ -71,7 +71,7 @@ internal sealed class OutgoingResets(
 
         // Even after a refusal the stream is closed for its owner; a peer that refuses keeps its old sequence number and will not match.
         _request++;
-        _isOwed = false;
+        _isPending = false;
         Deadline = WebRtc.Deadline.None;
         Finish(_requested);
     }
@@ -79,7 +79,7 @@ internal sealed class OutgoingResets(
     private void Begin(uint lastTsn)
     {
         List<OutStream> due = queue.DueResets;
-        if (!life.Peer.ReConfig)
+        if (!context.Peer.ReConfig)
         {
             Finish(due);
             return;
@@ -89,7 +89,7 @@ internal sealed class OutgoingResets(
         _requested.AddRange(due[..take]);
         due.RemoveRange(0, take);
         _lastTsn = lastTsn;
-        _isOwed = true;
+        _isPending = true;
     }
 
     private void Finish(List<OutStream> streams)
@@ -99,7 +99,7 @@ internal sealed class OutgoingResets(
         foreach (OutStream stream in done)
         {
             queue.Restart(stream);
-            if (!life.IsOver)
+            if (!context.IsOver)
                 observer.OnOutgoingReset(stream.Id);
         }
     }

@@ -56,7 +56,7 @@ internal sealed class OutstandingData
     public void EndPacket() => Packet++;
 
     /// <summary>Removes a chunk from flight; the caller sets its new state.</summary>
-    public void Land(uint tsn, ref SentChunk chunk)
+    public void RemoveFromFlight(uint tsn, ref SentChunk chunk)
     {
         InFlight.Remove(tsn);
         BytesInFlight -= chunk.Cost;
@@ -66,18 +66,18 @@ internal sealed class OutstandingData
     }
 
     /// <summary>A chunk in flight is taken for lost.</summary>
-    public void Lose(uint tsn, ref SentChunk chunk)
+    public void MarkLost(uint tsn, ref SentChunk chunk)
     {
-        Land(tsn, ref chunk);
+        RemoveFromFlight(tsn, ref chunk);
         chunk.State = ChunkState.Lost;
         Lost.Add(tsn);
     }
 
     /// <summary>Everything in flight is taken for lost.</summary>
-    public void LoseAll()
+    public void MarkAllLost()
     {
         while (InFlight.Count > 0)
-            Lose(InFlight.Head, ref Chunks[InFlight.Head]);
+            MarkLost(InFlight.Head, ref Chunks[InFlight.Head]);
     }
 
     /// <summary>Marks gap-acknowledged chunks as lost too, because the peer may have reneged.</summary>

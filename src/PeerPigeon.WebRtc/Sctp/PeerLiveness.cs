@@ -6,22 +6,22 @@ namespace PeerPigeon.WebRtc;
 /// Detects a dead SCTP peer. It sends heartbeats while the association is idle, and aborts it if a response is due and nothing arrives for
 /// <see cref="SctpOptions.SilenceLimit"/>.
 /// </summary>
-internal sealed class PeerLiveness(SctpOptions options, RandomFill random, AssociationLife life, SctpPath path)
+internal sealed class PeerLiveness(SctpOptions options, RandomFill random, AssociationContext context, SctpPath path)
 {
     private const int InfoBytes = 16;
     private const long RetryMicros = 500_000;
-    private const long OversleptMicros = 500_000;
+    private const long LateTimerMicros = 500_000;
 
     private long _heartbeatAt = WebRtc.Deadline.None;
     private long _silenceAt = WebRtc.Deadline.None;
-    private bool _hasAsked;
+    private bool _hasSentHeartbeat;
     private long _sentAt;
     private ulong _nonce;
 
     public long Deadline => Math.Min(_heartbeatAt, _silenceAt);
 
     /// <summary>Whether a heartbeat has to go out.</summary>
-    public bool IsOwed { get; private set; }
+    public bool IsPending { get; private set; }
 
     /// <summary>The association is established.</summary>
     public void Start(long now) => _heartbeatAt = now + options.HeartbeatInterval;
@@ -31,21 +31,21 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
     /// <summary>A packet came.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="expectsMore">Whether data is on its way that the other side still has to acknowledge.</param>
-    public void Heard(long now, bool expectsMore)
+    public void OnReceived(long now, bool expectsMore)
     {
         _silenceAt = WebRtc.Deadline.None;
-        if (!life.IsOpen)
+        if (!context.IsOpen)
             return;
         if (expectsMore)
             _silenceAt = now + options.SilenceLimit;
-        _hasAsked = false;
+        _hasSentHeartbeat = false;
         _heartbeatAt = now + options.HeartbeatInterval;
     }
 
     /// <summary>Something went out that the other side has to answer.</summary>
     public void ExpectAnswer(long now)
     {
-        if (_silenceAt == WebRtc.Deadline.None && !life.IsOver)
+        if (_silenceAt == WebRtc.Deadline.None && !context.IsOver)
             _silenceAt = now + options.SilenceLimit;
     }
 
@@ -55,7 +55,7 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
     {
         if (_silenceAt <= now)
             OnSilence(now);
-        return _heartbeatAt <= now && OnQuiet(now);
+        return _heartbeatAt <= now && OnIdle(now);
     }
 
     /// <summary>Writes a heartbeat, if there is room: <code>parameter 1, length 20 | sent 8 | nonce 8</code></summary>
@@ -64,9 +64,9 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
     {
         if (writer.Remaining < 8 + InfoBytes)
             return false;
-        IsOwed = false;
+        IsPending = false;
         _sentAt = now;
-        _nonce = ((ulong)random.Draw() << 32) | random.Draw();
+        _nonce = ((ulong)random.NextUInt32() << 32) | random.NextUInt32();
         Span<byte> body = writer.Chunk(ChunkType.Heartbeat, 0, 4 + InfoBytes);
         BinaryPrimitives.WriteUInt16BigEndian(body, ParameterType.HeartbeatInfo);
         BinaryPrimitives.WriteUInt16BigEndian(body[2..], 4 + InfoBytes);
@@ -80,31 +80,31 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
         if (body.Length != 4 + InfoBytes || _nonce == 0 || BinaryPrimitives.ReadUInt64BigEndian(body[12..]) != _nonce)
             return;
         _nonce = 0;
-        path.Measured(now, now - _sentAt);
+        path.AddRttSample(now, now - _sentAt);
     }
 
     // If the timer is late, this process was suspended and has not read its backlog yet. The peer may be suspended too, so send it an ABORT;
     // otherwise it would keep the association until its own timeout.
     private void OnSilence(long now)
     {
-        if (now - _silenceAt >= OversleptMicros)
-            _silenceAt = now + OversleptMicros;
+        if (now - _silenceAt >= LateTimerMicros)
+            _silenceAt = now + LateTimerMicros;
         else
-            life.Abort(ErrorCause.UserAbort, "silent", $"the other side has been silent for {options.SilenceLimit / 1000} ms");
+            context.Abort(ErrorCause.UserAbort, "silent", $"the other side has been silent for {options.SilenceLimit / 1000} ms");
     }
 
-    private bool OnQuiet(long now)
+    private bool OnIdle(long now)
     {
-        if (!life.IsOpen)
+        if (!context.IsOpen)
         {
             _heartbeatAt = WebRtc.Deadline.None;
             return false;
         }
 
-        bool isNews = !_hasAsked;
-        _hasAsked = true;
-        IsOwed = true;
+        bool becameIdle = !_hasSentHeartbeat;
+        _hasSentHeartbeat = true;
+        IsPending = true;
         _heartbeatAt = now + RetryMicros;
-        return isNews;
+        return becameIdle;
     }
 }

@@ -44,8 +44,8 @@ internal sealed class ReceiveWindow(SctpOptions options)
     public bool Release(int bytes)
     {
         _unreleased = Math.Max(0, _unreleased - bytes);
-        bool wasShut = _advertised < 2L * options.MaxMessageBytes && Open >= Math.Min(2L * options.MaxMessageBytes, options.ReceiveWindow / 2);
-        return wasShut || Open - _advertised >= options.ReceiveWindow / 2;
+        bool wasClosed = _advertised < 2L * options.MaxMessageBytes && Open >= Math.Min(2L * options.MaxMessageBytes, options.ReceiveWindow / 2);
+        return wasClosed || Open - _advertised >= options.ReceiveWindow / 2;
     }
 
     /// <summary>Returns the window to advertise, and records it.</summary>

@@ -1,19 +1,19 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The T3-rtx timer with a tail loss probe: without a SACK it first sends a probe, then times out. Times are microseconds.</summary>
-internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife life, SctpPath path, OutstandingData sent, SctpStatistics statistics)
+internal sealed class RetransmissionTimer(SctpOptions options, AssociationContext context, SctpPath path, OutstandingData sent, SctpStatistics statistics)
 {
-    private const int MostPromptAcks = 16;
+    private const int MaxPromptAcks = 16;
 
     private bool _hasProbed;
-    private bool _probeOwed;
+    private bool _isProbePending;
     private int _timeouts;
     private int _promptAcks;
 
     public long Deadline { get; private set; } = WebRtc.Deadline.None;
 
     // How long the peer may delay the acknowledgement of a single packet.
-    private long PeerAckDelay => life.Peer.ZeroChecksum || _promptAcks == MostPromptAcks ? 2 * options.AckDelay : options.BrowserAckDelay;
+    private long PeerAckDelay => context.Peer.ZeroChecksum || _promptAcks == MaxPromptAcks ? 2 * options.AckDelay : options.BrowserAckDelay;
 
     /// <summary>
     /// Restarts the timer after a send or an acknowledgement. A probe is due after two round trips plus the peer's ack delay; after the probe, the
@@ -41,7 +41,7 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
         if (!_hasProbed && sent.InFlight.Count > 0)
         {
             _hasProbed = true;
-            _probeOwed = true;
+            _isProbePending = true;
             statistics.Probes++;
             Arm(now);
             return false;
@@ -50,14 +50,14 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
         statistics.Timeouts++;
         if (++_timeouts > options.MaxRetransmissions)
         {
-            life.End($"nothing was acknowledged after {options.MaxRetransmissions} retransmission timeouts");
+            context.End($"nothing was acknowledged after {options.MaxRetransmissions} retransmission timeouts");
             return false;
         }
 
         // The second timeout in a row no longer relies on gap blocks.
         if (_timeouts > 1)
             sent.ForgetGapAcks();
-        sent.LoseAll();
+        sent.MarkAllLost();
         path.Congestion.OnTimeout();
         Arm(now);
         return true;
@@ -68,9 +68,9 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
     /// <summary>Whether the next packet is a probe, which ignores the windows. True once for each probe.</summary>
     public bool TakeProbe()
     {
-        bool isOwed = _probeOwed;
-        _probeOwed = false;
-        return isOwed;
+        bool isPending = _isProbePending;
+        _isProbePending = false;
+        return isPending;
     }
 
     /// <summary>A SACK acknowledged something.</summary>
@@ -81,16 +81,16 @@ internal sealed class RetransmissionTimer(SctpOptions options, AssociationLife l
     }
 
     /// <summary>A SACK showed a live peer with a zero window, which may last indefinitely.</summary>
-    public void OnShutWindow() => _timeouts = Math.Min(_timeouts, options.MaxRetransmissions / 2);
+    public void OnZeroWindow() => _timeouts = Math.Min(_timeouts, options.MaxRetransmissions / 2);
 
     /// <summary>A browser that acknowledges lone packets at once, many in a row, need not be given time to do it.</summary>
     /// <param name="roundTrip">The round trip of the only packet in flight; 0 if there were several, or it was not measured.</param>
-    /// <param name="hadTwice">Whether the SACK reported duplicates, which shows that the acknowledgement was only delayed.</param>
-    public void OnAckDelay(long roundTrip, bool hadTwice)
+    /// <param name="hasDuplicates">Whether the SACK reported duplicates, which shows that the acknowledgement was only delayed.</param>
+    public void OnAckDelay(long roundTrip, bool hasDuplicates)
     {
-        if (hadTwice || roundTrip - path.RoundTrip.Smoothed > options.BrowserAckDelay / 4)
+        if (hasDuplicates || roundTrip - path.RoundTrip.Smoothed > options.BrowserAckDelay / 4)
             _promptAcks = 0;
         else if (roundTrip > 0)
-            _promptAcks = Math.Min(MostPromptAcks, _promptAcks + 1);
+            _promptAcks = Math.Min(MaxPromptAcks, _promptAcks + 1);
     }
 }

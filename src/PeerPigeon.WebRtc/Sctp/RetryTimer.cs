@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The retransmission timer for handshake and shutdown chunks: T1 and T2 of RFC 9260. Times are microseconds.</summary>
-internal sealed class RetryTimer(SctpOptions options, AssociationLife life)
+internal sealed class RetryTimer(SctpOptions options, AssociationContext context)
 {
     private int _tries;
     private long _sentAt;
@@ -34,7 +34,7 @@ internal sealed class RetryTimer(SctpOptions options, AssociationLife life)
     {
         if (++_tries > options.MaxHandshakeTries)
         {
-            life.End($"no answer to {options.MaxHandshakeTries} attempts in state {life.State}");
+            context.End($"no answer to {options.MaxHandshakeTries} attempts in state {context.State}");
             return false;
         }
 

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The result of processing one SACK.</summary>
-internal struct SackNews
+internal struct SackResult
 {
     /// <summary>The latest packet that had arrived before it.</summary>
     public long LatestBefore;
@@ -18,7 +18,7 @@ internal struct SackNews
     public bool Advanced;
 
     /// <summary>Whether the peer reported duplicate TSNs.</summary>
-    public bool HadTwice;
+    public bool HasDuplicates;
 }
 
 /// <summary>Parses SACK chunks and marks the chunks that they acknowledge.</summary>
@@ -26,9 +26,9 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
 {
     /// <summary>Reads a SACK.</summary>
     /// <returns>False if it is older than the last one, or makes no sense.</returns>
-    public bool TryRead(long now, ReadOnlySpan<byte> body, out SackNews news)
+    public bool TryRead(long now, ReadOnlySpan<byte> body, out SackResult result)
     {
-        news = default;
+        result = default;
         if (body.Length < FixedBytes.Sack)
             return false;
         uint cumulative = BinaryPrimitives.ReadUInt32BigEndian(body);
@@ -43,41 +43,41 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
         }
 
         sent.PeerWindow = BinaryPrimitives.ReadUInt32BigEndian(body[4..]);
-        news.LatestBefore = losses.LatestArrived;
-        news.HadTwice = duplicates > 0;
-        TakeThrough(now, cumulative, ref news);
-        TakeBlocks(now, cumulative, body.Slice(FixedBytes.Sack, 4 * blocks), ref news);
+        result.LatestBefore = losses.LatestArrived;
+        result.HasDuplicates = duplicates > 0;
+        AckThrough(now, cumulative, ref result);
+        AckGapBlocks(now, cumulative, body.Slice(FixedBytes.Sack, 4 * blocks), ref result);
         return true;
     }
 
     /// <summary>Applies the cumulative TSN ack of a SHUTDOWN, <paramref name="cumulative"/>.</summary>
     /// <returns>Whether it acknowledged anything new.</returns>
-    public bool TryTakeThrough(long now, uint cumulative)
+    public bool TryAckThrough(long now, uint cumulative)
     {
         if ((int)(cumulative - sent.CumulativeAcked) <= 0 || (int)(cumulative - sent.Chunks.Next) >= 0)
             return false;
-        var news = new SackNews { LatestBefore = losses.LatestArrived };
-        TakeThrough(now, cumulative, ref news);
+        var result = new SackResult { LatestBefore = losses.LatestArrived };
+        AckThrough(now, cumulative, ref result);
         return true;
     }
 
-    private void TakeThrough(long now, uint cumulative, ref SackNews news)
+    private void AckThrough(long now, uint cumulative, ref SackResult result)
     {
         TsnRing<SentChunk> chunks = sent.Chunks;
         while (chunks.Count > 0 && (int)(cumulative - chunks.First) >= 0)
         {
             uint tsn = chunks.First;
             ref SentChunk chunk = ref chunks[tsn];
-            Take(now, tsn, ref chunk, ref news);
+            AckChunk(now, tsn, ref chunk, ref result);
             OutMessage message = chunk.Message;
             int length = chunk.Length;
             chunks.RemoveFirst();
             buffer.Settle(message, length);
-            news.Advanced = true;
+            result.Advanced = true;
         }
     }
 
-    private void TakeBlocks(long now, uint cumulative, ReadOnlySpan<byte> blocks, ref SackNews news)
+    private void AckGapBlocks(long now, uint cumulative, ReadOnlySpan<byte> blocks, ref SackResult result)
     {
         TsnRing<SentChunk> chunks = sent.Chunks;
         for (; !blocks.IsEmpty; blocks = blocks[4..])
@@ -100,7 +100,7 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
                     continue;
                 }
 
-                Take(now, tsn, ref chunk, ref news);
+                AckChunk(now, tsn, ref chunk, ref result);
                 chunk.AckedTo = tsn;
             }
 
@@ -110,17 +110,17 @@ internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDe
         }
     }
 
-    private void Take(long now, uint tsn, ref SentChunk chunk, ref SackNews news)
+    private void AckChunk(long now, uint tsn, ref SentChunk chunk, ref SackResult result)
     {
         bool wasLost = chunk.State == ChunkState.Lost;
         if (wasLost)
             sent.Lost.Remove(tsn);
         else if (chunk.State == ChunkState.InFlight)
-            sent.Land(tsn, ref chunk);
+            sent.RemoveFromFlight(tsn, ref chunk);
         else
             return;
         chunk.State = ChunkState.Acked;
-        news.Bytes += chunk.Cost;
-        losses.OnArrived(now, chunk, wasLost, ref news);
+        result.Bytes += chunk.Cost;
+        losses.OnArrived(now, chunk, wasLost, ref result);
     }
 }

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>Decides when to acknowledge received data, and writes SACK chunks.</summary>
-internal sealed class SackWriter(SctpOptions options, AssociationLife life, ReceivedTsns received, ReceiveWindow window)
+internal sealed class SackWriter(SctpOptions options, AssociationContext context, ReceivedTsns received, ReceiveWindow window)
 {
     private const int MaxDuplicates = 16;
 
@@ -21,7 +21,7 @@ internal sealed class SackWriter(SctpOptions options, AssociationLife life, Rece
     public bool IsDue { get; private set; }
 
     /// <summary>Whether there is unacknowledged data, so that a SACK can be bundled with an outgoing packet.</summary>
-    public bool HasNews => _unackedPackets > 0;
+    public bool HasUnackedData => _unackedPackets > 0;
 
     /// <summary>A packet comes in.</summary>
     public void BeginPacket() => _dataInPacket = false;
@@ -34,7 +34,7 @@ internal sealed class SackWriter(SctpOptions options, AssociationLife life, Rece
     }
 
     /// <summary>Requests a SACK at the end of this receive batch, because of a gap or a dropped chunk.</summary>
-    public void Hurry() => _atOnce = true;
+    public void RequestImmediateAck() => _atOnce = true;
 
     public void OnDuplicate(uint tsn)
     {
@@ -110,7 +110,7 @@ internal sealed class SackWriter(SctpOptions options, AssociationLife life, Rece
     {
         if (!_dataInBatch)
             return false;
-        bool isStream = !life.Peer.ZeroChecksum && now - _lastDataAt < options.StreamGap;
+        bool isStream = !context.Peer.ZeroChecksum && now - _lastDataAt < options.StreamGap;
         _dataInBatch = false;
         _lastDataAt = now;
         return isStream;

@@ -17,7 +17,7 @@ internal sealed class SctpAssociation
     private readonly SctpOptions _options;
     private readonly ISctpObserver _observer;
     private readonly ControlQueue _control;
-    private readonly AssociationLife _life;
+    private readonly AssociationContext _context;
     private readonly SctpHandshake _handshake;
     private readonly SctpShutdown _shutdown;
     private readonly PeerLiveness _liveness;
@@ -36,27 +36,27 @@ internal sealed class SctpAssociation
         _options = options.Validated();
         _observer = observer;
         _control = new(options, Statistics);
-        _life = new(options, _control, OnEnded);
+        _context = new(options, _control, OnEnded);
         var path = new SctpPath(options, Statistics);
-        _handshake = new(options, random, _life, _control, path, Statistics);
-        _shutdown = new(options, _life, _control);
-        _liveness = new(options, random, _life, path);
+        _handshake = new(options, random, _context, _control, path, Statistics);
+        _shutdown = new(options, _context, _control);
+        _liveness = new(options, random, _context, path);
 
         _received = new(options);
         _window = new(options);
-        _sacks = new(options, _life, _received, _window);
-        var streams = new IncomingStreams(options, _life, _window, Statistics, observer);
-        _receiver = new(options, _life, _received, _window, _sacks, streams, Statistics);
+        _sacks = new(options, _context, _received, _window);
+        var streams = new IncomingStreams(options, _context, _window, Statistics, observer);
+        _receiver = new(options, _context, _received, _window, _sacks, streams, Statistics);
 
         _buffer = new(options, observer);
-        _queue = new(options, _life, _buffer, Statistics);
-        _sender = new(options, _life, path, _queue, _buffer, _sacks, Statistics, _handshake.FirstTsn);
+        _queue = new(options, _context, _buffer, Statistics);
+        _sender = new(options, _context, path, _queue, _buffer, _sacks, Statistics, _handshake.FirstTsn);
 
-        _incomingResets = new(_life, _control, _received, streams);
-        _outgoingResets = new(options, _life, path, _queue, _incomingResets, observer, _handshake.FirstTsn);
+        _incomingResets = new(_context, _control, _received, streams);
+        _outgoingResets = new(options, _context, path, _queue, _incomingResets, observer, _handshake.FirstTsn);
     }
 
-    public SctpState State => _life.State;
+    public SctpState State => _context.State;
 
     public SctpStatistics Statistics { get; } = new();
 
@@ -83,7 +83,7 @@ internal sealed class SctpAssociation
     /// <summary>Packets take another network path from now on, or the old one works again after an outage.</summary>
     public void OnPathChanged(long now)
     {
-        if (_life.IsOpen)
+        if (_context.IsOpen)
             _sender.OnPathChanged(now);
     }
 
@@ -100,31 +100,31 @@ internal sealed class SctpAssociation
     {
         if (message.IsEmpty)
             throw new ArgumentException("SCTP has no empty messages; send one byte with an 'empty' payload protocol.", nameof(message));
-        return _life.TakesMessages ? _queue.TryAdd(now, stream, ppid, message, delivery, owner) : SctpSend.Closed;
+        return _context.AcceptsMessages ? _queue.TryAdd(now, stream, ppid, message, delivery, owner) : SctpSend.Closed;
     }
 
     /// <summary>Messages of <paramref name="bytes"/> in all were consumed: the receive window opens by as much.</summary>
     public void Release(int bytes)
     {
-        if (_window.Release(bytes) && _life.IsOpen)
+        if (_window.Release(bytes) && _context.IsOpen)
             _sacks.OnWindowOpened();
     }
 
     /// <summary>Resets an outgoing stream. Messages already queued are sent first; later ones are sent after the reset.</summary>
     /// <remarks>Completion is reported by <see cref="ISctpObserver.OnOutgoingReset"/>.</remarks>
     /// <returns>False, with no callback, if the stream is beyond the peer's limit or too many streams are in use.</returns>
-    public bool ResetStream(ushort stream) => !_life.IsOver && _queue.TryReset(stream);
+    public bool ResetStream(ushort stream) => !_context.IsOver && _queue.TryReset(stream);
 
     /// <summary>Starts a graceful shutdown, after the queued messages.</summary>
     public void Shutdown(long now) => _shutdown.Begin(now, _sender.IsDrained);
 
     /// <summary>Closes at once and tells the other side; the packet waits in <see cref="Poll"/>.</summary>
-    public void Abort(string reason) => _life.Abort(ErrorCause.UserAbort, reason, null);
+    public void Abort(string reason) => _context.Abort(ErrorCause.UserAbort, reason, null);
 
     /// <summary>Takes one packet. End a batch of them with <see cref="EndReceive"/>.</summary>
     public void Receive(long now, ReadOnlySpan<byte> packet)
     {
-        if (_life.IsOver || !Accepts(packet))
+        if (_context.IsOver || !Accepts(packet))
         {
             Statistics.PacketsRefused++;
             return;
@@ -132,26 +132,26 @@ internal sealed class SctpAssociation
 
         Statistics.PacketsReceived++;
         _sacks.BeginPacket();
-        bool heard = false;
+        bool isLivenessProof = false;
         var chunks = new ChunkReader(packet[PacketWriter.HeaderBytes..]);
-        while (!_life.IsOver && chunks.Next())
+        while (!_context.IsOver && chunks.Next())
         {
-            heard |= chunks.Type != ChunkType.Init;
+            isLivenessProof |= chunks.Type != ChunkType.Init;
             if (!OnChunk(now, chunks.Type, chunks.Flags, chunks.Body))
                 break;
         }
 
-        if (chunks.IsBroken)
+        if (chunks.IsMalformed)
             Statistics.ChunksRefused++;
-        if (heard)
-            _liveness.Heard(now, _sender.ExpectsAck);
+        if (isLivenessProof)
+            _liveness.OnReceived(now, _sender.ExpectsAck);
         _sacks.EndPacket();
     }
 
     /// <summary>Ends a batch of received packets: decides whether they are acknowledged at once.</summary>
     public void EndReceive(long now)
     {
-        if (!_life.IsOver)
+        if (!_context.IsOver)
             _sacks.EndBatch(now);
     }
 
@@ -164,9 +164,9 @@ internal sealed class SctpAssociation
         int length = 0;
         if (_control.HasPackets)
             length = _control.TakePacket(packet);
-        else if (_handshake.OwesPacket && !_life.IsOver)
+        else if (_handshake.IsPacketPending && !_context.IsOver)
             length = _handshake.WritePacket(packet);
-        else if (_life.Peer.Tag != 0 && !_life.IsOver)
+        else if (_context.Peer.Tag != 0 && !_context.IsOver)
             length = WritePacket(now, packet);
         if (length > 0)
             Statistics.PacketsSent++;
@@ -202,7 +202,7 @@ internal sealed class SctpAssociation
         if (type == ChunkType.Init)
             return tag == 0;
         if (type is ChunkType.Abort or ChunkType.ShutdownComplete && (packet[13] & ChunkFlags.TagReflected) != 0)
-            return tag == _life.Peer.Tag && tag != 0;
+            return tag == _context.Peer.Tag && tag != 0;
         return tag == _handshake.Tag;
     }
 
@@ -249,7 +249,7 @@ internal sealed class SctpAssociation
                 OnReConfig(body);
                 return true;
             case ChunkType.Abort:
-                _life.OnAbort(body);
+                _context.OnAbort(body);
                 return false;
             case ChunkType.Error:
                 _handshake.OnError(body);
@@ -275,9 +275,9 @@ internal sealed class SctpAssociation
 
     private void OnPeerKnown()
     {
-        _sender.Begin(_life.Peer.Window);
-        _received.Begin(_life.Peer.InitialTsn);
-        _incomingResets.Begin(_life.Peer.InitialTsn);
+        _sender.Begin(_context.Peer.Window);
+        _received.Begin(_context.Peer.InitialTsn);
+        _incomingResets.Begin(_context.Peer.InitialTsn);
     }
 
     private void OnEstablished(long now)
@@ -288,15 +288,15 @@ internal sealed class SctpAssociation
 
     private void OnData(byte flags, ReadOnlySpan<byte> body)
     {
-        if (_life.State is not (SctpState.Established or SctpState.ShutdownPending or SctpState.ShutdownSent) || body.Length < FixedBytes.Data)
+        if (_context.State is not (SctpState.Established or SctpState.ShutdownPending or SctpState.ShutdownSent) || body.Length < FixedBytes.Data)
             return;
         if (body.Length == FixedBytes.Data)
         {
-            _life.Abort(ErrorCause.NoUserData, "DATA without data", "the other side sent DATA without data");
+            _context.Abort(ErrorCause.NoUserData, "DATA without data", "the other side sent DATA without data");
             return;
         }
 
-        bool isLate = _life.State == SctpState.ShutdownSent;
+        bool isLate = _context.State == SctpState.ShutdownSent;
         if (isLate)
             _shutdown.Repeat();
         _sacks.Expect(atOnce: isLate || (flags & ChunkFlags.AckNow) != 0);
@@ -306,7 +306,7 @@ internal sealed class SctpAssociation
 
     private void OnForwardTsn(ReadOnlySpan<byte> body)
     {
-        if (!_life.IsOpen || body.Length < 4)
+        if (!_context.IsOpen || body.Length < 4)
             return;
         _sacks.Expect(atOnce: true);
         _receiver.OnForwardTsn(body);
@@ -329,10 +329,10 @@ internal sealed class SctpAssociation
 
     private void OnReConfig(ReadOnlySpan<byte> body)
     {
-        if (!_life.IsOpen)
+        if (!_context.IsOpen)
             return;
         var parameters = new ParameterReader(body);
-        for (int i = 0; i < 2 && !_life.IsOver && parameters.Next(); i++)
+        for (int i = 0; i < 2 && !_context.IsOver && parameters.Next(); i++)
             OnReset(parameters.Type, parameters.Value);
     }
 
@@ -358,39 +358,39 @@ internal sealed class SctpAssociation
 
     private int WritePacket(long now, Span<byte> packet)
     {
-        var writer = new PacketWriter(packet[.._options.MaxPacketBytes], _life.Peer.Tag, _options.RemotePort);
-        bool asks = WriteControl(now, ref writer);
-        if (_life.IsOpen)
+        var writer = new PacketWriter(packet[.._options.MaxPacketBytes], _context.Peer.Tag, _options.RemotePort);
+        bool expectsResponse = WriteControl(now, ref writer);
+        if (_context.IsOpen)
         {
-            asks |= _sender.WriteData(now, ref writer);
+            expectsResponse |= _sender.WriteData(now, ref writer);
             if (writer.IsEmpty && _outgoingResets.IsDue)
-                asks |= _outgoingResets.Write(now, _sender.LastTsn, ref writer);
+                expectsResponse |= _outgoingResets.Write(now, _sender.LastTsn, ref writer);
         }
 
-        if (asks)
+        if (expectsResponse)
             _liveness.ExpectAnswer(now);
-        return writer.IsEmpty ? 0 : writer.Finish(!_life.Peer.ZeroChecksum);
+        return writer.IsEmpty ? 0 : writer.Finish(!_context.Peer.ZeroChecksum);
     }
 
     // Returns whether it wrote a chunk that the peer must respond to.
     private bool WriteControl(long now, ref PacketWriter writer)
     {
-        if (_handshake.OwesAck)
+        if (_handshake.IsAckPending)
             _handshake.WriteAck(ref writer);
-        bool asks = _shutdown.IsOwed;
-        if (asks)
+        bool expectsResponse = _shutdown.IsPending;
+        if (expectsResponse)
             _shutdown.Write(_received.Cumulative, ref writer);
         if (_sacks.IsDue)
             _sacks.Write(ref writer);
-        if (_sender.OwesForwardTsn)
-            asks |= _sender.WriteForwardTsn(now, ref writer);
+        if (_sender.IsForwardTsnPending)
+            expectsResponse |= _sender.WriteForwardTsn(now, ref writer);
         if (_control.HasChunks)
             _control.WriteChunks(ref writer);
         if (_outgoingResets.IsDue)
-            asks |= _outgoingResets.Write(now, _sender.LastTsn, ref writer);
-        if (_liveness.IsOwed)
-            asks |= _liveness.Write(now, ref writer);
-        return asks;
+            expectsResponse |= _outgoingResets.Write(now, _sender.LastTsn, ref writer);
+        if (_liveness.IsPending)
+            expectsResponse |= _liveness.Write(now, ref writer);
+        return expectsResponse;
     }
 
     // Releases the buffers of an idle association.

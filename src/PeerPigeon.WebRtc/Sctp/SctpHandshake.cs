@@ -9,28 +9,28 @@ namespace PeerPigeon.WebRtc;
 internal sealed class SctpHandshake
 {
     private readonly SctpOptions _options;
-    private readonly AssociationLife _life;
+    private readonly AssociationContext _context;
     private readonly ControlQueue _control;
     private readonly SctpPath _path;
     private readonly SctpStatistics _statistics;
     private readonly RetryTimer _retry;
     private readonly byte[] _secret = new byte[32];
     private byte[] _cookie = [];
-    private bool _initOwed;
-    private bool _echoOwed;
+    private bool _isInitPending;
+    private bool _isEchoPending;
 
     public SctpHandshake(
-        SctpOptions options, RandomFill random, AssociationLife life, ControlQueue control, SctpPath path, SctpStatistics statistics)
+        SctpOptions options, RandomFill random, AssociationContext context, ControlQueue control, SctpPath path, SctpStatistics statistics)
     {
         _options = options;
-        _life = life;
+        _context = context;
         _control = control;
         _path = path;
         _statistics = statistics;
-        _retry = new(options, life);
+        _retry = new(options, context);
         random(_secret);
-        Tag = options.ExchangedInits?.Local.Tag ?? Math.Max(1, random.Draw());
-        FirstTsn = options.ExchangedInits?.Local.InitialTsn ?? random.Draw();
+        Tag = options.ExchangedInits?.Local.Tag ?? Math.Max(1, random.NextUInt32());
+        FirstTsn = options.ExchangedInits?.Local.InitialTsn ?? random.NextUInt32();
     }
 
     /// <summary>The verification tag that incoming packets must carry.</summary>
@@ -42,25 +42,25 @@ internal sealed class SctpHandshake
     public long Deadline => _retry.Deadline;
 
     /// <summary>Whether COOKIE-ACK has to go out.</summary>
-    public bool OwesAck { get; private set; }
+    public bool IsAckPending { get; private set; }
 
     /// <summary>Whether a packet of its own has to go out.</summary>
-    public bool OwesPacket => _initOwed || _echoOwed;
+    public bool IsPacketPending => _isInitPending || _isEchoPending;
 
     /// <returns>Whether the association is established at once, because the INITs were exchanged out of band.</returns>
     public bool Connect(long now)
     {
-        if (_life.IsOver || _life.State != SctpState.Closed)
+        if (_context.IsOver || _context.State != SctpState.Closed)
             return false;
         if (_options.ExchangedInits is { } inits)
         {
-            _life.Meet(inits.Remote);
+            _context.SetPeer(inits.Remote);
             Establish();
             return true;
         }
 
-        _life.State = SctpState.CookieWait;
-        _initOwed = true;
+        _context.State = SctpState.CookieWait;
+        _isInitPending = true;
         _retry.Arm(now);
         return false;
     }
@@ -69,8 +69,8 @@ internal sealed class SctpHandshake
     {
         if (!_retry.Retry(now))
             return;
-        _initOwed = _life.State == SctpState.CookieWait;
-        _echoOwed = _life.State == SctpState.CookieEchoed;
+        _isInitPending = _context.State == SctpState.CookieWait;
+        _isEchoPending = _context.State == SctpState.CookieEchoed;
     }
 
     public void Stop() => _retry.Stop();
@@ -80,15 +80,15 @@ internal sealed class SctpHandshake
     /// <returns>Its length.</returns>
     public int WritePacket(Span<byte> packet)
     {
-        var writer = new PacketWriter(packet[.._options.BufferBytes], _initOwed ? 0 : _life.Peer.Tag, _options.RemotePort);
-        if (_initOwed)
+        var writer = new PacketWriter(packet[.._options.BufferBytes], _isInitPending ? 0 : _context.Peer.Tag, _options.RemotePort);
+        if (_isInitPending)
         {
-            _initOwed = false;
+            _isInitPending = false;
             InitChunk.Write(ref writer, _options, Tag, FirstTsn, default, []);
         }
         else
         {
-            _echoOwed = false;
+            _isEchoPending = false;
             _cookie.CopyTo(writer.Chunk(ChunkType.CookieEcho, 0, _cookie.Length));
         }
 
@@ -97,7 +97,7 @@ internal sealed class SctpHandshake
 
     public void WriteAck(ref PacketWriter writer)
     {
-        OwesAck = false;
+        IsAckPending = false;
         writer.Chunk(ChunkType.CookieAck, 0, 0);
     }
 
@@ -106,7 +106,7 @@ internal sealed class SctpHandshake
         if (!InitChunk.TryRead(body, out InitChunk init))
             return;
         SctpPeer peer = init.Peer;
-        bool isRestart = !_life.IsOpening && peer.Tag != _life.Peer.Tag;
+        bool isRestart = !_context.IsOpening && peer.Tag != _context.Peer.Tag;
         if (isRestart || _control.HasManyPackets)
         {
             _statistics.ControlOverLimit++;
@@ -124,18 +124,18 @@ internal sealed class SctpHandshake
     /// <returns>Whether the other side is known now.</returns>
     public bool OnInitAck(long now, ReadOnlySpan<byte> body)
     {
-        if (_life.State != SctpState.CookieWait || !InitChunk.TryRead(body, out InitChunk init)
+        if (_context.State != SctpState.CookieWait || !InitChunk.TryRead(body, out InitChunk init)
             || init.Cookie.IsEmpty || init.Cookie.Length > SctpCookie.MaxBytes)
         {
             return false;
         }
 
-        _life.Meet(init.Peer);
+        _context.SetPeer(init.Peer);
         Measure(now);
         _cookie = init.Cookie.ToArray();
-        _life.State = SctpState.CookieEchoed;
-        _initOwed = false;
-        _echoOwed = true;
+        _context.State = SctpState.CookieEchoed;
+        _isInitPending = false;
+        _isEchoPending = true;
         _retry.Restart(now);
         return true;
     }
@@ -149,9 +149,9 @@ internal sealed class SctpHandshake
             return false;
         }
 
-        if (!_life.IsOpening)
+        if (!_context.IsOpening)
         {
-            OwesAck |= peer.Tag == _life.Peer.Tag;
+            IsAckPending |= peer.Tag == _context.Peer.Tag;
             return false;
         }
 
@@ -161,8 +161,8 @@ internal sealed class SctpHandshake
             return false;
         }
 
-        _life.Meet(peer);
-        OwesAck = true;
+        _context.SetPeer(peer);
+        IsAckPending = true;
         Establish();
         return true;
     }
@@ -170,7 +170,7 @@ internal sealed class SctpHandshake
     /// <returns>Whether the association is established now.</returns>
     public bool OnCookieAck(long now)
     {
-        if (_life.State != SctpState.CookieEchoed)
+        if (_context.State != SctpState.CookieEchoed)
             return false;
         Measure(now);
         Establish();
@@ -184,18 +184,18 @@ internal sealed class SctpHandshake
         bool isStale = false;
         for (var causes = new ParameterReader(body); !isStale && causes.Next();)
             isStale = causes.Type == ErrorCause.StaleCookie;
-        if (!isStale || _life.State != SctpState.CookieEchoed)
+        if (!isStale || _context.State != SctpState.CookieEchoed)
             return;
-        _life.State = SctpState.CookieWait;
-        _echoOwed = false;
-        _initOwed = true;
+        _context.State = SctpState.CookieWait;
+        _isEchoPending = false;
+        _isInitPending = true;
     }
 
     private void RefuseStale(in SctpPeer peer, long late)
     {
         // The error must carry the peer's tag. Zero checksum is negotiated later.
-        if (_life.Peer.Tag == 0)
-            _life.Meet(peer with { ZeroChecksum = false });
+        if (_context.Peer.Tag == 0)
+            _context.SetPeer(peer with { ZeroChecksum = false });
         Span<byte> cause = stackalloc byte[8];
         BinaryPrimitives.WriteUInt16BigEndian(cause, ErrorCause.StaleCookie);
         BinaryPrimitives.WriteUInt16BigEndian(cause[2..], 8);
@@ -206,14 +206,14 @@ internal sealed class SctpHandshake
     private void Measure(long now)
     {
         if (_retry.RoundTrip(now) is { } roundTrip)
-            _path.Measured(now, roundTrip);
+            _path.AddRttSample(now, roundTrip);
     }
 
     private void Establish()
     {
-        _life.State = SctpState.Established;
-        _initOwed = false;
-        _echoOwed = false;
+        _context.State = SctpState.Established;
+        _isInitPending = false;
+        _isEchoPending = false;
         _cookie = [];
         _retry.Stop();
     }

@@ -55,7 +55,7 @@ internal sealed record SctpOptions
     /// An allowance for the path itself is added (<see cref="BrowserPacketsPerMillisecond"/>), so that this limit does not slow down high-latency
     /// paths.
     /// </remarks>
-    public int BrowserPackets { get; init; } = 48;
+    public int MaxPacketsInFlightToBrowser { get; init; } = 48;
 
     /// <summary>Packets that may be in flight towards such a peer for each millisecond of the least round trip. Default 40: 47 MB/s.</summary>
     public int BrowserPacketsPerMillisecond { get; init; } = 40;

@@ -3,7 +3,7 @@ namespace PeerPigeon.WebRtc;
 /// <summary>The round-trip estimate and the congestion window of the current network path.</summary>
 internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics)
 {
-    public RoundTrip RoundTrip { get; private set; } = new(options);
+    public RttEstimator RoundTrip { get; private set; } = new(options);
 
     public CongestionWindow Congestion { get; private set; } = new(options);
 
@@ -11,9 +11,9 @@ internal sealed class SctpPath(SctpOptions options, SctpStatistics statistics)
     public void Reset() => (RoundTrip, Congestion) = (new(options), new(options));
 
     /// <summary>Records a round-trip sample of <paramref name="rtt"/> microseconds.</summary>
-    public void Measured(long now, long rtt)
+    public void AddRttSample(long now, long rtt)
     {
-        RoundTrip.Measured(rtt);
+        RoundTrip.AddSample(rtt);
         Congestion.OnRoundTrip(Math.Max(1, rtt));
         statistics.SmoothedRoundTrip = RoundTrip.Smoothed;
         statistics.CongestionWindow = Congestion.Bytes;

@@ -3,28 +3,28 @@ using System.Buffers.Binary;
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The graceful SCTP shutdown: SHUTDOWN, SHUTDOWN-ACK and SHUTDOWN-COMPLETE, once all data is acknowledged.</summary>
-internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, ControlQueue control)
+internal sealed class SctpShutdown(SctpOptions options, AssociationContext context, ControlQueue control)
 {
-    private readonly RetryTimer _retry = new(options, life);
+    private readonly RetryTimer _retry = new(options, context);
 
     public long Deadline => _retry.Deadline;
 
     /// <summary>Whether SHUTDOWN or SHUTDOWN-ACK has to go out.</summary>
-    public bool IsOwed { get; private set; }
+    public bool IsPending { get; private set; }
 
     /// <summary>This side wants to end. What is queued goes out first.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="isDrained">Whether nothing is queued or unacknowledged.</param>
     public void Begin(long now, bool isDrained)
     {
-        if (life.State == SctpState.Established)
+        if (context.State == SctpState.Established)
         {
-            life.State = SctpState.ShutdownPending;
+            context.State = SctpState.ShutdownPending;
             Continue(now, isDrained);
         }
-        else if (life.IsOpening)
+        else if (context.IsOpening)
         {
-            life.End(null);
+            context.End(null);
         }
     }
 
@@ -33,44 +33,44 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
     {
         if (!isDrained)
             return;
-        if (life.State == SctpState.ShutdownReceived)
+        if (context.State == SctpState.ShutdownReceived)
             Send(now, SctpState.ShutdownAckSent);
-        else if (life.State == SctpState.ShutdownPending)
+        else if (context.State == SctpState.ShutdownPending)
             Send(now, SctpState.ShutdownSent);
     }
 
-    public void OnDeadline(long now) => IsOwed = _retry.Retry(now);
+    public void OnDeadline(long now) => IsPending = _retry.Retry(now);
 
     public void Stop() => _retry.Stop();
 
     /// <summary>Schedules SHUTDOWN again, to acknowledge data that arrived after it.</summary>
-    public void Repeat() => IsOwed = true;
+    public void Repeat() => IsPending = true;
 
     /// <summary>The other side wants to end.</summary>
     public void OnShutdown(long now, bool isDrained)
     {
-        if (life.State == SctpState.ShutdownSent)
+        if (context.State == SctpState.ShutdownSent)
             Send(now, SctpState.ShutdownAckSent);
-        else if (life.State is SctpState.Established or SctpState.ShutdownPending)
-            life.State = SctpState.ShutdownReceived;
+        else if (context.State is SctpState.Established or SctpState.ShutdownPending)
+            context.State = SctpState.ShutdownReceived;
         Continue(now, isDrained);
     }
 
     public void OnShutdownAck()
     {
-        if (life.State is not (SctpState.ShutdownSent or SctpState.ShutdownAckSent))
+        if (context.State is not (SctpState.ShutdownSent or SctpState.ShutdownAckSent))
             return;
         Span<byte> packet = stackalloc byte[16];
-        var writer = new PacketWriter(packet, life.Peer.Tag, options.RemotePort);
+        var writer = new PacketWriter(packet, context.Peer.Tag, options.RemotePort);
         writer.Chunk(ChunkType.ShutdownComplete, 0, 0);
         control.AddPacket(packet[..writer.Finish(withChecksum: true)]);
-        life.End(null);
+        context.End(null);
     }
 
     public void OnShutdownComplete()
     {
-        if (life.State == SctpState.ShutdownAckSent)
-            life.End(null);
+        if (context.State == SctpState.ShutdownAckSent)
+            context.End(null);
     }
 
     /// <summary>Writes the pending SHUTDOWN or SHUTDOWN-ACK.</summary>
@@ -78,8 +78,8 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
     /// <param name="writer">The packet being built.</param>
     public void Write(uint received, ref PacketWriter writer)
     {
-        IsOwed = false;
-        if (life.State == SctpState.ShutdownSent)
+        IsPending = false;
+        if (context.State == SctpState.ShutdownSent)
             BinaryPrimitives.WriteUInt32BigEndian(writer.Chunk(ChunkType.Shutdown, 0, 4), received);
         else
             writer.Chunk(ChunkType.ShutdownAck, 0, 0);
@@ -87,8 +87,8 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationLife life, Co
 
     private void Send(long now, SctpState state)
     {
-        life.State = state;
-        IsOwed = true;
+        context.State = state;
+        IsPending = true;
         _retry.Arm(now);
     }
 }

@@ -52,7 +52,7 @@ internal sealed class SendBuffer(SctpOptions options, ISctpObserver observer)
         Recycle(message);
     }
 
-    public void TellIfLow()
+    public void NotifyIfLow()
     {
         if (!_wasAboveLow || Bytes > options.BufferedLow || Messages > options.SendMessages / 2)
             return;

@@ -1,7 +1,7 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The per-stream queues of unsent messages, served round-robin, one message at a time.</summary>
-internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendBuffer buffer, SctpStatistics statistics)
+internal sealed class SendQueue(SctpOptions options, AssociationContext context, SendBuffer buffer, SctpStatistics statistics)
 {
     private readonly Dictionary<ushort, OutStream> _streams = [];
     private OutStream? _lastUsed;
@@ -9,15 +9,15 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
     private OutStream? _readyTail;
 
     /// <summary>The message whose fragments are going out: they need TSNs in a row.</summary>
-    public OutMessage? Begun { get; private set; }
+    public OutMessage? Current { get; private set; }
 
     /// <summary>Streams that have sent what was queued before their reset.</summary>
     public List<OutStream> DueResets { get; } = [];
 
-    public bool IsEmpty => Begun is null && _readyHead is null;
+    public bool IsEmpty => Current is null && _readyHead is null;
 
     /// <summary>Whether no message follows; reset markers do not count.</summary>
-    public bool HasNoMessage => Begun is null && _readyHead is null or { Head.IsReset: true };
+    public bool HasNoMessage => Current is null && _readyHead is null or { Head.IsReset: true };
 
     /// <summary>Queues a message; see <see cref="SctpAssociation.TrySend"/>.</summary>
     public SctpSend TryAdd(long now, ushort id, uint ppid, ReadOnlyMemory<byte> bytes, in SctpDelivery delivery, IDisposable? owner)
@@ -40,7 +40,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
         message.Ppid = ppid;
         message.Unordered = delivery.Unordered;
         message.Outstanding = bytes.Length;
-        bool mayGiveUp = life.Peer.Tag == 0 || life.Peer.ForwardTsn;
+        bool mayGiveUp = context.Peer.Tag == 0 || context.Peer.ForwardTsn;
         message.MaxRetransmits = mayGiveUp ? delivery.MaxRetransmits ?? int.MaxValue : int.MaxValue;
         message.ExpiresAt = mayGiveUp && delivery.LifetimeMilliseconds is { } lifetime ? now + (lifetime * 1000L) : Deadline.None;
         buffer.Add(message);
@@ -52,7 +52,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
     /// <summary>Finds the message whose next bytes go out: the one begun, or the next stream's first.</summary>
     public OutMessage? Next(long now)
     {
-        while (Begun is null && _readyHead is { } stream)
+        while (Current is null && _readyHead is { } stream)
         {
             _readyHead = stream.NextReady;
             stream.NextReady = null;
@@ -75,29 +75,29 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
 
             if (!message.Unordered)
                 message.Ssn = stream.NextSsn++;
-            Begun = message;
+            Current = message;
         }
 
-        return Begun;
+        return Current;
     }
 
     /// <summary>The next bytes of the message begun are in a packet.</summary>
     public void Take(int bytes)
     {
-        OutMessage message = Begun!;
+        OutMessage message = Current!;
         message.Fragmented += bytes;
         statistics.BytesSent += bytes;
         if (message.Unsent > 0)
             return;
-        Begun = null;
+        Current = null;
         statistics.MessagesSent++;
     }
 
     /// <summary>A message was given up: what is not sent of it never will be.</summary>
     public void Drop(OutMessage message)
     {
-        if (Begun == message)
-            Begun = null;
+        if (Current == message)
+            Current = null;
         if (message.Unsent > 0)
             buffer.Settle(message, message.Unsent);
     }
@@ -108,7 +108,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
     {
         if (Find(id) is not { } stream)
             return false;
-        if (stream.Head is null && Begun?.Stream != stream && !stream.IsResetting)
+        if (stream.Head is null && Current?.Stream != stream && !stream.IsResetting)
         {
             BeginReset(stream);
             return true;
@@ -135,7 +135,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
     /// <summary>Frees everything.</summary>
     public void Clear()
     {
-        Begun?.Owner?.Dispose();
+        Current?.Owner?.Dispose();
         foreach (OutStream stream in _streams.Values)
         {
             while (stream.Head is not null)
@@ -144,7 +144,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
 
         _streams.Clear();
         _lastUsed = _readyHead = _readyTail = null;
-        Begun = null;
+        Current = null;
     }
 
     private OutStream? Find(ushort id)
@@ -153,7 +153,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationLife life, SendB
             return _lastUsed;
         if (!_streams.TryGetValue(id, out OutStream? stream))
         {
-            if (_streams.Count >= options.StreamStates || (life.Peer.Tag != 0 && id >= life.Peer.InStreams))
+            if (_streams.Count >= options.StreamStates || (context.Peer.Tag != 0 && id >= context.Peer.InStreams))
                 return null;
             _streams.Add(id, stream = new(id));
         }

@@ -12,7 +12,7 @@ namespace PeerPigeon.WebRtc;
 /// <param name="SctpPort">The remote SCTP port.</param>
 /// <param name="Candidates">The candidates inside the description.</param>
 /// <param name="IsRestart">Whether this is an ICE restart.</param>
-internal sealed record RemoteTerms(
+internal sealed record RemoteParameters(
     IceCredentials Ice, DtlsFingerprint Fingerprint, bool WeAreClient, int MaxMessageBytes, ushort SctpPort, ImmutableArray<string> Candidates,
     bool IsRestart)
 {
@@ -39,7 +39,7 @@ internal sealed class Negotiation
     private int _version;
     private bool _isOffering;
     private bool _restarts;
-    private RemoteTerms? _remote;
+    private RemoteParameters? _remote;
     private SdpExtensions? _extensions;
 
     /// <summary>Generates the session id and the ICE credentials.</summary>
@@ -75,13 +75,13 @@ internal sealed class Negotiation
             Local = IceCredentials.Create(_random);
         }
 
-        sdp = SdpWriter.Offer(Terms(SdpSetup.ActPass));
+        sdp = SdpWriter.Offer(GetLocalParameters(SdpSetup.ActPass));
         return true;
     }
 
     /// <summary>Takes an offer and answers it.</summary>
     public bool TryAnswer(
-        string offer, [NotNullWhen(true)] out string? sdp, [NotNullWhen(true)] out RemoteTerms? remote, [NotNullWhen(false)] out string? fault)
+        string offer, [NotNullWhen(true)] out string? sdp, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
     {
         sdp = null;
         remote = null;
@@ -89,7 +89,7 @@ internal sealed class Negotiation
         if (fault is not null || !TryRead(offer, out SdpSession? session, out fault))
             return false;
         bool client = _remote?.WeAreClient ?? session.Transport!.Setup != SdpSetup.Active;
-        if (!TryTerms(session, client, out remote, out fault))
+        if (!TryGetRemoteParameters(session, client, out remote, out fault))
             return false;
         if (remote.IsRestart)
             Local = IceCredentials.Create(_random);
@@ -97,12 +97,12 @@ internal sealed class Negotiation
             _extensions = null;
         _remote = remote;
         Section = SdpWriter.TransportSection(session);
-        sdp = SdpWriter.Answer(Terms(client ? SdpSetup.Active : SdpSetup.Passive), session);
+        sdp = SdpWriter.Answer(GetLocalParameters(client ? SdpSetup.Active : SdpSetup.Passive), session);
         return true;
     }
 
     /// <summary>Takes the answer to our offer.</summary>
-    public bool TryAccept(string answer, [NotNullWhen(true)] out RemoteTerms? remote, [NotNullWhen(false)] out string? fault)
+    public bool TryAccept(string answer, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
     {
         remote = null;
         fault = _isOffering ? null : "no offer of ours waits for an answer";
@@ -115,7 +115,7 @@ internal sealed class Negotiation
         }
 
         bool client = _remote?.WeAreClient ?? session.Transport.Setup == SdpSetup.Passive;
-        if (!TryTerms(session, client, out remote, out fault))
+        if (!TryGetRemoteParameters(session, client, out remote, out fault))
             return false;
         remote = remote with { IsRestart = _restarts };
         (_isOffering, _restarts) = (false, false);
@@ -127,11 +127,11 @@ internal sealed class Negotiation
     {
         if (!SdpSession.TryParse(sdp, out session, out fault))
             return false;
-        fault = session.Usable();
+        fault = session.Validate();
         return fault is null;
     }
 
-    private bool TryTerms(SdpSession session, bool client, [NotNullWhen(true)] out RemoteTerms? remote, [NotNullWhen(false)] out string? fault)
+    private bool TryGetRemoteParameters(SdpSession session, bool client, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
     {
         SdpMedia transport = session.Transport!;
         remote = null;
@@ -149,11 +149,11 @@ internal sealed class Negotiation
             session.DataChannel.SctpPort,
             [.. session.Media.SelectMany(media => media.Candidates).Distinct()],
             IsRestart: _remote is not null && !_remote.Ice.SameAs(transport.Ice!));
-        if (_extensions is { } ours && session.DataChannel is { IsRoaming: true, SctpInit: { } theirs }
-            && InitChunk.TryRead(ours.SctpInit.Span, out InitChunk local))
-            remote = remote with { IsRoaming = true, SctpInits = (local.Peer, theirs) };
+        if (_extensions is { } localExtensions && session.DataChannel is { IsRoaming: true, SctpInit: { } remoteInit }
+            && InitChunk.TryRead(localExtensions.SctpInit.Span, out InitChunk local))
+            remote = remote with { IsRoaming = true, SctpInits = (local.Peer, remoteInit) };
         return true;
     }
 
-    private SdpTerms Terms(SdpSetup setup) => new(_sessionId, ++_version, Local, _certificate, setup, _maxMessageBytes) { Extensions = _extensions };
+    private LocalParameters GetLocalParameters(SdpSetup setup) => new(_sessionId, ++_version, Local, _certificate, setup, _maxMessageBytes) { Extensions = _extensions };
 }

@@ -84,8 +84,8 @@ internal sealed class SdpReader
         return name switch
         {
             "group" => Group(value),
-            "ice-ufrag" => Set(ref Place.Ufrag, value, 4, 256, "a=ice-ufrag"),
-            "ice-pwd" => Set(ref Place.Password, value, 22, 256, "a=ice-pwd"),
+            "ice-ufrag" => Set(ref CurrentScope.Ufrag, value, 4, 256, "a=ice-ufrag"),
+            "ice-pwd" => Set(ref CurrentScope.Password, value, 22, 256, "a=ice-pwd"),
             "fingerprint" => Fingerprint(value),
             "setup" => Setup(value),
             _ => _current is null ? null : SectionAttribute(_current, name, value, line),
@@ -143,7 +143,7 @@ internal sealed class SdpReader
     {
         // Several hashes of one certificate may be named; the first that we know counts.
         if (DtlsFingerprint.TryParse(value, out DtlsFingerprint? fingerprint))
-            Place.Fingerprint ??= fingerprint;
+            CurrentScope.Fingerprint ??= fingerprint;
         else if (value.StartsWith("sha-256 ", StringComparison.OrdinalIgnoreCase))
             return "a=fingerprint:sha-256 needs 32 bytes in hex, with colons";
         return null;
@@ -158,19 +158,19 @@ internal sealed class SdpReader
             "actpass" => SdpSetup.ActPass,
             _ => null,
         };
-        Place.Setup = setup;
+        CurrentScope.Setup = setup;
         return setup is null ? $"a=setup:{value} is not active, passive or actpass" : null;
     }
 
-    private static string? Set(ref string? place, ReadOnlySpan<char> value, int least, int most, string name)
+    private static string? Set(ref string? place, ReadOnlySpan<char> value, int min, int max, string name)
     {
-        if (value.Length < least || value.Length > most)
-            return $"{name} of {value.Length} characters is not {least} to {most} long";
+        if (value.Length < min || value.Length > max)
+            return $"{name} of {value.Length} characters is not {min} to {max} long";
         place = value.ToString();
         return null;
     }
 
-    private ref Transport Place => ref _current is null ? ref _session : ref _section;
+    private ref Transport CurrentScope => ref _current is null ? ref _session : ref _section;
 
     private void EndSection()
     {

@@ -48,7 +48,7 @@ internal sealed record SdpSession
     }
 
     /// <summary>Returns why the description cannot be used for a data channel connection; null if it can.</summary>
-    public string? Usable()
+    public string? Validate()
     {
         if (DataChannel is null)
             return Media.Any(media => media.IsDataChannel)

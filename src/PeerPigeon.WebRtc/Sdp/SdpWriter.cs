@@ -13,15 +13,15 @@ internal static class SdpWriter
     private const string OfferedMid = "0";
 
     /// <summary>An offer of one data channel section.</summary>
-    public static string Offer(SdpTerms terms)
+    public static string Offer(LocalParameters terms)
     {
         StringBuilder sdp = Head(terms, OfferedMid);
         DataChannel(sdp, terms, OfferedMid, "UDP/DTLS/SCTP");
         return sdp.ToString();
     }
 
-    /// <summary>Writes the answer to <paramref name="offer"/>, which must have passed <see cref="SdpSession.Usable"/>.</summary>
-    public static string Answer(SdpTerms terms, SdpSession offer)
+    /// <summary>Writes the answer to <paramref name="offer"/>, which must have passed <see cref="SdpSession.Validate"/>.</summary>
+    public static string Answer(LocalParameters terms, SdpSession offer)
     {
         SdpMedia accepted = offer.DataChannel!;
         var kept = offer.Media.Where(media => Keeps(media, accepted, offer)).ToList();
@@ -52,7 +52,7 @@ internal static class SdpWriter
         ReferenceEquals(media, accepted)
             || (!media.IsRefused && media.Kind is "audio" or "video" && media.Mid.Length > 0 && offer.Bundle.Contains(media.Mid));
 
-    private static StringBuilder Head(SdpTerms terms, string bundle)
+    private static StringBuilder Head(LocalParameters terms, string bundle)
     {
         var sdp = new StringBuilder(1024);
         Line(sdp, "v=0");
@@ -65,7 +65,7 @@ internal static class SdpWriter
         return sdp;
     }
 
-    private static void DataChannel(StringBuilder sdp, SdpTerms terms, string mid, string protocol)
+    private static void DataChannel(StringBuilder sdp, LocalParameters terms, string mid, string protocol)
     {
         Line(sdp, $"m=application 9 {protocol} webrtc-datachannel");
         Line(sdp, "c=IN IP4 0.0.0.0");
@@ -78,7 +78,7 @@ internal static class SdpWriter
         Line(sdp, $"a={SdpExtensions.SctpInitAttribute}:{Convert.ToBase64String(extensions.SctpInit.Span)}");
     }
 
-    private static void Inactive(StringBuilder sdp, SdpTerms terms, SdpMedia media)
+    private static void Inactive(StringBuilder sdp, LocalParameters terms, SdpMedia media)
     {
         Line(sdp, $"m={media.Kind} 9 {media.Protocol} {media.Formats[0]}");
         Line(sdp, "c=IN IP4 0.0.0.0");
@@ -97,7 +97,7 @@ internal static class SdpWriter
             Line(sdp, $"a=mid:{media.Mid}");
     }
 
-    private static void Transport(StringBuilder sdp, SdpTerms terms, string mid)
+    private static void Transport(StringBuilder sdp, LocalParameters terms, string mid)
     {
         Line(sdp, $"a=ice-ufrag:{terms.Ice.Ufrag}");
         Line(sdp, $"a=ice-pwd:{terms.Ice.Password}");

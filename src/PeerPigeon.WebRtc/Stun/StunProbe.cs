@@ -10,14 +10,14 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     private const long FirstRetransmit = 500_000;
     private const long MaxRetransmit = 8_000_000;
     private const int MaxAttempts = 7;
-    private const long Refresh = 20_000_000;
-    private const long Pause = 60_000_000;
+    private const long RefreshInterval = 20_000_000;
+    private const long RetryDelay = 60_000_000;
 
     private readonly byte[] _id = new byte[Stun.TransactionBytes];
     private long _retransmit;
     private int _attempts;
-    private string? _taken;
-    private bool _isInDoubt;
+    private string? _reportedFailure;
+    private bool _shouldResolve;
 
     public UdpAddress Server { get; private set; } = server;
 
@@ -34,21 +34,21 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
     public bool TryTakeFailure([NotNullWhen(true)] out string? failure)
     {
         failure = Failure;
-        bool isNew = failure is not null && failure != _taken;
-        _taken = failure;
+        bool isNew = failure is not null && failure != _reportedFailure;
+        _reportedFailure = failure;
         return isNew;
     }
 
     /// <summary>Whether the server has failed since the last call, so that its name should be resolved again.</summary>
-    public bool TakeDoubt()
+    public bool TakeShouldResolve()
     {
-        bool was = _isInDoubt;
-        _isInDoubt = false;
+        bool was = _shouldResolve;
+        _shouldResolve = false;
         return was;
     }
 
     /// <summary>Switches to another server address. If the address is unchanged, the current backoff stays.</summary>
-    public void Move(long now, UdpAddress server)
+    public void ChangeServer(long now, UdpAddress server)
     {
         if (server == Server)
             return;
@@ -76,7 +76,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         else
             return false;
         Start(now);
-        Deadline = now + Refresh;
+        Deadline = now + RefreshInterval;
         return true;
     }
 
@@ -90,7 +90,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         {
             Fail($"did not answer {MaxAttempts} requests; check its address and that UDP may pass");
             Start(now);
-            Deadline = now + Pause;
+            Deadline = now + RetryDelay;
             return 0;
         }
 
@@ -101,5 +101,5 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
         writer.Fingerprint();
         return writer.Length;
     }
-    private void Fail(string what) => (Failure, _isInDoubt) = ($"STUN server {Server} {what}", true);
+    private void Fail(string what) => (Failure, _shouldResolve) = ($"STUN server {Server} {what}", true);
 }

@@ -27,7 +27,7 @@ internal sealed class TurnAuth(string username, string credential)
 
     /// <summary>Takes realm and nonce of a 401 or 438.</summary>
     /// <returns>False: the answer lacks them or they are too long.</returns>
-    public bool Learn(in StunReader message)
+    public bool TryApplyChallenge(in StunReader message)
     {
         if (!message.TryGet(StunAttribute.Nonce, out var nonce) || nonce.Length > MaxNonceBytes)
             return false;

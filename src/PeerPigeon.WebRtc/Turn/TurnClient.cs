@@ -102,7 +102,7 @@ internal sealed class TurnClient
     public void Close(long now)
     {
         bool isThere = State == TurnState.Allocated;
-        Forget();
+        ClearState();
         State = isThere ? TurnState.Closing : TurnState.Closed;
         if (isThere)
             _requests.Add(now, StunMethod.Refresh, lifetime: 0);
@@ -111,14 +111,14 @@ internal sealed class TurnClient
     /// <summary>Enters the failed state, because the server or the connection to it is unusable. A new client may retry.</summary>
     /// <param name="reason">The error text, which follows the server's name.</param>
     /// <param name="remedy">How to recover.</param>
-    public void Fail(string reason, TurnRemedy remedy = TurnRemedy.Patience)
+    public void Fail(string reason, TurnRemedy remedy = TurnRemedy.RetryWithBackoff)
     {
         if (State is TurnState.Failed or TurnState.Closed)
             return;
         // A connection that is reset while it is being verified belonged to the old address.
         if (_verifyBy != WebRtc.Deadline.None)
             remedy = TurnRemedy.AnotherAllocation;
-        Forget();
+        ClearState();
         State = TurnState.Failed;
         (Failure, Remedy) = ($"TURN server {Server}: {reason}", remedy);
     }
@@ -200,7 +200,7 @@ internal sealed class TurnClient
             FailCredentials("401");
         else if (request.Challenges >= MaxChallenges)
             Fail($"asked for another nonce {MaxChallenges} times in a row; it may be no TURN server");
-        else if (!_auth.Learn(message))
+        else if (!_auth.TryApplyChallenge(message))
             Fail("asked for credentials without a realm and a nonce that can be used; it may be no TURN server");
         else
             _requests.Add(now, request.Method, request.Peer, request.Lifetime, request.Challenges + 1);
@@ -274,7 +274,7 @@ internal sealed class TurnClient
                 OnRefused(StunError.AllocationMismatch, default);   // the stale allocation belongs to another user
                 break;
             case StunMethod.Refresh:
-                Forget();
+                ClearState();
                 Start(now);
                 break;
             default:
@@ -294,10 +294,10 @@ internal sealed class TurnClient
     private void FailCredentials(string error)
     {
         // If an allocation existed, the credentials were valid, and the server may have lost its users only temporarily.
-        bool wereRight = State != TurnState.Allocating;
+        bool wereValid = State != TurnState.Allocating;
         Fail(
-            $"user \"{_auth.Username}\" or the credential was refused ({error}); check Username and Credential of the ICE server{(wereRight ? "" : ", which is not asked again with these")}",
-            wereRight ? TurnRemedy.Patience : TurnRemedy.Credentials);
+            $"user \"{_auth.Username}\" or the credential was refused ({error}); check Username and Credential of the ICE server{(wereValid ? "" : ", which is not asked again with these")}",
+            wereValid ? TurnRemedy.RetryWithBackoff : TurnRemedy.Credentials);
     }
 
     private void OnTimeout(long now, TurnRequest request)
@@ -314,7 +314,7 @@ internal sealed class TurnClient
             Fail($"did not answer; check its address, and that {(_isStream ? "TCP" : "UDP")} may pass");
     }
 
-    private void Forget()
+    private void ClearState()
     {
         _peers.Clear();
         _requests.Clear();

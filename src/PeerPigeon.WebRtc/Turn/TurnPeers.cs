@@ -11,10 +11,10 @@ namespace PeerPigeon.WebRtc;
 internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill random)
 {
     private const long Second = 1_000_000;
-    private const long PermissionLife = 300 * Second;
+    private const long PermissionLifetime = 300 * Second;
     private const long PermissionAhead = 60 * Second;
-    private const long ChannelLife = 600 * Second;
-    private const long ChannelRest = 300 * Second;
+    private const long ChannelLifetime = 600 * Second;
+    private const long ChannelReuseDelay = 300 * Second;
     private const long RefusalPause = 60 * Second;
     private const long SweepInterval = 30 * Second;
     private const ushort FirstChannel = 0x4000;
@@ -115,7 +115,7 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
     /// <summary>Records that the server installed a permission.</summary>
     public void Permit(long now, TurnPeer peer)
     {
-        peer.PermittedUntil = now + PermissionLife;
+        peer.PermittedUntil = now + PermissionLifetime;
         peer.RefusedUntil = 0;
         if (peer.Held is not null)
             _released.Enqueue(peer);
@@ -124,7 +124,7 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
     /// <summary>Records that the server bound a channel, which also installs a permission.</summary>
     public void Bind(long now, TurnPeer peer)
     {
-        peer.BoundUntil = now + ChannelLife;
+        peer.BoundUntil = now + ChannelLifetime;
         Permit(now, peer);
     }
 
@@ -147,12 +147,12 @@ internal sealed class TurnPeers(TurnRequests requests, bool isStream, RandomFill
         _sweepAt = now + SweepInterval;
         foreach (var peer in _peers.Values.ToArray())
         {
-            bool isUsed = now - peer.LastUsed < PermissionLife;
-            if (isUsed && peer.BoundUntil > 0 && peer.BoundUntil - now < ChannelLife / 2)
+            bool isUsed = now - peer.LastUsed < PermissionLifetime;
+            if (isUsed && peer.BoundUntil > 0 && peer.BoundUntil - now < ChannelLifetime / 2)
                 requests.AddOnce(now, StunMethod.ChannelBind, peer);
             else if (isUsed && peer.PermittedUntil > 0 && peer.PermittedUntil - now < PermissionAhead)
                 requests.AddOnce(now, StunMethod.CreatePermission, peer);
-            if (!isUsed && peer.PermittedUntil < now && peer.RefusedUntil < now && peer.BoundUntil + ChannelRest < now)
+            if (!isUsed && peer.PermittedUntil < now && peer.RefusedUntil < now && peer.BoundUntil + ChannelReuseDelay < now)
             {
                 _peers.Remove(peer.Address);
                 _channels.Remove(peer.Channel);

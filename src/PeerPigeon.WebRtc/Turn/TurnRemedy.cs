@@ -4,10 +4,10 @@ namespace PeerPigeon.WebRtc;
 internal enum TurnRemedy
 {
     /// <summary>Retry with exponential backoff.</summary>
-    Patience,
+    RetryWithBackoff,
 
     /// <summary>Retry in a minute, when the server may have capacity again.</summary>
-    Room,
+    WaitForCapacity,
 
     /// <summary>Another user or password: the server would refuse the same again.</summary>
     Credentials,

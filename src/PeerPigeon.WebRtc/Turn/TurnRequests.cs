@@ -61,7 +61,7 @@ internal sealed class TurnRequests(TurnAuth auth, bool isStream, RandomFill rand
         {
             if (answer.Class != StunClass.Error)
                 return false;
-            Remember(now, found, answer.ErrorCode);
+            RecordUnsignedError(now, found, answer.ErrorCode);
             return true;
         }
 
@@ -112,7 +112,7 @@ internal sealed class TurnRequests(TurnAuth auth, bool isStream, RandomFill rand
         return -1;
     }
 
-    private void Remember(long now, TurnRequest request, int error)
+    private void RecordUnsignedError(long now, TurnRequest request, int error)
     {
         request.UnsignedError = error;
         if (isStream)

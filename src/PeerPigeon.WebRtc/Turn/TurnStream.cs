@@ -13,7 +13,7 @@ internal sealed class TurnStream
     private int _end;
 
     /// <summary>The buffer for the next read from the connection; never empty after <see cref="TryTake"/> returned false.</summary>
-    public Memory<byte> Free()
+    public Memory<byte> GetReadBuffer()
     {
         if (_begin > 0)
         {
@@ -27,7 +27,7 @@ internal sealed class TurnStream
     /// <summary>So many bytes were read.</summary>
     public void Advance(int bytes) => _end += bytes;
 
-    /// <summary>The next whole message; valid until <see cref="Free"/>.</summary>
+    /// <summary>The next whole message; valid until <see cref="GetReadBuffer"/>.</summary>
     /// <returns>False: more bytes are needed.</returns>
     /// <exception cref="InvalidDataException">The connection does not carry TURN; close it.</exception>
     public bool TryTake(out Span<byte> message)

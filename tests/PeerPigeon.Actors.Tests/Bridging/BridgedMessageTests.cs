@@ -18,7 +18,7 @@ public sealed class BridgedMessageTests : IDisposable
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
 
-        bench.Say(link, _bridge.Json("hello"));
+        bench.Deliver(link, _bridge.Json("hello"));
 
         MeshMessage message = Assert.Single(bench.Received);
         Assert.Equal((_bridge.Self, "hello", "team", true), (message.From, (string?)message.Content, message.NetworkName.Value, message.Verified));
@@ -33,7 +33,7 @@ public sealed class BridgedMessageTests : IDisposable
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
 
-        bench.Say(link, Frames.Json(Peer(3)));
+        bench.Deliver(link, Frames.Json(Peer(3)));
 
         Assert.Null(Assert.Single(bench.Received).Bridged);
         bench.Dispose();
@@ -47,7 +47,7 @@ public sealed class BridgedMessageTests : IDisposable
     {
         (MeshBench bench, FakeLink link, FakeLink other) = Start(settings);
 
-        bench.Say(link, _bridge.Json("hello"));
+        bench.Deliver(link, _bridge.Json("hello"));
 
         Assert.Empty(bench.Received);
         Assert.Equal(1, bench.Actors.Drops(reason));
@@ -61,7 +61,7 @@ public sealed class BridgedMessageTests : IDisposable
     {
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
 
-        bench.Say(
+        bench.Deliver(
             link, _bridge.Json("hello").Replace($"\"origin\":\"{BridgedFrames.Origin}\"", $"\"origin\":\"{Peer(4)}\"", StringComparison.Ordinal));
 
         Assert.Empty(bench.Received);
@@ -75,8 +75,8 @@ public sealed class BridgedMessageTests : IDisposable
         (MeshBench bench, FakeLink link, _) = Start(KnowsSecret);
         using BridgedFrames second = new();
 
-        bench.Say(link, _bridge.Json("hello"));
-        bench.Say(link, second.Json("hello"));
+        bench.Deliver(link, _bridge.Json("hello"));
+        bench.Deliver(link, second.Json("hello"));
 
         Assert.Single(bench.Received);
         Assert.Equal(1, bench.Actors.Drops(DropReason.BridgedRepeated));
@@ -88,7 +88,7 @@ public sealed class BridgedMessageTests : IDisposable
     {
         (MeshBench bench, FakeLink link, _) = Start("bridge.accept = any");
 
-        bench.Say(link, _bridge.Json("hello"));
+        bench.Deliver(link, _bridge.Json("hello"));
 
         Assert.NotNull(Assert.Single(bench.Received).Bridged);
         bench.Dispose();

@@ -66,7 +66,7 @@ public sealed class DhtBatchTests : IDisposable
     [Fact]
     public void A_request_over_a_sealed_link_is_answered_without_a_frame()
     {
-        _bench.Actors.Tell(_bench.Dht, new NetworkRouterProtocol.HeardOnLink(
+        _bench.Actors.Tell(_bench.Dht, new NetworkRouterProtocol.LinkRecordsReceived(
             Member, new RecordMessage.Find(7, "team:a").Encode(), new(default, isBinary: false, owner: null)));
 
         (PeerId to, RecordMessage answer) = Assert.Single(_bench.Requests());
@@ -95,7 +95,7 @@ public sealed class DhtBatchTests : IDisposable
     [Fact]
     public void A_batch_of_requests_is_answered_in_one_frame()
     {
-        _bench.Hear(Member, new RecordMessage.Batch([new RecordMessage.Find(1, "team:a").Encode(), new RecordMessage.Find(2, "team:b").Encode()]));
+        _bench.Receive(Member, new RecordMessage.Batch([new RecordMessage.Find(1, "team:a").Encode(), new RecordMessage.Find(2, "team:b").Encode()]));
 
         var batch = Assert.IsType<RecordMessage.Batch>(Assert.Single(_bench.Requests()).Message);
         Assert.Equal([1, 2], batch.Messages.Select(message => Assert.IsType<RecordMessage.Found>(Read(message)).Request));
@@ -104,7 +104,7 @@ public sealed class DhtBatchTests : IDisposable
     [Fact]
     public void Batch_with_a_malformed_message_drops_only_that_message()
     {
-        _bench.Hear(
+        _bench.Receive(
             Member, new RecordMessage.Batch([FakeTransport.Json("""{"kind":"find","request":1}"""), new RecordMessage.Find(2, "team:b").Encode()]));
 
         Assert.Equal(2, Assert.IsType<RecordMessage.Found>(Assert.Single(_bench.Requests()).Message).Request);
@@ -134,12 +134,12 @@ public sealed class DhtBatchTests : IDisposable
     {
         Probe reader = _bench.Get("a");
         long first = Assert.Single(_bench.Requests()).Message.Request;
-        _bench.Hear(Member, new RecordMessage.Busy(first, 500));
+        _bench.Receive(Member, new RecordMessage.Busy(first, 500));
         _bench.Advance(0.4);
         Assert.Empty(_bench.Requests());
 
         _bench.Advance(0.4);
-        _bench.Hear(
+        _bench.Receive(
             Member, new RecordMessage.Found(Assert.Single(_bench.Requests()).Message.Request, _bench.Record("team:a", "one", Member).Encode(), []));
 
         Assert.Equal("one", reader.Only<DhtProtocol.Got>().Record!.Record.Value.ToToken());
@@ -150,7 +150,7 @@ public sealed class DhtBatchTests : IDisposable
     private void Answer(PeerId from, RecordMessage asked)
     {
         IEnumerable<RecordMessage> requests = asked is RecordMessage.Batch batch ? batch.Messages.Select(Read) : [asked];
-        _bench.Hear(from, new RecordMessage.Batch([.. requests.Select(request => new RecordMessage.Found(request.Request, default, []).Encode())]));
+        _bench.Receive(from, new RecordMessage.Batch([.. requests.Select(request => new RecordMessage.Found(request.Request, default, []).Encode())]));
     }
 
     private static RecordMessage Read(RawJson content)

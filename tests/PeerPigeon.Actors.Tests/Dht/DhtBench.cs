@@ -73,7 +73,7 @@ public sealed class DhtBench : IDisposable
         return sent;
     }
 
-    public void Hear(PeerId from, RecordMessage message) =>
+    public void Receive(PeerId from, RecordMessage message) =>
         Actors.Tell(Dht, new NetworkRouterProtocol.Heard(
             Frames.Read(Frames.Json(from, message.Encode().ToString(), Subtypes.Dht, more: Frames.To(Actors.Self))), from));
 
@@ -85,7 +85,7 @@ public sealed class DhtBench : IDisposable
             foreach ((PeerId to, RecordMessage message) in requests)
             {
                 if (answer(to, message) is { } reply)
-                    Hear(to, reply);
+                    Receive(to, reply);
             }
         }
     }
@@ -101,9 +101,9 @@ public sealed class DhtBench : IDisposable
 
     public Probe Get(string name) => Ask(new DhtProtocol.Get(name, DhtGetOptions.Default));
 
-    public void SaysNeighbour(PeerId peer, DhtMessage message) => Actors.Tell(Dht, new DhtProtocol.NeighbourSaid(peer, message), Link);
+    public void ReceiveFromLegacy(PeerId peer, DhtMessage message) => Actors.Tell(Dht, new DhtProtocol.NeighbourSaid(peer, message), Link);
 
-    public void LinkTab(PeerId peer) => Actors.Tell(Dht, new DhtProtocol.TabLinked(peer, Link.Ref));
+    public void LinkLegacyPeer(PeerId peer) => Actors.Tell(Dht, new DhtProtocol.TabLinked(peer, Link.Ref));
 
     /// <summary>The queries sent to legacy neighbours: key and request id.</summary>
     public IReadOnlyList<(string Key, string Request)> Queries() =>

@@ -9,13 +9,13 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class DhtLegacyTests : IDisposable
 {
     private readonly DhtBench _bench = new();
-    private readonly PeerId _tab = Peer(200), _other = Peer(201);
+    private readonly PeerId _legacyPeer = Peer(200), _other = Peer(201);
     private readonly PeerId[] _members = [.. Enumerable.Range(1, 4).Select(Peer)];
 
     public DhtLegacyTests()
     {
-        _bench.LinkTab(_tab);
-        _bench.LinkTab(_other);
+        _bench.LinkLegacyPeer(_legacyPeer);
+        _bench.LinkLegacyPeer(_other);
         _bench.Know(_members);
     }
 
@@ -29,7 +29,7 @@ public sealed class DhtLegacyTests : IDisposable
         Assert.Equal(2, _bench.Queries().Count);
         Assert.All(_bench.Queries(), query => Assert.Equal("team:a", query.Key));
 
-        Respond(_tab, _bench.Record("team:a", "late", _tab, secondsAhead: 1));
+        Respond(_legacyPeer, _bench.Record("team:a", "late", _legacyPeer, secondsAhead: 1));
         Assert.Empty(asker.Messages);
         Respond(_other, _bench.Record("team:a", "early", _other));
 
@@ -67,10 +67,10 @@ public sealed class DhtLegacyTests : IDisposable
     {
         Probe asker = _bench.Get("a");
         FindNothing();
-        Respond(_tab, _bench.Record("team:a", "ahead", _tab, secondsAhead: 3600));
-        Respond(_tab, _bench.Record("team:a", "twice", _tab));
-        Respond(_members[0], _bench.Record("team:a", "unasked", _tab));
-        Respond(_other, _bench.Record("team:b", "of another key", _tab));
+        Respond(_legacyPeer, _bench.Record("team:a", "ahead", _legacyPeer, secondsAhead: 3600));
+        Respond(_legacyPeer, _bench.Record("team:a", "twice", _legacyPeer));
+        Respond(_members[0], _bench.Record("team:a", "unasked", _legacyPeer));
+        Respond(_other, _bench.Record("team:b", "of another key", _legacyPeer));
 
         Assert.Null(asker.Only<DhtProtocol.Got>().Record);
         Assert.Equal(
@@ -90,7 +90,7 @@ public sealed class DhtLegacyTests : IDisposable
             FakeTransport.Json(signed.Encode().ToString().Replace("\"true\"", "\"false\"", StringComparison.Ordinal)), out DhtRecord? forged, out _));
         Probe asker = _bench.Get("a");
         FindNothing();
-        Respond(_tab, forged);
+        Respond(_legacyPeer, forged);
         Respond(_other, null);
 
         Assert.Null(asker.Only<DhtProtocol.Got>().Record);
@@ -110,7 +110,7 @@ public sealed class DhtLegacyTests : IDisposable
 
         Probe gone = _bench.Get("b");
         FindNothing();
-        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourGone(_tab));
+        _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourGone(_legacyPeer));
         Assert.Empty(gone.Messages);
         _bench.Actors.Tell(_bench.Dht, new DhtProtocol.NeighbourLinked(_other, []));
         Assert.Null(gone.Only<DhtProtocol.Got>().Record);
@@ -119,5 +119,5 @@ public sealed class DhtLegacyTests : IDisposable
     private void FindNothing() =>
         _bench.AnswerAll((_, request) => request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, default, []) : null);
 
-    private void Respond(PeerId tab, DhtRecord? record) => _bench.SaysNeighbour(tab, new DhtMessage.Response(_bench.Queries()[^1].Request, record));
+    private void Respond(PeerId legacyPeer, DhtRecord? record) => _bench.ReceiveFromLegacy(legacyPeer, new DhtMessage.Response(_bench.Queries()[^1].Request, record));
 }

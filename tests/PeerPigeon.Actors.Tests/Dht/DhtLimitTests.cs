@@ -15,11 +15,11 @@ public sealed class DhtLimitTests : IDisposable
     public void Watch_with_an_extreme_lease_loses_no_records()
     {
         _bench.Know(_members);
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [_bench.Record("team:a", "one", _members[0]).Encode()]));
-        _bench.Hear(_members[1], new RecordMessage.Watch(2, "team:a", (1L << 53) - 1));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [_bench.Record("team:a", "one", _members[0]).Encode()]));
+        _bench.Receive(_members[1], new RecordMessage.Watch(2, "team:a", (1L << 53) - 1));
         _bench.Requests();
 
-        _bench.Hear(_members[2], new RecordMessage.Find(3, "team:a"));
+        _bench.Receive(_members[2], new RecordMessage.Find(3, "team:a"));
 
         Assert.False(_bench.Requests().Select(sent => sent.Message).OfType<RecordMessage.Found>().Single().Record.IsAbsent);
     }
@@ -32,7 +32,7 @@ public sealed class DhtLimitTests : IDisposable
     {
         DhtRecord first = _bench.Record("team:a", "one", _members[0]);
         DhtRecord highest = DhtRecord.Create(first.Key, first.Value, first.Publisher, first.Timestamp, version);
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [highest.Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [highest.Encode()]));
 
         Assert.Equal("a", _bench.Put("a", "two").Only<DhtProtocol.PutDone>().Key.Name);
         Assert.Equal("two", _bench.Get("a").Only<DhtProtocol.Got>().Record!.Record.Value.ToToken());
@@ -169,7 +169,7 @@ public sealed class DhtLimitTests : IDisposable
         using var bench = new DhtBench("dht.lookup.at-once = 32");
         bench.Know(_members);
         for (var i = 0; i < 32; i++)
-            bench.SaysNeighbour(Peer(9), new DhtMessage.Store(bench.Record($"team:{i}", "one", Peer(9))));
+            bench.ReceiveFromLegacy(Peer(9), new DhtMessage.Store(bench.Record($"team:{i}", "one", Peer(9))));
 
         Probe[] readers = [.. Enumerable.Range(100, 32).Select(i => bench.Get($"{i}"))];
         bench.AnswerAll((_, request) => request is RecordMessage.Find find

@@ -13,7 +13,7 @@ public sealed class DhtMembersTests
     public DhtMembersTests()
     {
         _members = new(Peer(0xff), () => _links);
-        _members.Begun += _begun.Add;
+        _members.MemberStarted += _begun.Add;
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class DhtMembersTests
     private void Apply(object message)
     {
         _links = _links.Apply(message);
-        _members.Reckon();
+        _members.RecomputeHolders();
     }
 
     private static MemberFact Member(int number, bool isSuspected = false, long incarnation = 1) => new(

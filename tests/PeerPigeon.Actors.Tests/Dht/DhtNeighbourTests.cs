@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors.Tests;
 public sealed class DhtNeighbourTests : IDisposable
 {
     private readonly DhtBench _bench = new();
-    private readonly PeerId _tab = Peer(200);
+    private readonly PeerId _legacyPeer = Peer(200);
     private readonly PeerId[] _members = [.. Enumerable.Range(1, 4).Select(Peer)];
 
     public void Dispose() => _bench.Dispose();
@@ -17,7 +17,7 @@ public sealed class DhtNeighbourTests : IDisposable
     public void Record_stored_by_a_legacy_peer_is_adopted_and_sent_to_its_owners()
     {
         _bench.Know(_members);
-        _bench.SaysNeighbour(_tab, new DhtMessage.Store(_bench.Record("team:a", "one", _tab)));
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Store(_bench.Record("team:a", "one", _legacyPeer)));
         var stored = 0;
         _bench.AnswerAll((_, request) => request switch
         {
@@ -34,8 +34,8 @@ public sealed class DhtNeighbourTests : IDisposable
     public void Outdated_copy_is_not_adopted()
     {
         _bench.Know(_members);
-        DhtRecord old = _bench.Record("team:a", "old", _tab), young = _bench.Record("team:a", "young", _members[0], secondsAhead: 1);
-        _bench.SaysNeighbour(_tab, new DhtMessage.Store(old));
+        DhtRecord old = _bench.Record("team:a", "old", _legacyPeer), young = _bench.Record("team:a", "young", _members[0], secondsAhead: 1);
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Store(old));
         List<string> sent = [];
         _bench.AnswerAll((_, request) =>
         {
@@ -53,7 +53,7 @@ public sealed class DhtNeighbourTests : IDisposable
     {
         _bench.Know(_members);
         DhtRecord record = _bench.Record("team:a", "far", _members[2]);
-        _bench.SaysNeighbour(_tab, new DhtMessage.Query(record.Key, "q1"));
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Query(record.Key, "q1"));
         _bench.AnswerAll((_, request) => request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, record.Encode(), []) : null);
 
         var answer = Assert.Single(_bench.Answers());
@@ -64,7 +64,7 @@ public sealed class DhtNeighbourTests : IDisposable
     public void Query_is_answered_within_three_and_a_half_seconds_when_no_member_answers()
     {
         _bench.Know(_members);
-        _bench.SaysNeighbour(_tab, new DhtMessage.Query(_bench.Record("team:a", "x", _tab).Key, "q1"));
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Query(_bench.Record("team:a", "x", _legacyPeer).Key, "q1"));
         _bench.Advance(3.5);
 
         Assert.False((bool)Assert.Single(_bench.Answers())["found"]!);
@@ -75,10 +75,10 @@ public sealed class DhtNeighbourTests : IDisposable
     {
         _bench.Know(_members);
         for (var i = 0; i < 32; i++)
-            _bench.SaysNeighbour(_tab, new DhtMessage.Query(_bench.Record($"team:{i}", "x", _tab).Key, $"q{i}"));
+            _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Query(_bench.Record($"team:{i}", "x", _legacyPeer).Key, $"q{i}"));
         Assert.Empty(_bench.Answers());
 
-        _bench.SaysNeighbour(_tab, new DhtMessage.Query(_bench.Record("team:more", "x", _tab).Key, "more"));
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Query(_bench.Record("team:more", "x", _legacyPeer).Key, "more"));
 
         Assert.Equal(("more", false), ((string?)Assert.Single(_bench.Answers())["requestId"], (bool)_bench.Answers()[0]["found"]!));
         Assert.Equal(1, _bench.Actors.Drops(DropReason.DhtBusy));
@@ -88,8 +88,8 @@ public sealed class DhtNeighbourTests : IDisposable
     public void Key_of_another_network_is_refused_without_a_lookup()
     {
         _bench.Know(_members);
-        _bench.SaysNeighbour(_tab, new DhtMessage.Query(_bench.Record("other:a", "x", _tab).Key, "q"));
-        _bench.SaysNeighbour(_tab, new DhtMessage.Store(_bench.Record("other:a", "x", _tab)));
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Query(_bench.Record("other:a", "x", _legacyPeer).Key, "q"));
+        _bench.ReceiveFromLegacy(_legacyPeer, new DhtMessage.Store(_bench.Record("other:a", "x", _legacyPeer)));
 
         Assert.Empty(_bench.Requests());
         Assert.False((bool)Assert.Single(_bench.Answers())["found"]!);

@@ -43,7 +43,7 @@ public sealed class DhtRenewingTests : IDisposable
         _bench.AnswerAll((_, request) => request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, later.Encode(), []) : null);
 
         Assert.Equal(isDeleted ? null : "two", (string?)reader.Only<DhtProtocol.Got>().Record?.Record.Value.ToToken());
-        _bench.Hear(_members[0], new RecordMessage.Find(1, "team:a"));
+        _bench.Receive(_members[0], new RecordMessage.Find(1, "team:a"));
         RecordMessage.Found kept = _bench.Requests().Select(sent => sent.Message).OfType<RecordMessage.Found>().Single();
         Assert.Equal(later.Encode().ToString(), kept.Record.ToString());
     }
@@ -85,7 +85,7 @@ public sealed class DhtRenewingTests : IDisposable
     {
         _bench.Know(_members);
         DhtRecord renewal = _bench.Record("team:a", "one", _members[0], secondsAhead: -60).Renew(Clock() + 240_000);
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [renewal.Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [renewal.Encode()]));
         _bench.Requests();
 
         _bench.Put("a", "two");
@@ -104,11 +104,11 @@ public sealed class DhtRenewingTests : IDisposable
         _bench.Advance(60);
         DhtRecord second = _bench.Record("team:a", "two", _members[1]);
         _bench.Advance(60);
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [first.Renew(Clock()).Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [first.Renew(Clock()).Encode()]));
         _bench.Requests();
 
         var proven = new ProvenRecord(second, RecordProof.Unsigned);
-        _bench.Hear(_members[1], new RecordMessage.Digest(2, [new("team:a", second.Timestamp, second.Publisher, proven.Mark)]));
+        _bench.Receive(_members[1], new RecordMessage.Digest(2, [new("team:a", second.Timestamp, second.Publisher, proven.Mark)]));
 
         RecordMessage.Lacking answer = _bench.Requests().Select(sent => sent.Message).OfType<RecordMessage.Lacking>().Single();
         Assert.Equal((0, 1, 0), (answer.Kept.Length, answer.Wanted.Length, answer.Records.Length));

@@ -14,7 +14,7 @@ public sealed class DhtRequestsTests : IDisposable
 
     public DhtRequestsTests()
     {
-        var mail = new DhtMail(new(_actors.Self, () => LinkTable.Empty), _actors.Mesh.Counters.Dht, _router, _clock);
+        var mail = new DhtBatcher(new(_actors.Self, () => LinkTable.Empty), _actors.Mesh.Counters.Dht, _router, _clock);
         _requests = new(_actors.Mesh, mail, _membership, new SeededRandom(1), _clock, new(_clock));
     }
 
@@ -55,7 +55,7 @@ public sealed class DhtRequestsTests : IDisposable
             Ask(Peer(1), "sent");
         Ask(Peer(2), "vain", () => isVain);
         isVain = true;
-        _requests.OnAnswer(new(new RecordMessage.Found(Numbers().First(), default, []), Maker: null));
+        _requests.OnAnswer(new(new RecordMessage.Found(Numbers().First(), default, []), Originator: null));
 
         Assert.DoesNotContain(Sent(), sent => sent.To == Peer(2));
     }

@@ -56,7 +56,7 @@ public sealed class DhtTests : IDisposable
     public void Refusal_of_a_record_includes_the_reason()
     {
         _bench.Know(_members);
-        _bench.Hear(_members[0], new RecordMessage.Store(7, [_bench.Record("team:a", "ahead", _members[0], secondsAhead: 3600).Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Store(7, [_bench.Record("team:a", "ahead", _members[0], secondsAhead: 3600).Encode()]));
 
         RecordMessage.Stored answer = Assert.Single(_bench.Requests().Select(request => request.Message).OfType<RecordMessage.Stored>());
         Assert.Equal("0 ahead", $"{Assert.Single(answer.Refused)} {Assert.Single(answer.Causes)}");
@@ -119,7 +119,7 @@ public sealed class DhtTests : IDisposable
         Probe asker = _bench.Get("a");
         var find = (RecordMessage.Find)_bench.Requests().Single().Message;
 
-        _bench.Hear(_members[5], new RecordMessage.Found(find.Request, _bench.Record("team:a", "no", _members[5]).Encode(), []));
+        _bench.Receive(_members[5], new RecordMessage.Found(find.Request, _bench.Record("team:a", "no", _members[5]).Encode(), []));
 
         Assert.Empty(asker.Messages);
         Assert.Equal(1, _bench.Actors.Drops(DropReason.DhtUnasked));
@@ -150,7 +150,7 @@ public sealed class DhtTests : IDisposable
         foreach ((PeerId to, RecordMessage message) in _bench.Requests().DistinctBy(sent => sent.Message))
         {
             if (to == _members[1] && message is RecordMessage.Find find)
-                _bench.Hear(to, new RecordMessage.Found(find.Request, default, []));
+                _bench.Receive(to, new RecordMessage.Found(find.Request, default, []));
         }
 
         Assert.Empty(_bench.Members.All<MembersProtocol.Doubt>());
@@ -204,7 +204,7 @@ public sealed class DhtTests : IDisposable
         IReadOnlyList<(PeerId To, RecordMessage Message)> first = bench.Requests();
         Assert.Equal((16, 4), (first.Count, bench.Counters.PutOff));
         foreach ((PeerId to, RecordMessage request) in first)
-            bench.Hear(to, new RecordMessage.Found(request.Request, default, []));
+            bench.Receive(to, new RecordMessage.Found(request.Request, default, []));
         Assert.Equal(4, bench.Requests().Count);
 
         Assert.Equal(16, askers.Count(asker => asker.All<DhtProtocol.Got>().Count == 1));
@@ -231,8 +231,8 @@ public sealed class DhtTests : IDisposable
     public void A_member_is_answered_with_the_record_and_with_members_nearer_to_the_key()
     {
         _bench.Know(_members);
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [_bench.Record("team:a", "one", _members[0]).Encode()]));
-        _bench.Hear(_members[1], new RecordMessage.Find(2, "team:a"));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [_bench.Record("team:a", "one", _members[0]).Encode()]));
+        _bench.Receive(_members[1], new RecordMessage.Find(2, "team:a"));
 
         IReadOnlyList<(PeerId To, RecordMessage Message)> answers = _bench.Requests();
         Assert.Equal(0, Assert.Single(((RecordMessage.Stored)answers[0].Message).Kept));
@@ -247,8 +247,8 @@ public sealed class DhtTests : IDisposable
     {
         _bench.Know(_members);
 
-        _bench.Hear(_members[0], new RecordMessage.Find(1, "other:a"));
-        _bench.Hear(_members[0], new RecordMessage.Store(2, [_bench.Record("other:a", "one", _members[0]).Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Find(1, "other:a"));
+        _bench.Receive(_members[0], new RecordMessage.Store(2, [_bench.Record("other:a", "one", _members[0]).Encode()]));
 
         var stored = (RecordMessage.Stored)_bench.Requests().Single().Message;
         Assert.Empty(stored.Kept);
@@ -263,7 +263,7 @@ public sealed class DhtTests : IDisposable
         _bench.Advance(1);
         _bench.Ask(new DhtProtocol.Delete("a", DhtGetOptions.Default));
 
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [old.Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [old.Encode()]));
 
         Assert.Null(_bench.Get("a").Only<DhtProtocol.Got>().Record);
         Assert.Equal(1, _bench.Counters.Refused(RecordVerdict.Tombstoned));
@@ -305,10 +305,10 @@ public sealed class DhtTests : IDisposable
         _bench.Ask(new DhtProtocol.Subscribe(1, "a", DhtGetOptions.Default, change => values.Add((string?)change.Value?.Value)));
         DhtRecord one = _bench.Record("team:a", "one", _members[0]), two = _bench.Record("team:a", "two", _members[0], secondsAhead: 1);
 
-        _bench.Hear(_members[0], new RecordMessage.Store(1, [one.Encode()]));
-        _bench.Hear(_members[1], new RecordMessage.Changed([two.Encode()]));
-        _bench.Hear(_members[2], new RecordMessage.Changed([two.Encode()]));
-        _bench.Hear(_members[2], new RecordMessage.Changed([one.Encode()]));
+        _bench.Receive(_members[0], new RecordMessage.Store(1, [one.Encode()]));
+        _bench.Receive(_members[1], new RecordMessage.Changed([two.Encode()]));
+        _bench.Receive(_members[2], new RecordMessage.Changed([two.Encode()]));
+        _bench.Receive(_members[2], new RecordMessage.Changed([one.Encode()]));
 
         Assert.Equal(["one", "two"], values);
     }
@@ -317,15 +317,15 @@ public sealed class DhtTests : IDisposable
     public void Owner_notifies_a_watcher_until_its_lease_expires()
     {
         _bench.Know(_members);
-        _bench.Hear(_members[0], new RecordMessage.Watch(1, "team:a", 60_000));
+        _bench.Receive(_members[0], new RecordMessage.Watch(1, "team:a", 60_000));
         _bench.Requests();
 
-        _bench.Hear(_members[1], new RecordMessage.Store(2, [_bench.Record("team:a", "one", _members[1]).Encode()]));
+        _bench.Receive(_members[1], new RecordMessage.Store(2, [_bench.Record("team:a", "one", _members[1]).Encode()]));
         Assert.Contains(_bench.Requests(), sent => sent.To == _members[0] && sent.Message is RecordMessage.Changed);
 
         _bench.Advance(120);
         _bench.Requests();
-        _bench.Hear(_members[1], new RecordMessage.Store(3, [_bench.Record("team:a", "two", _members[1]).Encode()]));
+        _bench.Receive(_members[1], new RecordMessage.Store(3, [_bench.Record("team:a", "two", _members[1]).Encode()]));
         Assert.DoesNotContain(_bench.Requests(), sent => sent.Message is RecordMessage.Changed);
     }
 
@@ -335,10 +335,10 @@ public sealed class DhtTests : IDisposable
         using DhtBench bench = new("dht.watchers = 2");
         bench.Know(_members[0], _members[1], _members[2]);
         foreach (PeerId watcher in _members.Take(4))
-            bench.Hear(watcher, new RecordMessage.Watch(1, "team:a", 60_000));
+            bench.Receive(watcher, new RecordMessage.Watch(1, "team:a", 60_000));
         bench.Requests();
 
-        bench.Hear(_members[5], new RecordMessage.Store(2, [bench.Record("team:a", "one", _members[5]).Encode()]));
+        bench.Receive(_members[5], new RecordMessage.Store(2, [bench.Record("team:a", "one", _members[5]).Encode()]));
 
         Assert.Equal(
             [_members[0], _members[1]], bench.Requests().Where(sent => sent.Message is RecordMessage.Changed).Select(sent => sent.To).Order());
@@ -353,7 +353,7 @@ public sealed class DhtTests : IDisposable
         _bench.Get("a");
         var find = (RecordMessage.Find)_bench.Requests().Single().Message;
 
-        _bench.Hear(_members[0], new RecordMessage.Found(find.Request, default, [.. invented]));
+        _bench.Receive(_members[0], new RecordMessage.Found(find.Request, default, [.. invented]));
         _bench.Advance(60);
 
         Assert.Equal(invented[..8].Order(), _bench.Requests().Select(sent => sent.To).Where(invented.Contains).Distinct().Order());
@@ -366,11 +366,11 @@ public sealed class DhtTests : IDisposable
         _bench.Know(_members[0]);
         Probe asker = _bench.Get("a");
         var find = (RecordMessage.Find)_bench.Requests().Single().Message;
-        _bench.Hear(_members[0], new RecordMessage.Found(find.Request, default, [named]));
+        _bench.Receive(_members[0], new RecordMessage.Found(find.Request, default, [named]));
         (PeerId to, RecordMessage message) = _bench.Requests().Single();
         Assert.Equal(named, to);
 
-        _bench.Hear(named, new RecordMessage.Found(message.Request, _bench.Record("team:a", "forged", named).Encode(), []));
+        _bench.Receive(named, new RecordMessage.Found(message.Request, _bench.Record("team:a", "forged", named).Encode(), []));
         _bench.Advance(12);
 
         // A missing answer does not prove that there is no record.

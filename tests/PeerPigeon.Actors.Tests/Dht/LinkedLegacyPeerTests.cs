@@ -18,8 +18,8 @@ public sealed class LinkedLegacyPeerTests : IDisposable
     public void Record_of_a_linked_legacy_peer_is_readable_even_after_a_dht_fault(bool faulty)
     {
         _bench.Connect();
-        PeerId tab = Peer(1);
-        FakeLink link = _bench.LinkWithStranger(tab);
+        PeerId legacyPeer = Peer(1);
+        FakeLink link = _bench.LinkWithUnidentified(legacyPeer);
         if (faulty)
             _bench.Actors.Fail("/user/*/networks/team/dht");
         Task<DhtValue?> got = Task.FromResult<DhtValue?>(null);
@@ -32,8 +32,8 @@ public sealed class LinkedLegacyPeerTests : IDisposable
         var query = JObject.Parse(Assert.Single(link.Texts, text => text.Contains("\"dht_query\"", StringComparison.Ordinal)));
 
         DhtRecord record = DhtRecord.Create(
-            DhtKey.Plain(Team, "a"), RawJson.FromString("theirs"), tab, _bench.Actors.Time.Now.ToUnixTimeMilliseconds());
-        _bench.Say(link, Encoding.UTF8.GetString(new DhtMessage.Response((string)query["data"]!["requestId"]!, record).Encode(tab, 0)));
+            DhtKey.Plain(Team, "a"), RawJson.FromString("theirs"), legacyPeer, _bench.Actors.Time.Now.ToUnixTimeMilliseconds());
+        _bench.Deliver(link, Encoding.UTF8.GetString(new DhtMessage.Response((string)query["data"]!["requestId"]!, record).Encode(legacyPeer, 0)));
 
         Assert.Equal("theirs", (string?)_bench.Run(() => got)!.Value);
     }

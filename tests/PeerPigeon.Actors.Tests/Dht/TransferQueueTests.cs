@@ -16,7 +16,7 @@ public sealed class TransferQueueTests
         List<(PeerId, string)> taken = [];
         while (!_queue.IsEmpty)
         {
-            (PeerId peer, var versions) = _queue.Take(most: 1);
+            (PeerId peer, var versions) = _queue.Take(maxCount: 1);
             taken.Add((peer, versions.Single().Key));
         }
 
@@ -29,7 +29,7 @@ public sealed class TransferQueueTests
         _queue.Add(Peer(1), [Version("a", timestamp: 1), Version("b", timestamp: 1)]);
         _queue.Add(Peer(1), [Version("a", timestamp: 2)]);
 
-        Assert.Equal([("b", 1), ("a", 2)], _queue.Take(most: 9).Versions.Select(version => (version.Key, version.Timestamp)));
+        Assert.Equal([("b", 1), ("a", 2)], _queue.Take(maxCount: 9).Versions.Select(version => (version.Key, version.Timestamp)));
     }
 
     private static RecordVersion Version(string key, long timestamp = 1) => new(key, RingPosition.OfPeer(Peer(1)), timestamp, Peer(9), Mark: 1);

@@ -29,7 +29,7 @@ public sealed class HandlerQueueTests
                 queue);
         }
 
-        Assert.True(await queue.SettleAsync(HangGuard));
+        Assert.True(await queue.FlushAsync(HangGuard));
         Assert.Equal(0, overlaps);
         Assert.Equal(Enumerable.Range(0, 20_000), told);
     }

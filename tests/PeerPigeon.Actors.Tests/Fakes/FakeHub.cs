@@ -61,7 +61,7 @@ public sealed class FakeHubConnection : ISignalingConnection
 
     public void Close(string reason) => Closed ??= reason;
 
-    public void Say(string json) => _receiver!.OnMessage(Encoding.UTF8.GetBytes(json), () => Released++);
+    public void Deliver(string json) => _receiver!.OnMessage(Encoding.UTF8.GetBytes(json), () => Released++);
 
     public void Break(int? code = null, string reason = "connection lost") => _receiver!.OnClosed(code, reason);
 }

@@ -140,9 +140,9 @@ public sealed class FakeLink(LinkHandshake handshake) : ILink, IRenegotiable, IF
 
     public void OnReleased(InboundFrame frame) => Released++;
 
-    public void Say(string text) => Say(Encoding.UTF8.GetBytes(text));
+    public void Deliver(string text) => Deliver(Encoding.UTF8.GetBytes(text));
 
-    public void Say(byte[] payload, bool isBinary = false)
+    public void Deliver(byte[] payload, bool isBinary = false)
     {
         Arrived++;
         _receiver!.OnFrame(new(payload, isBinary, this));

@@ -34,14 +34,14 @@ public abstract class FallbackBench : IDisposable
     {
         Bench.Run(() => Bench.Mesh.ConnectAsync());
         Bench.Actors.Time.RunUntilIdle();
-        Bench.HubSays("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000","hub":{"name":"test","version":"1","epoch":"a","capabilities":["counts/1"]}},"fromPeerId":"system"}""");
+        Bench.DeliverFromHub("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000","hub":{"name":"test","version":"1","epoch":"a","capabilities":["counts/1"]}},"fromPeerId":"system"}""");
         Count(active: [Bench.Actors.Self], away: []);
     }
 
     protected void Count(PeerId[] active, PeerId[] away)
     {
         var counts = new NetworkCountsData(active.Length, away.Length) { Ids = [.. active], AwayIds = [.. away] };
-        Bench.HubSays(System.Text.Encoding.UTF8.GetString(SignalCodec.Encode(
+        Bench.DeliverFromHub(System.Text.Encoding.UTF8.GetString(SignalCodec.Encode(
             SignalMessage.Create(SignalKind.NetworkCounts, counts.ToJson(), fromSystem: true, network: Team))));
     }
 
@@ -58,7 +58,7 @@ public abstract class FallbackBench : IDisposable
     {
         Bench.Actors.Hub.Last.Break(1000, "Client disconnect");
         Advance(0.6);
-        Bench.HubSays("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
+        Bench.DeliverFromHub("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
     }
 
     protected Task<SentMessage> Publish(string text, bool carry)

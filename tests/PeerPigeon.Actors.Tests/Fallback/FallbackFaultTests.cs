@@ -64,7 +64,7 @@ public sealed class FallbackFaultTests : FallbackBench
 
         Bench.Actors.Fail("/user/*/fallback");
         Advance(1);
-        Bench.HubSays("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
+        Bench.DeliverFromHub("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
         Advance(60);
 
         Assert.Equal((FallbackPhase.Home, 1), (Bench.Mesh.GetStatus().Fallback.State, Bench.Mesh.GetStatus().Fallback.HomePeers));
@@ -77,7 +77,7 @@ public sealed class FallbackFaultTests : FallbackBench
 
         Bench.Actors.Fail("/user/*/signaling");
         Advance(0.1);
-        Bench.HubSays("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000","hub":{"name":"test","version":"1","epoch":"a","capabilities":["counts/1"]}},"fromPeerId":"system"}""");
+        Bench.DeliverFromHub("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000","hub":{"name":"test","version":"1","epoch":"a","capabilities":["counts/1"]}},"fromPeerId":"system"}""");
 
         Assert.Equal(2, Bench.Actors.Hub.Attempts.Count);
         Assert.Equal(["global"], Bench.SentToHub("announce").Select(message => (string)message["networkName"]!));

@@ -40,7 +40,7 @@ public sealed class FallbackTests : FallbackBench
         Advance(0.49);
         Assert.Single(Bench.Actors.Hub.Attempts);
         Advance(0.02);
-        Bench.HubSays("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
+        Bench.DeliverFromHub("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
 
         JObject announce = Assert.Single(Bench.SentToHub("announce"));
         Assert.Equal("global", (string?)announce["networkName"]);
@@ -166,7 +166,7 @@ public sealed class FallbackTests : FallbackBench
         FakeLink global = FallBack();
         Count(active: [Peer(7)], away: [Bench.Actors.Self]);
         Advance(5.1);
-        Bench.Say(global, Frames.Json(Peer(1), network: "global"));
+        Bench.Deliver(global, Frames.Json(Peer(1), network: "global"));
         LinkIn("team", Peer(7));
 
         Assert.Equal(NetworkName.Global, Assert.Single(Bench.Received).NetworkName);
@@ -215,7 +215,7 @@ public sealed class FallbackTests : FallbackBench
         Advance(13);
         Reopen();
         Sighting sighting = Sighting.Create(Team, secret: null, Peer(7), new byte[Sighting.SaltBytes]);
-        Bench.HubSays($$$"""{"type":"peer-discovered","data":{"peerId":"{{{Peer(7)}}}","capabilities":["topology/1","probe/1","fake/1"],"sighting":{"salt":"{{{sighting.Salt}}}","tag":"{{{sighting.Tag}}}"}},"fromPeerId":"system","networkName":"global"}""");
+        Bench.DeliverFromHub($$$"""{"type":"peer-discovered","data":{"peerId":"{{{Peer(7)}}}","capabilities":["topology/1","probe/1","fake/1"],"sighting":{"salt":"{{{sighting.Salt}}}","tag":"{{{sighting.Tag}}}"}},"fromPeerId":"system","networkName":"global"}""");
         LinkIn("global", Peer(1));
         Advance(6);
         Reopen();
@@ -233,7 +233,7 @@ public sealed class FallbackTests : FallbackBench
         Reopen();
         LinkIn("global", Peer(1));
         Sighting sighting = Sighting.Create(NetworkName.Parse("other"), secret: null, Peer(7), new byte[Sighting.SaltBytes]);
-        Bench.HubSays($$$"""{"type":"peer-discovered","data":{"peerId":"{{{Peer(7)}}}","sighting":{"salt":"{{{sighting.Salt}}}","tag":"{{{sighting.Tag}}}"}},"fromPeerId":"system","networkName":"global"}""");
+        Bench.DeliverFromHub($$$"""{"type":"peer-discovered","data":{"peerId":"{{{Peer(7)}}}","sighting":{"salt":"{{{sighting.Salt}}}","tag":"{{{sighting.Tag}}}"}},"fromPeerId":"system","networkName":"global"}""");
         Advance(30);
 
         Assert.Equal(FallbackPhase.Fallback, Bench.Mesh.GetStatus().Fallback.State);
@@ -246,7 +246,7 @@ public sealed class FallbackTests : FallbackBench
         Bench.Discover(Peer(1));
         FakeLink link = Bench.LinkWith(Peer(1));
 
-        Bench.HubSays($$$"""{"type":"goodbye","data":{"peerId":"{{{Peer(1)}}}","timestamp":1},"fromPeerId":"{{{Peer(1)}}}","networkName":"team"}""");
+        Bench.DeliverFromHub($$$"""{"type":"goodbye","data":{"peerId":"{{{Peer(1)}}}","timestamp":1},"fromPeerId":"{{{Peer(1)}}}","networkName":"team"}""");
 
         Assert.Null(link.Closed);
         Assert.Single(link.Controls.OfType<LinkControl.Ping>());

@@ -78,7 +78,7 @@ public sealed class HostStopTests : IAsyncLifetime
     public async Task A_message_sent_while_the_host_stops_is_delivered()
     {
         IHost host = await _network.HostAsync(
-            services: services => services.AddHostedService(provider => new LastWord(provider.GetRequiredService<IPeerPigeonMesh>())));
+            services: services => services.AddHostedService(provider => new SendsOnStop(provider.GetRequiredService<IPeerPigeonMesh>())));
         IPeerPigeonMesh other = await _network.JoinAsync(Of(host));
         Task<MeshMessage> heard = Next<MeshMessage>(handler => other.MessageReceived += handler);
 
@@ -153,7 +153,7 @@ public sealed class HostStopTests : IAsyncLifetime
         public Task StopAsync(CancellationToken cancellationToken) => Task.WhenAny(Work);
     }
 
-    private sealed class LastWord(IPeerPigeonMesh mesh) : IHostedService
+    private sealed class SendsOnStop(IPeerPigeonMesh mesh) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -126,11 +126,11 @@ public sealed class HostedMeshTests : IAsyncLifetime
     public void Resolving_the_mesh_without_WithPeerPigeon_explains_what_is_missing()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddAkka("one", akka => akka.AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)).AddSingleton<Needy>();
+        builder.Services.AddAkka("one", akka => akka.AddHocon("akka.loglevel = OFF", HoconAddMode.Prepend)).AddSingleton<MeshConsumer>();
         using IHost host = builder.Build();
 
         Assert.Contains(
-            "WithPeerPigeon", Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Needy>()).Message,
+            "WithPeerPigeon", Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<MeshConsumer>()).Message,
             StringComparison.Ordinal);
     }
 
@@ -138,19 +138,19 @@ public sealed class HostedMeshTests : IAsyncLifetime
     public void Resolving_the_mesh_during_its_registration_gives_a_clear_error()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddSingleton<Needy>().AddAkka("one", (akka, services) =>
+        builder.Services.AddSingleton<MeshConsumer>().AddAkka("one", (akka, services) =>
         {
             akka.WithPeerPigeon(_ => { });
-            services.GetRequiredService<Needy>();
+            services.GetRequiredService<MeshConsumer>();
         });
         using IHost host = builder.Build();
 
         Assert.Contains(
             "while the delegate of AddAkka still runs",
-            Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<Needy>()).Message, StringComparison.Ordinal);
+            Assert.Throws<InvalidOperationException>(() => host.Services.GetRequiredService<MeshConsumer>()).Message, StringComparison.Ordinal);
     }
 
-    private sealed class Needy(IPeerPigeonMesh mesh)
+    private sealed class MeshConsumer(IPeerPigeonMesh mesh)
     {
         public IPeerPigeonMesh Mesh => mesh;
     }

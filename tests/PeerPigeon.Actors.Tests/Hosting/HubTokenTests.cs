@@ -20,12 +20,12 @@ public sealed class HubTokenTests
     [InlineData(true)]
     public async Task Peer_presents_its_token_and_logs_which_network_refused_it(bool asks)
     {
-        Night night = new();
+        RestrictedAdmission night = new();
         await using HubServer hub = await HubServer.StartAsync(new()
         {
             Urls = ["http://127.0.0.1:0"],
             Config = Hocon.HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"),
-            Services = services => services.AddSingleton(night).AddPeerPigeonHubAdmission<Night>(),
+            Services = services => services.AddSingleton(night).AddPeerPigeonHubAdmission<RestrictedAdmission>(),
         });
         Refusals log = new();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
@@ -95,7 +95,7 @@ public sealed class HubTokenTests
     public void One_token_is_enough() => Assert.Throws<ValidationException>(
         () => new MeshOptions { HubToken = Token, HubTokenProvider = _ => new(Token) }.Validate());
 
-    private sealed class Night : IHubAdmission
+    private sealed class RestrictedAdmission : IHubAdmission
     {
         public ConcurrentQueue<string> Shown { get; } = [];
 

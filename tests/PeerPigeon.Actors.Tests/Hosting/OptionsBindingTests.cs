@@ -25,7 +25,7 @@ public sealed class OptionsBindingTests
 
         Assert.All([bound, keyAssignedLater, withKey.Get<MeshOptions>()!], options =>
         {
-            Assert.Equal(expected, MeshChoices.Of(options, PeerPreferences.Empty).AllowGlobalFallback);
+            Assert.Equal(expected, EffectiveMeshOptions.Of(options, PeerPreferences.Empty).AllowGlobalFallback);
             Assert.Equal(expected, options.AllowGlobalFallback);
         });
     }
@@ -37,7 +37,7 @@ public sealed class OptionsBindingTests
         Configuration([("MaxPeers", "5")]).Bind(options);
         Configuration([("MinPeers", "1")]).Bind(options);
 
-        MeshChoices choices = MeshChoices.Of(options, Remembered());
+        EffectiveMeshOptions choices = EffectiveMeshOptions.Of(options, Remembered());
 
         Assert.Equal(("remembered", false), (choices.Network.Value, choices.AllowGlobalFallback));
     }
@@ -49,7 +49,7 @@ public sealed class OptionsBindingTests
         Configuration([("MaxPeers", "5")]).Bind(bound);
         Configuration([("NetworkName", "global"), ("AllowGlobalFallback", "true")]).Bind(bound);
 
-        Assert.All([bound, assigned], options => Assert.Equal(new(NetworkName.Global, true, null), MeshChoices.Of(options, Remembered())));
+        Assert.All([bound, assigned], options => Assert.Equal(new(NetworkName.Global, true, null), EffectiveMeshOptions.Of(options, Remembered())));
     }
 
     [Fact]

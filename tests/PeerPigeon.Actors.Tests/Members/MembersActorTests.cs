@@ -18,7 +18,7 @@ public sealed class MembersActorTests : IDisposable
     {
         _bench.Advance(600);
 
-        Assert.Empty(_bench.Said);
+        Assert.Empty(_bench.SentNotices);
     }
 
     [Fact]
@@ -28,16 +28,16 @@ public sealed class MembersActorTests : IDisposable
         _bench.Link(_near);
         _bench.Advance(1);
 
-        MemberNotice.Alive first = Assert.IsType<MemberNotice.Alive>(Assert.Single(_bench.Said));
+        MemberNotice.Alive first = Assert.IsType<MemberNotice.Alive>(Assert.Single(_bench.SentNotices));
         Assert.Equal((joined, 1L), (first.Incarnation, first.Sequence));
         Assert.Contains(Capabilities.Members, first.Capabilities);
         Assert.Equal(MeshContext.Agent, first.Agent);
 
         _bench.Advance(15);
-        Assert.Equal([1L, 2L], _bench.Said.Select(notice => notice.Sequence));
+        Assert.Equal([1L, 2L], _bench.SentNotices.Select(notice => notice.Sequence));
         _bench.Advance(600);
-        Assert.InRange(_bench.Said.Count, 2 + 8, 2 + 13);
-        Assert.All(_bench.Said, notice => Assert.Equal(joined, notice.Incarnation));
+        Assert.InRange(_bench.SentNotices.Count, 2 + 8, 2 + 13);
+        Assert.All(_bench.SentNotices, notice => Assert.Equal(joined, notice.Incarnation));
     }
 
     [Fact]
@@ -45,12 +45,12 @@ public sealed class MembersActorTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Advance(30);
-        int before = _bench.Said.Count;
+        int before = _bench.SentNotices.Count;
 
         _bench.Tell(new MembersProtocol.MayHaveMerged());
         _bench.Advance(3);
 
-        Assert.Equal(before + 1, _bench.Said.Count);
+        Assert.Equal(before + 1, _bench.SentNotices.Count);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class MembersActorTests : IDisposable
     {
         EcdsaPeerKey key = _bench.Key();
 
-        _bench.Hear(key, Alive(1000, 3, Capabilities.Dht), via: _near);
+        _bench.Receive(key, Alive(1000, 3, Capabilities.Dht), via: _near);
         _bench.Advance(0.2);
 
         MemberFact member = Assert.Single(_bench.Known.Members);
@@ -77,7 +77,7 @@ public sealed class MembersActorTests : IDisposable
         Assert.Empty(listener.Only<MembersProtocol.MembersChanged>().Members);
 
         for (var i = 0; i < 3; i++)
-            _bench.Hear(_bench.Key(), Alive(), via: _near);
+            _bench.Receive(_bench.Key(), Alive(), via: _near);
         _bench.Advance(0.2);
 
         Assert.Equal([0, 3], listener.All<MembersProtocol.MembersChanged>().Select(changed => changed.Members.Length));
@@ -88,7 +88,7 @@ public sealed class MembersActorTests : IDisposable
     {
         EcdsaPeerKey liar = _bench.Key(), victim = _bench.Key();
 
-        _bench.Hear(_bench.Frame(liar, Alive(), from: victim.Id), _near);
+        _bench.Receive(_bench.Frame(liar, Alive(), from: victim.Id), _near);
         _bench.Advance(0.2);
 
         Assert.Empty(_bench.Application.Messages);
@@ -100,7 +100,7 @@ public sealed class MembersActorTests : IDisposable
     [Fact]
     public void Without_a_signature_a_member_is_labelled_and_owns_no_records()
     {
-        _bench.Hear(_bench.Frame(_bench.Key(), Alive(1000, 1, Capabilities.Dht, Capabilities.Members), isSigned: false, from: _other), _near);
+        _bench.Receive(_bench.Frame(_bench.Key(), Alive(1000, 1, Capabilities.Dht, Capabilities.Members), isSigned: false, from: _other), _near);
         _bench.Advance(0.2);
 
         MemberFact member = Assert.Single(_bench.Known.Members);
@@ -118,11 +118,11 @@ public sealed class MembersActorTests : IDisposable
         EcdsaPeerKey liar = bench.Key();
 
         for (var i = 0; i < 10; i++)
-            bench.Hear(bench.Frame(liar, Alive(), from: Peer(50 + i)), _near);
+            bench.Receive(bench.Frame(liar, Alive(), from: Peer(50 + i)), _near);
         Assert.Equal((3, 7), (bench.Actors.Drops(DropReason.MemberForged), bench.Actors.Drops(DropReason.MemberOverBudget)));
 
         EcdsaPeerKey honest = bench.Key();
-        bench.Hear(honest, Alive(), via: _other);
+        bench.Receive(honest, Alive(), via: _other);
         bench.Advance(0.2);
         Assert.Equal(honest.Id, Assert.Single(bench.Known.Members).Id);
     }
@@ -136,7 +136,7 @@ public sealed class MembersActorTests : IDisposable
         GossipFrame frame = bench.Frame(key, Alive());
 
         for (var i = 0; i < 10; i++)
-            bench.Hear(frame, _near);
+            bench.Receive(frame, _near);
 
         Assert.Equal(0, bench.Actors.Drops(DropReason.MemberOverBudget));
     }
@@ -147,7 +147,7 @@ public sealed class MembersActorTests : IDisposable
         EcdsaPeerKey key = _bench.Key();
         string? KeyAfter(string announced, double age, bool isSigned = true)
         {
-            _bench.Hear(_bench.Frame(key, Alive() with { EncryptionKey = announced }, isSigned, age: age), _near);
+            _bench.Receive(_bench.Frame(key, Alive() with { EncryptionKey = announced }, isSigned, age: age), _near);
             return _bench.Actors.Mesh.Ports.PeerKeys.Encryption.Find(key.Id);
         }
 
@@ -164,9 +164,9 @@ public sealed class MembersActorTests : IDisposable
     {
         EcdsaPeerKey key = _bench.Key();
 
-        _bench.Hear(_bench.Frame(key, Alive(), age: 3600 + 300), _near);
+        _bench.Receive(_bench.Frame(key, Alive(), age: 3600 + 300), _near);
         Assert.Equal(1, _bench.Actors.Drops(DropReason.MemberStale));
-        _bench.Hear(_bench.Frame(key, Alive(), age: 3600), _near);
+        _bench.Receive(_bench.Frame(key, Alive(), age: 3600), _near);
         _bench.Advance(0.2);
 
         Assert.Single(_bench.Known.Members);
@@ -177,12 +177,12 @@ public sealed class MembersActorTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Advance(30);
-        long said = _bench.Said.Max(notice => notice.Sequence), incarnation = _bench.Said[0].Incarnation;
+        long said = _bench.SentNotices.Max(notice => notice.Sequence), incarnation = _bench.SentNotices[0].Incarnation;
 
-        _bench.Hear(_bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, incarnation, said), via: _near);
+        _bench.Receive(_bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, incarnation, said), via: _near);
         _bench.Advance(0.1);
 
-        Assert.Equal((incarnation, said + 1), (_bench.Said[^1].Incarnation, _bench.Said[^1].Sequence));
+        Assert.Equal((incarnation, said + 1), (_bench.SentNotices[^1].Incarnation, _bench.SentNotices[^1].Sequence));
     }
 
     [Fact]
@@ -190,16 +190,16 @@ public sealed class MembersActorTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Advance(30);
-        int before = _bench.Said.Count;
+        int before = _bench.SentNotices.Count;
 
         for (var i = 0; i < 100; i++)
         {
-            _bench.Hear(
-                _bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, _bench.Said[^1].Incarnation, _bench.Said[^1].Sequence), via: _near);
+            _bench.Receive(
+                _bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, _bench.SentNotices[^1].Incarnation, _bench.SentNotices[^1].Sequence), via: _near);
             _bench.Advance(0.05);
         }
 
-        Assert.InRange(_bench.Said.Count - before, 4, 6);
+        Assert.InRange(_bench.SentNotices.Count - before, 4, 6);
     }
 
     [Fact]
@@ -210,8 +210,8 @@ public sealed class MembersActorTests : IDisposable
         for (var i = 0; i < 5; i++)
         {
             EcdsaPeerKey victim = bench.Key();
-            bench.Hear(victim, Alive(), via: _near);
-            bench.Hear(liar, new MemberNotice.Suspect(victim.Id, 1000, 1), via: _near);
+            bench.Receive(victim, Alive(), via: _near);
+            bench.Receive(liar, new MemberNotice.Suspect(victim.Id, 1000, 1), via: _near);
         }
 
         bench.Advance(0.2);
@@ -228,21 +228,21 @@ public sealed class MembersActorTests : IDisposable
         foreach (EcdsaPeerKey key in (EcdsaPeerKey[])[dead, alive])
         {
             _bench.Link(key.Id);
-            _bench.Hear(key, Alive());
+            _bench.Receive(key, Alive());
             _bench.Tell(new MembersProtocol.LinkDown(key.Id, IsDoubtful: true, IsLost: true));
         }
 
         _bench.Advance(1.9);
-        Assert.Empty(_bench.Said.OfType<MemberNotice.Suspect>());
+        Assert.Empty(_bench.SentNotices.OfType<MemberNotice.Suspect>());
         _bench.Advance(3);
         Assert.Equal(
             [dead.Id, alive.Id],
-            _bench.Said.OfType<MemberNotice.Suspect>()
+            _bench.SentNotices.OfType<MemberNotice.Suspect>()
                 .Select(notice => notice.Peer)
                 .Order(Comparer<PeerId>.Create((left, _) => left == dead.Id ? -1 : 1)));
         Assert.All(_bench.Known.Members, member => Assert.True(member.IsSuspected));
 
-        _bench.Hear(alive, Alive(1000, 2), via: _near);
+        _bench.Receive(alive, Alive(1000, 2), via: _near);
         _bench.Advance(120);
         Assert.Equal(alive.Id, Assert.Single(_bench.Known.Members).Id);
         Assert.Contains(_bench.Application.All<MembersProtocol.MembersChanged>(), changed => changed.Gone.Contains(dead.Id));
@@ -256,7 +256,7 @@ public sealed class MembersActorTests : IDisposable
         foreach (EcdsaPeerKey key in (EcdsaPeerKey[])[one, two])
         {
             _bench.Link(key.Id);
-            _bench.Hear(key, Alive());
+            _bench.Receive(key, Alive());
         }
 
         _bench.Tell(new MembersProtocol.LinkDown(one.Id, IsDoubtful: true, IsLost: true));
@@ -265,7 +265,7 @@ public sealed class MembersActorTests : IDisposable
         _bench.Link(one.Id);
         _bench.Advance(10);
 
-        Assert.Empty(_bench.Said.OfType<MemberNotice.Suspect>());
+        Assert.Empty(_bench.SentNotices.OfType<MemberNotice.Suspect>());
     }
 
     [Fact]
@@ -273,9 +273,9 @@ public sealed class MembersActorTests : IDisposable
     {
         EcdsaPeerKey neighbour = _bench.Key();
         _bench.Link(neighbour.Id);
-        _bench.Hear(neighbour, Alive());
+        _bench.Receive(neighbour, Alive());
 
-        _bench.Hear(_bench.Key(), new MemberNotice.Suspect(neighbour.Id, 1000, 1), via: neighbour.Id);
+        _bench.Receive(_bench.Key(), new MemberNotice.Suspect(neighbour.Id, 1000, 1), via: neighbour.Id);
         _bench.Advance(3600);
 
         Assert.Equal(new MembersProtocol.ProbeWanted(neighbour.Id), _bench.Network.Only<MembersProtocol.ProbeWanted>());
@@ -287,12 +287,12 @@ public sealed class MembersActorTests : IDisposable
     {
         EcdsaPeerKey silent = _bench.Key();
         _bench.Link(_near);
-        _bench.Hear(silent, Alive(), via: _near);
+        _bench.Receive(silent, Alive(), via: _near);
 
         _bench.Tell(new MembersProtocol.Doubt(silent.Id));
         _bench.Advance(0.1);
 
-        Assert.Equal(silent.Id, Assert.Single(_bench.Said.OfType<MemberNotice.Suspect>()).Peer);
+        Assert.Equal(silent.Id, Assert.Single(_bench.SentNotices.OfType<MemberNotice.Suspect>()).Peer);
     }
 
     [Fact]
@@ -300,30 +300,30 @@ public sealed class MembersActorTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Advance(20);
-        MemberNotice last = _bench.Said[^1];
+        MemberNotice last = _bench.SentNotices[^1];
         Probe asker = _bench.Actors.NewProbe();
 
         _bench.Actors.Tell(_bench.Members, new MembersProtocol.Depart(), asker);
         asker.Only<MembersProtocol.Departed>();
-        MemberNotice.Gone gone = Assert.IsType<MemberNotice.Gone>(_bench.Said[^1]);
+        MemberNotice.Gone gone = Assert.IsType<MemberNotice.Gone>(_bench.SentNotices[^1]);
         Assert.Equal((last.Incarnation, last.Sequence + 1), (gone.Incarnation, gone.Sequence));
 
         _bench.Tell(new MembersProtocol.LinkDown(_near, IsDoubtful: false, IsLost: false));
         _bench.Advance(300);
-        Assert.IsType<MemberNotice.Gone>(_bench.Said[^1]);
+        Assert.IsType<MemberNotice.Gone>(_bench.SentNotices[^1]);
         _bench.Link(_near);
         _bench.Advance(1);
-        Assert.True(_bench.Said[^1].Incarnation > last.Incarnation);
-        Assert.Equal(1, _bench.Said[^1].Sequence);
+        Assert.True(_bench.SentNotices[^1].Incarnation > last.Incarnation);
+        Assert.Equal(1, _bench.SentNotices[^1].Sequence);
     }
 
     [Fact]
     public void Member_that_sends_goodbye_is_removed_at_once()
     {
         EcdsaPeerKey key = _bench.Key();
-        _bench.Hear(key, Alive(), via: _near);
+        _bench.Receive(key, Alive(), via: _near);
         _bench.Advance(1);
-        _bench.Hear(key, new MemberNotice.Gone(1000, 2), via: _near);
+        _bench.Receive(key, new MemberNotice.Gone(1000, 2), via: _near);
         _bench.Advance(0.2);
 
         Assert.Empty(_bench.Known.Members);
@@ -334,12 +334,12 @@ public sealed class MembersActorTests : IDisposable
     public void A_notice_that_is_too_large_or_malformed_is_dropped()
     {
         EcdsaPeerKey key = _bench.Key();
-        _bench.Hear(
+        _bench.Receive(
             key,
             new MemberNotice.Alive(
                 1000, 1, 1000, [.. Enumerable.Range(0, 32).Select(i => new string('x', 60) + i), .. Enumerable.Repeat(new string('y', 64), 100)]),
             via: _near);
-        _bench.Hear(Frames.Read(Frames.Json(_near, """{"kind":"alive"}""", Subtypes.Member)), _near);
+        _bench.Receive(Frames.Read(Frames.Json(_near, """{"kind":"alive"}""", Subtypes.Member)), _near);
 
         Assert.Equal(2, _bench.Actors.Drops(DropReason.InvalidContent));
     }

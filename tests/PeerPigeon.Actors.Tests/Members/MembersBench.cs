@@ -32,7 +32,7 @@ public sealed class MembersBench : IDisposable
 
     public MembersProtocol.MembersChanged Known => Application.All<MembersProtocol.MembersChanged>()[^1];
 
-    public IReadOnlyList<MemberNotice> Said => [.. Router.All<NetworkRouterProtocol.Flood>().Select(flood => Read(flood.Content))];
+    public IReadOnlyList<MemberNotice> SentNotices => [.. Router.All<NetworkRouterProtocol.Flood>().Select(flood => Read(flood.Content))];
 
     public EcdsaPeerKey Key()
     {
@@ -63,9 +63,9 @@ public sealed class MembersBench : IDisposable
             : Create(null);
     }
 
-    public void Hear(GossipFrame frame, PeerId via) => Tell(new NetworkRouterProtocol.Heard(frame, via));
+    public void Receive(GossipFrame frame, PeerId via) => Tell(new NetworkRouterProtocol.Heard(frame, via));
 
-    public void Hear(EcdsaPeerKey key, MemberNotice notice, PeerId? via = null) => Hear(Frame(key, notice), via ?? key.Id);
+    public void Receive(EcdsaPeerKey key, MemberNotice notice, PeerId? via = null) => Receive(Frame(key, notice), via ?? key.Id);
 
     public static MemberNotice.Alive Alive(long incarnation = 1000, long sequence = 1, params string[] capabilities) =>
         new(incarnation, sequence, 240_000, [.. capabilities], "test/1");

@@ -16,8 +16,8 @@ public sealed class MembersExchangeTests : IDisposable
     public void New_neighbour_is_sent_a_summary_of_known_members()
     {
         EcdsaPeerKey known = _bench.Key(), gone = _bench.Key();
-        _bench.Hear(known, Alive(1000, 3), via: _near);
-        _bench.Hear(gone, new MemberNotice.Gone(1000, 4), via: _near);
+        _bench.Receive(known, Alive(1000, 3), via: _near);
+        _bench.Receive(gone, new MemberNotice.Gone(1000, 4), via: _near);
 
         Probe link = _bench.Link(_near);
         _bench.Advance(1);
@@ -32,7 +32,7 @@ public sealed class MembersExchangeTests : IDisposable
     {
         EcdsaPeerKey key = _bench.Key();
         GossipFrame frame = _bench.Frame(key, Alive());
-        _bench.Hear(frame, _near);
+        _bench.Receive(frame, _near);
         Probe link = _bench.Link(_near);
         _bench.Advance(1);
         GossipFrame own = _bench.Frame(key, Alive(), from: _bench.Actors.Self);
@@ -48,7 +48,7 @@ public sealed class MembersExchangeTests : IDisposable
     [Fact]
     public void A_neighbour_that_keeps_asking_is_not_answered_each_time()
     {
-        _bench.Hear(_bench.Key(), Alive(), via: _near);
+        _bench.Receive(_bench.Key(), Alive(), via: _near);
         Probe link = _bench.Link(_near);
 
         for (var i = 0; i < 10; i++)
@@ -87,16 +87,16 @@ public sealed class MembersExchangeTests : IDisposable
         using EcdsaPeerKey self = EcdsaPeerKey.Create();
         _bench.Link(_near);
         _bench.Advance(20);
-        long incarnation = _bench.Said[0].Incarnation;
+        long incarnation = _bench.SentNotices[0].Incarnation;
         GossipFrame former = _bench.Frame(self, Alive(incarnation + 5000, 9), from: _bench.Actors.Self);
         _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.Announcements([new(former.ToJson(), 10_000)])));
         _bench.Advance(2);
-        Assert.Equal(incarnation, _bench.Said[^1].Incarnation);
+        Assert.Equal(incarnation, _bench.SentNotices[^1].Incarnation);
 
         _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.Announcements([new(Own(Alive(incarnation + 5000, 9)).ToJson(), 10_000)])));
         _bench.Advance(2);
 
-        Assert.Equal((incarnation + 5001, 1L), (_bench.Said[^1].Incarnation, _bench.Said[^1].Sequence));
+        Assert.Equal((incarnation + 5001, 1L), (_bench.SentNotices[^1].Incarnation, _bench.SentNotices[^1].Sequence));
     }
 
     [Theory, InlineData(false), InlineData(true)]
@@ -104,12 +104,12 @@ public sealed class MembersExchangeTests : IDisposable
     {
         EcdsaPeerKey key = _bench.Key();
         GossipFrame former = _bench.Frame(key, Alive(9000, 3));
-        _bench.Hear(former, _near);
+        _bench.Receive(former, _near);
         if (hadLeft)
-            _bench.Hear(key, new MemberNotice.Gone(9000, 4), via: _near);
+            _bench.Receive(key, new MemberNotice.Gone(9000, 4), via: _near);
         Probe link = _bench.Link(key.Id);
 
-        _bench.Hear(key, Alive(1000, 1));
+        _bench.Receive(key, Alive(1000, 1));
 
         Assert.Equal(former.ToJson(), Assert.Single(Assert.Single(Said(link).OfType<LinkControl.Announcements>()).Handed).Frame);
     }
@@ -119,13 +119,13 @@ public sealed class MembersExchangeTests : IDisposable
     {
         EcdsaPeerKey key = _bench.Key();
         GossipFrame former = _bench.Frame(key, Alive(9000, 3));
-        _bench.Hear(former, _near);
-        _bench.Hear(key, new MemberNotice.Gone(9000, 4), via: _near);
+        _bench.Receive(former, _near);
+        _bench.Receive(key, new MemberNotice.Gone(9000, 4), via: _near);
         _bench.Link(_near);
 
         _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.KnownMembers([new(key.Id, 1000, 1)], [])));
 
-        Assert.Equal(former.ToJson(), Assert.Single(_bench.Said.OfType<MemberNotice.Suspect>()).Superseding);
+        Assert.Equal(former.ToJson(), Assert.Single(_bench.SentNotices.OfType<MemberNotice.Suspect>()).Superseding);
     }
 
     [Fact]
@@ -133,13 +133,13 @@ public sealed class MembersExchangeTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Advance(20);
-        long incarnation = _bench.Said[0].Incarnation;
+        long incarnation = _bench.SentNotices[0].Incarnation;
         MemberNotice.Alive ahead = Alive(incarnation + 5000, 9);
         long IncarnationAfter(RawJson superseding)
         {
-            _bench.Hear(_bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, ahead.Incarnation, 9) { Superseding = superseding }, via: _near);
+            _bench.Receive(_bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, ahead.Incarnation, 9) { Superseding = superseding }, via: _near);
             _bench.Advance(10);
-            return _bench.Said[^1].Incarnation;
+            return _bench.SentNotices[^1].Incarnation;
         }
 
         Assert.Equal(incarnation, IncarnationAfter(default));
@@ -153,13 +153,13 @@ public sealed class MembersExchangeTests : IDisposable
     public void Departed_member_that_a_neighbour_still_lists_is_suspected()
     {
         EcdsaPeerKey gone = _bench.Key();
-        _bench.Hear(gone, Alive(1000, 3), via: _near);
-        _bench.Hear(gone, new MemberNotice.Gone(1000, 4), via: _near);
+        _bench.Receive(gone, Alive(1000, 3), via: _near);
+        _bench.Receive(gone, new MemberNotice.Gone(1000, 4), via: _near);
         _bench.Link(_near);
 
         _bench.Tell(new MembersProtocol.Told(_near, new LinkControl.KnownMembers([new(gone.Id, 1000, 3)], [])));
 
-        Assert.Equal(new MemberNotice.Suspect(gone.Id, 1000, 3), Assert.Single(_bench.Said.OfType<MemberNotice.Suspect>()));
+        Assert.Equal(new MemberNotice.Suspect(gone.Id, 1000, 3), Assert.Single(_bench.SentNotices.OfType<MemberNotice.Suspect>()));
     }
 
     [Fact]
@@ -167,15 +167,15 @@ public sealed class MembersExchangeTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Advance(60);
-        int said = _bench.Said.Count;
-        _bench.Hear(_bench.Key(), Alive(1000, 1), via: _near);
+        int said = _bench.SentNotices.Count;
+        _bench.Receive(_bench.Key(), Alive(1000, 1), via: _near);
         _bench.Advance(0.5);
-        Assert.Equal(said, _bench.Said.Count);
+        Assert.Equal(said, _bench.SentNotices.Count);
 
-        _bench.Hear(_bench.Key(), Alive(1000, 9), via: _near);
+        _bench.Receive(_bench.Key(), Alive(1000, 9), via: _near);
         _bench.Advance(3);
 
-        Assert.Equal(said + 1, _bench.Said.Count);
+        Assert.Equal(said + 1, _bench.SentNotices.Count);
     }
 
     private GossipFrame Own(MemberNotice notice)

@@ -29,7 +29,7 @@ public sealed class FaultTests : IDisposable
 
         _bench.Actors.Fail("/user/*" + failing);
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(2));
-        _bench.HubSays(Connected);
+        _bench.DeliverFromHub(Connected);
         FakeLink link = _bench.LinkWith(Peer(0x20));
         _bench.Run(() => _bench.Mesh.SendMessageAsync("still here"));
         _bench.Actors.Time.RunUntilIdle();

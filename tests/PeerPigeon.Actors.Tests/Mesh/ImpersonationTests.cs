@@ -35,8 +35,8 @@ public sealed class ImpersonationTests : IDisposable
         FakeLink ben = bench.LinkWith(_ben.Id, isSealed: true), stranger = bench.LinkWith(Peer(1));
         string id = FrameId.FromText("one").ToString();
 
-        bench.Say(stranger, Frames.Json(inUpperCase ? BenInUpperCase : _ben.Id, "\"false\"", id: id, more: signature));
-        bench.Say(ben, Frames.Signed(_ben, Subtypes.Chat, RawJson.FromString("true"), to: null, "one"));
+        bench.Deliver(stranger, Frames.Json(inUpperCase ? BenInUpperCase : _ben.Id, "\"false\"", id: id, more: signature));
+        bench.Deliver(ben, Frames.Signed(_ben, Subtypes.Chat, RawJson.FromString("true"), to: null, "one"));
 
         Assert.Equal("true", (string?)Assert.Single(bench.Received).Content);
         Assert.Equal(1, bench.Actors.Drops(DropReason.SignatureMissing));
@@ -52,7 +52,7 @@ public sealed class ImpersonationTests : IDisposable
         string signature = $$""","sig":{"key":"{{_ben.PublicKey}}","value":"{{new string('A', 86)}}"}""";
 
         for (var i = 0; i < 20; i++)
-            bench.Say(stranger, Frames.Json(_ben.Id, "\"half a pair \\ud800\"", id: $"frame {i}", more: signature));
+            bench.Deliver(stranger, Frames.Json(_ben.Id, "\"half a pair \\ud800\"", id: $"frame {i}", more: signature));
 
         Assert.Empty(bench.Received);
         Assert.Equal(20, bench.Actors.Drops(DropReason.SignatureMissing));
@@ -64,7 +64,7 @@ public sealed class ImpersonationTests : IDisposable
         MeshBench bench = Start();
         FakeLink ben = bench.LinkWith(_ben.Id, isSealed: true), stranger = bench.LinkWith(Peer(1));
 
-        bench.Say(stranger, Frames.Json(Upper(bench.Actors.Self), "\"not ours\"", "dm", path: "", more: Frames.To(_ben.Id) + EmptySignature));
+        bench.Deliver(stranger, Frames.Json(Upper(bench.Actors.Self), "\"not ours\"", "dm", path: "", more: Frames.To(_ben.Id) + EmptySignature));
 
         Assert.DoesNotContain(ben.Texts, text => text.Contains("not ours", StringComparison.Ordinal));
         Assert.Equal(1, bench.Actors.Drops(DropReason.PathLoop));
@@ -77,7 +77,7 @@ public sealed class ImpersonationTests : IDisposable
         FakeLink ben = bench.LinkWith(_ben.Id, isSealed: true);
         string signature = isWellFormed ? $$""","sig":{"key":"{{_ben.PublicKey}}","value":"{{new string('A', 86)}}"}""" : EmptySignature;
 
-        bench.Say(ben, Frames.Json(BenInUpperCase, subtype: "dm", more: Frames.To(bench.Actors.Self) + signature));
+        bench.Deliver(ben, Frames.Json(BenInUpperCase, subtype: "dm", more: Frames.To(bench.Actors.Self) + signature));
 
         Assert.Empty(bench.Received);
     }
@@ -87,7 +87,7 @@ public sealed class ImpersonationTests : IDisposable
     {
         MeshBench bench = Start();
 
-        bench.Say(bench.LinkWith(Peer(1)), Frames.Signed(_ben, Subtypes.Chat, RawJson.FromString("hello"), to: null, "one", BenInUpperCase));
+        bench.Deliver(bench.LinkWith(Peer(1)), Frames.Signed(_ben, Subtypes.Chat, RawJson.FromString("hello"), to: null, "one", BenInUpperCase));
 
         Assert.Equal((_ben.Id, true), bench.Received.Select(message => (message.From, message.Verified)).Single());
     }
@@ -118,7 +118,7 @@ public sealed class ImpersonationTests : IDisposable
         Assert.All(bench.Mesh.GetPeers(), peer => Assert.False(peer.IsProven));
         RawJson alive = FakeTransport.Json("""{"kind":"alive","incarnation":946684800000,"sequence":1,"lease":60000,"capabilities":["signatures/1"]}""");
 
-        bench.Say(other, Frames.Signed(_ben, Subtypes.Member, alive, to: null, "alive"));
+        bench.Deliver(other, Frames.Signed(_ben, Subtypes.Member, alive, to: null, "alive"));
         bench.Actors.Time.Advance(TimeSpan.FromSeconds(3));
 
         Assert.NotNull(impostor.Closed);
@@ -136,7 +136,7 @@ public sealed class ImpersonationTests : IDisposable
             ["kind"] = "alive", ["incarnation"] = 946684800000, ["sequence"] = 1, ["lease"] = 60000,
             ["capabilities"] = new JArray("hpke/1"), ["encryptionKey"] = cipher.KeyAt(bench.Actors.Time.Now).PublicKey,
         };
-        bench.Say(ben, Frames.Signed(_ben, Subtypes.Member, RawJson.From(alive), to: null, "alive"));
+        bench.Deliver(ben, Frames.Signed(_ben, Subtypes.Member, RawJson.From(alive), to: null, "alive"));
 
         bench.Fails(() => bench.Mesh.SendDirectMessageAsync(BenInUpperCase, "for your eyes"));
 
@@ -154,7 +154,7 @@ public sealed class ImpersonationTests : IDisposable
     {
         MeshBench bench = Start();
 
-        bench.Say(bench.LinkWith(Peer(1)), Frames.Json(Peer(1), content, subtype, more: Frames.To(bench.Actors.Self)));
+        bench.Deliver(bench.LinkWith(Peer(1)), Frames.Json(Peer(1), content, subtype, more: Frames.To(bench.Actors.Self)));
 
         Assert.Equal((false, isDirect), bench.Received.Select(message => (message.Encrypted, message.Direct)).Single());
     }
@@ -174,9 +174,9 @@ public sealed class ImpersonationTests : IDisposable
             id, salt, Subtypes.DirectMessage, content, _ben.Id, bench.Actors.Self, Team, 946684800000, null, null, null);
         string signed = frame.With(new(_ben.PublicKey, Base64Url.EncodeToString(_ben.Sign(frame.SignedBytes())))).ToJson().ToString();
 
-        bench.Say(relay, signed.Replace(original, changed, StringComparison.Ordinal));
+        bench.Deliver(relay, signed.Replace(original, changed, StringComparison.Ordinal));
         Assert.Empty(bench.Received);
-        bench.Say(relay, signed);
+        bench.Deliver(relay, signed);
 
         Assert.Equal((9007199254740993, true), bench.Received.Select(message => ((long)message.Content, message.Verified)).Single());
     }

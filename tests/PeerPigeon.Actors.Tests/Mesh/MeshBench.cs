@@ -39,7 +39,7 @@ public sealed class MeshBench : IDisposable
     {
         Run(() => Mesh.ConnectAsync());
         Actors.Time.RunUntilIdle();
-        HubSays("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
+        DeliverFromHub("""{"type":"connected","data":{"peerId":"0000000000000000000000000000000000000000"},"fromPeerId":"system"}""");
     }
 
     /// <summary>A remote peer offers, and its link opens.</summary>
@@ -52,7 +52,7 @@ public sealed class MeshBench : IDisposable
     }
 
     /// <summary>An unidentified peer offers, and its link opens.</summary>
-    public FakeLink LinkWithStranger(PeerId peer)
+    public FakeLink LinkWithUnidentified(PeerId peer)
     {
         Offer(peer);
         FakeLink link = Actors.Links.Last.Open();
@@ -64,26 +64,26 @@ public sealed class MeshBench : IDisposable
     public void OfferBy(PeerId peer, string network = "team", bool hasKey = false)
     {
         string signs = hasKey ? ",\"signatures/1\"" : "";
-        HubSays($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1"{{signs}}]},"fromPeerId":"system","networkName":"{{network}}"}""");
+        DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1"{{signs}}]},"fromPeerId":"system","networkName":"{{network}}"}""");
         Offer(peer, network);
     }
 
     /// <summary>A peer that the hub has not introduced offers.</summary>
     public void Offer(PeerId peer, string network = "team") =>
-        HubSays($$"""{"type":"offer","data":{"type":"fake-offer","attempt":"1"},"fromPeerId":"{{peer}}","targetPeerId":"{{Actors.Self}}","networkName":"{{network}}"}""");
+        DeliverFromHub($$"""{"type":"offer","data":{"type":"fake-offer","attempt":"1"},"fromPeerId":"{{peer}}","targetPeerId":"{{Actors.Self}}","networkName":"{{network}}"}""");
 
     public void Discover(PeerId peer, string network = "team") =>
-        HubSays($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1","fake/1"]},"fromPeerId":"system","networkName":"{{network}}"}""");
+        DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{peer}}","capabilities":["topology/1","probe/1","fake/1"]},"fromPeerId":"system","networkName":"{{network}}"}""");
 
-    public void HubSays(string json)
+    public void DeliverFromHub(string json)
     {
-        Actors.Hub.Last.Say(json);
+        Actors.Hub.Last.Deliver(json);
         Actors.Time.RunUntilIdle();
     }
 
-    public void Say(FakeLink link, string json)
+    public void Deliver(FakeLink link, string json)
     {
-        link.Say(json);
+        link.Deliver(json);
         Actors.Time.RunUntilIdle();
     }
 

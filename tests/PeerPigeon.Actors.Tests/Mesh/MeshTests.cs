@@ -141,7 +141,7 @@ public sealed class MeshTests : IDisposable
         for (var visit = 0; visit < 2; visit++)
         {
             _bench.Connect();
-            _bench.Say(_bench.LinkWith(Peer(1)), Frames.Json(Peer(1), id: "once"));
+            _bench.Deliver(_bench.LinkWith(Peer(1)), Frames.Json(Peer(1), id: "once"));
             _bench.Run(() => _bench.Mesh.DisconnectAsync());
             _bench.Actors.Time.Advance(TimeSpan.FromSeconds(1));
         }
@@ -161,7 +161,7 @@ public sealed class MeshTests : IDisposable
         Assert.Equal(peer, offered.Handshake.Remote);
 
         // It was killed before it received the offer.
-        _bench.HubSays($$"""{"type":"peer-disconnected","data":{"peerId":"{{peer}}"},"fromPeerId":"system","networkName":"team"}""");
+        _bench.DeliverFromHub($$"""{"type":"peer-disconnected","data":{"peerId":"{{peer}}"},"fromPeerId":"system","networkName":"team"}""");
         _bench.Discover(peer);
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(2));
         Assert.True(offered.IsDisposed);
@@ -169,7 +169,7 @@ public sealed class MeshTests : IDisposable
         _bench.Actors.Time.RunUntilIdle();
 
         // It is killed with its link. Until it is back nothing is offered to it, and then at once.
-        _bench.HubSays($$"""{"type":"peer-disconnected","data":{"peerId":"{{peer}}"},"fromPeerId":"system","networkName":"team"}""");
+        _bench.DeliverFromHub($$"""{"type":"peer-disconnected","data":{"peerId":"{{peer}}"},"fromPeerId":"system","networkName":"team"}""");
         link.Break("no answer to a probe");
         _bench.Actors.Time.RunUntilIdle();
         int before = _bench.Actors.Links.Attempts.Count;
@@ -219,8 +219,8 @@ public sealed class MeshTests : IDisposable
         _bench.Mesh.MessageReceived += (_, _) => throw new InvalidOperationException("the application's fault");
         _bench.Mesh.StatusChanged += (_, _) => throw new InvalidOperationException("the application's fault");
 
-        _bench.Say(link, Frames.Json(Peer(1), id: "one"));
-        _bench.Say(link, Frames.Json(Peer(1), id: "two"));
+        _bench.Deliver(link, Frames.Json(Peer(1), id: "one"));
+        _bench.Deliver(link, Frames.Json(Peer(1), id: "two"));
         _bench.LinkWith(Peer(2));
 
         Assert.Equal(["one", "two"], _bench.Received.Select(message => message.MessageId));
@@ -247,11 +247,11 @@ public sealed class MeshTests : IDisposable
 
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
-        _bench.Say(link, changed);
+        _bench.Deliver(link, changed);
         Assert.Empty(_bench.Received);
         Assert.Equal(1, _bench.Actors.Drops(DropReason.ForgedSignature));
 
-        _bench.Say(link, json);
+        _bench.Deliver(link, json);
         Assert.True(Assert.Single(_bench.Received).Verified);
         Assert.Equal(link.Arrived, link.Released);
     }
@@ -274,7 +274,7 @@ public sealed class MeshTests : IDisposable
         using var forger = Transport.EcdsaPeerKey.Create();
         _bench.Connect();
 
-        _bench.Say(_bench.LinkWith(Peer(1)), System.Text.Encoding.UTF8.GetString(Sign(forger, Peer(9), "hello").Utf8.Span));
+        _bench.Deliver(_bench.LinkWith(Peer(1)), System.Text.Encoding.UTF8.GetString(Sign(forger, Peer(9), "hello").Utf8.Span));
 
         Assert.Empty(_bench.Received);
     }
@@ -299,7 +299,7 @@ public sealed class MeshTests : IDisposable
     {
         _bench.Connect();
         _bench.Discover(Peer(0));
-        _bench.HubSays($$"""{"type":"announce","data":{"peerId":"{{Peer(0)}}"},"fromPeerId":"{{Peer(0)}}","networkName":"team"}""");
+        _bench.DeliverFromHub($$"""{"type":"announce","data":{"peerId":"{{Peer(0)}}"},"fromPeerId":"{{Peer(0)}}","networkName":"team"}""");
 
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(5));
 
@@ -314,7 +314,7 @@ public sealed class MeshTests : IDisposable
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(5));
         PeerId named = PeerId.Parse(new string('0', 39) + "1");
 
-        _bench.HubSays(
+        _bench.DeliverFromHub(
             $$"""{"type":"answer","data":{"type":"fake-answer","attempt":"1","accepted":false,"reason":"max_peers_reached","try":["{{named}}"]},"fromPeerId":"{{Peer(0)}}","targetPeerId":"{{_bench.Actors.Self}}","networkName":"team"}""");
         _bench.Actors.Time.Advance(TimeSpan.FromMilliseconds(500));
 
@@ -329,7 +329,7 @@ public sealed class MeshTests : IDisposable
         _bench.Discover(Peer(1));
         FakeLink link = _bench.LinkWith(Peer(1));
 
-        _bench.HubSays($$"""{"type":"peer-disconnected","data":{"peerId":"{{Peer(1)}}"},"fromPeerId":"system","networkName":"team"}""");
+        _bench.DeliverFromHub($$"""{"type":"peer-disconnected","data":{"peerId":"{{Peer(1)}}"},"fromPeerId":"system","networkName":"team"}""");
         Assert.Null(link.Closed);
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(2));
 
@@ -351,7 +351,7 @@ public sealed class MeshTests : IDisposable
     private MeshMessage Deliver(string json)
     {
         _bench.Connect();
-        _bench.Say(_bench.LinkWith(Peer(1)), json);
+        _bench.Deliver(_bench.LinkWith(Peer(1)), json);
         return Assert.Single(_bench.Received);
     }
 

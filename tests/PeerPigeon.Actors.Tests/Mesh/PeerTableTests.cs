@@ -12,10 +12,10 @@ public sealed class PeerTableTests
     [
         // Neighbours and hub sessions.
         "CheckBudget", "FailedHandshakes", "Graylist", "HomeRoll", "LegacyRequests", "LinkTable",
-        "MemberNeighbours", "Newcomers", "PublisherAnswers", "Question", "RelayCredit", "RemotePeers", "RequestShares", "SignalWays",
+        "MemberNeighbours", "Newcomers", "PublisherAnswers", "PendingQuery", "RelayCredit", "RemotePeers", "RequestShares", "SignalWays",
         "TopologyState", "Yield",
         // Peers that this one chose to address; another spelling matches nothing and gets nothing.
-        "ComparisonTurns", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
+        "ComparisonScheduler", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
         // FormerIds, which HomeRoll compares by their bytes.
         "MeshContext",
     ];

@@ -92,22 +92,22 @@ public sealed class ProtocolFuzzTests
         switch ((string?)example["type"])
         {
             case null when RawJson.TryParse(Encoding.UTF8.GetBytes(json), ProtocolLimits.Default, out RawJson content, out _):
-                bench.Say(link, Frames.Signed(key, Subtypes.Dht, content, bench.Actors.Self, id));
+                bench.Deliver(link, Frames.Signed(key, Subtypes.Dht, content, bench.Actors.Self, id));
                 RawJson entries = example.ContainsKey("writer") ? Entries(json) : content;
-                bench.Say(link, Frames.Signed(key, Subtypes.Document, entries, to: null, $"{id} document"));
+                bench.Deliver(link, Frames.Signed(key, Subtypes.Document, entries, to: null, $"{id} document"));
                 break;
             case "gossip":
-                bench.Say(link, json.Replace((string)example["id"]!, FrameId.FromText(id).ToString(), StringComparison.Ordinal));
+                bench.Deliver(link, json.Replace((string)example["id"]!, FrameId.FromText(id).ToString(), StringComparison.Ordinal));
                 if (DataFrameCodec.TryDecode(Encoding.UTF8.GetBytes(json), ProtocolLimits.Default, out DataFrame? read, out _)
                     && read.Gossip is { Subtype.Length: > 0 } frame)
-                    bench.Say(link, Frames.Signed(key, frame.Subtype, frame.Content, frame.To, $"{id} signed", message: frame.Message));
+                    bench.Deliver(link, Frames.Signed(key, frame.Subtype, frame.Content, frame.To, $"{id} signed", message: frame.Message));
                 break;
             case "pigeon":
-                bench.Say(link, json);
+                bench.Deliver(link, json);
                 break;
             case not null:
-                bench.HubSays($$"""{"fromPeerId":"{{key.Id}}",{{json[1..]}}""");
-                bench.HubSays(json);
+                bench.DeliverFromHub($$"""{"fromPeerId":"{{key.Id}}",{{json[1..]}}""");
+                bench.DeliverFromHub(json);
                 break;
         }
     }

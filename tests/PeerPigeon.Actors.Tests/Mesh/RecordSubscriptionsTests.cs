@@ -11,8 +11,8 @@ public sealed class RecordSubscriptionsTests
 
     public RecordSubscriptionsTests()
     {
-        Assert.True(_subscriptions.TryAdd(Anywhere, homeOnly: false, most: 2));
-        Assert.True(_subscriptions.TryAdd(AtHome, homeOnly: true, most: 2));
+        Assert.True(_subscriptions.TryAdd(Anywhere, homeOnly: false, maxCount: 2));
+        Assert.True(_subscriptions.TryAdd(AtHome, homeOnly: true, maxCount: 2));
     }
 
     [Fact]
@@ -30,10 +30,10 @@ public sealed class RecordSubscriptionsTests
     public void A_subscription_beyond_the_limit_is_refused_until_another_ends()
     {
         var third = new DhtProtocol.Subscribe(3, "third", DhtGetOptions.Default, static _ => { });
-        Assert.False(_subscriptions.TryAdd(third, homeOnly: false, most: 2));
+        Assert.False(_subscriptions.TryAdd(third, homeOnly: false, maxCount: 2));
 
         _subscriptions.End(new(1), active: Team, home: Team);
 
-        Assert.True(_subscriptions.TryAdd(third, homeOnly: false, most: 2));
+        Assert.True(_subscriptions.TryAdd(third, homeOnly: false, maxCount: 2));
     }
 }

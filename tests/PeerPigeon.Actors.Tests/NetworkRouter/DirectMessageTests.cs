@@ -135,7 +135,7 @@ public sealed class DirectMessageTests : IDisposable
         if (byAnnouncement)
             _bench.Tell(new LearnRoute(_key.Id, _near, 1, 1));
         else
-            _bench.Link(_key.Id, isOurs: true, Capabilities.Signatures);
+            _bench.Link(_key.Id, isNative: true, Capabilities.Signatures);
         Probe asker = _bench.Direct(_key.Id, "hello");
         FrameId message = byAnnouncement ? Message() : Assert.Single(_bench.SentTo(_key.Id)).Message!.Value;
 
@@ -249,35 +249,35 @@ public sealed class DirectMessageTests : IDisposable
     [Fact]
     public void Search_for_this_peer_or_its_legacy_neighbour_is_answered()
     {
-        PeerId tab = Peer(6);
-        _bench.Link(tab, isOurs: false);
+        PeerId legacyPeer = Peer(6);
+        _bench.Link(legacyPeer, isNative: false);
 
         _bench.Arrive(Frames.Json(_far, $$"""{"peer":"{{_bench.Actors.Self}}"}""", Subtypes.Search, "one"), _near);
-        _bench.Arrive(Frames.Json(_far, $$"""{"peer":"{{tab}}"}""", Subtypes.Search, "two"), _near);
+        _bench.Arrive(Frames.Json(_far, $$"""{"peer":"{{legacyPeer}}"}""", Subtypes.Search, "two"), _near);
         _bench.Arrive(Frames.Json(_far, $$"""{"peer":"{{Peer(8)}}"}""", Subtypes.Search, "three"), _near);
 
         Assert.Equal(
-            [new RouteNotice.Found(FrameId.FromText("one"), _bench.Actors.Self), new RouteNotice.Found(FrameId.FromText("two"), tab)],
+            [new RouteNotice.Found(FrameId.FromText("one"), _bench.Actors.Self), new RouteNotice.Found(FrameId.FromText("two"), legacyPeer)],
             _bench.SentTo(_near).Select(frame => Notice(frame)));
         Assert.Equal(3, _bench.SentTo(_other).Count(frame => frame.Subtype == Subtypes.Search));
-        Assert.Empty(_bench.SentTo(tab));
+        Assert.Empty(_bench.SentTo(legacyPeer));
     }
 
     [Fact]
     public void Legacy_neighbour_gets_a_forwarded_message_once_and_the_sender_is_notified()
     {
-        PeerId tab = Peer(6);
-        _bench.Link(tab, isOurs: false);
+        PeerId legacyPeer = Peer(6);
+        _bench.Link(legacyPeer, isNative: false);
 
-        _bench.Arrive(Message(_far, "one", tab), _near);
+        _bench.Arrive(Message(_far, "one", legacyPeer), _near);
         Assert.DoesNotContain(_bench.SentTo(_near).Concat(_bench.SentTo(_other)), frame => frame.Subtype == Subtypes.Ack);
-        _bench.Tell(new MessageReceived(tab, FrameId.FromText("m")));
-        _bench.Arrive(Message(_far, "two", tab), _other);
+        _bench.Tell(new MessageReceived(legacyPeer, FrameId.FromText("m")));
+        _bench.Arrive(Message(_far, "two", legacyPeer), _other);
 
-        GossipFrame handed = Assert.Single(_bench.SentTo(tab));
+        GossipFrame handed = Assert.Single(_bench.SentTo(legacyPeer));
         Assert.Equal(FrameId.FromText("m"), handed.Id);
         Assert.Equal(_bench.Actors.Self, handed.Path[^1]);
-        RouteNotice expected = new RouteNotice.Handed(FrameId.FromText("m"), tab);
+        RouteNotice expected = new RouteNotice.Handed(FrameId.FromText("m"), legacyPeer);
         Assert.Equal(
             [expected, expected], _bench.SentTo(_near).Concat(_bench.SentTo(_other)).Where(frame => frame.Subtype == Subtypes.Ack).Select(Notice));
     }
@@ -285,20 +285,20 @@ public sealed class DirectMessageTests : IDisposable
     [Fact]
     public void Message_is_not_reported_as_handed_over_when_the_legacy_link_closes_first()
     {
-        PeerId tab = Peer(6);
-        _bench.Link(tab, isOurs: false);
-        _bench.Arrive(Message(_far, "one", tab), _near);
+        PeerId legacyPeer = Peer(6);
+        _bench.Link(legacyPeer, isNative: false);
+        _bench.Arrive(Message(_far, "one", legacyPeer), _near);
 
-        _bench.Tell(new DetachLink(tab));
+        _bench.Tell(new DetachLink(legacyPeer));
 
-        Assert.Contains(new LinkControl.NoWay(FrameId.FromText("one")), _bench.ToldTo(_near));
+        Assert.Contains(new LinkControl.NoWay(FrameId.FromText("one")), _bench.ControlSentTo(_near));
         Assert.DoesNotContain(_bench.SentTo(_near).Concat(_bench.SentTo(_other)), frame => frame.Subtype == Subtypes.Ack);
     }
 
     [Fact]
     public void Message_that_a_responsive_legacy_neighbour_does_not_receive_fails()
     {
-        _bench.Link(_far, isOurs: false);
+        _bench.Link(_far, isNative: false);
         Probe first = _bench.Direct(_far, "hello");
         _bench.Tell(new MessageReceived(_far, Assert.Single(_bench.SentTo(_far)).Id));
         Assert.False(first.Only<DirectPublished>().Acknowledged);
@@ -338,7 +338,7 @@ public sealed class DirectMessageTests : IDisposable
     [Fact]
     public void Legacy_neighbour_that_never_answered_is_sent_one_frame_and_the_link_is_trusted()
     {
-        _bench.Link(_far, isOurs: false);
+        _bench.Link(_far, isNative: false);
 
         Probe asker = _bench.Direct(_far, "hello");
         _bench.Advance(11);

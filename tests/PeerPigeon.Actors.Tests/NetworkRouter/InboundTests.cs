@@ -43,8 +43,8 @@ public sealed class InboundTests : IDisposable
         _bench.Arrive(Frames.Json(key.Id, id: "two"), key.Id);
         _bench.Arrive(Frames.Json(key.Id, id: "three"), _via);
 
-        Assert.Equal([new LinkControl.KeyMissing()], _bench.ToldTo(key.Id));
-        Assert.Empty(_bench.ToldTo(_via));
+        Assert.Equal([new LinkControl.KeyMissing()], _bench.ControlSentTo(key.Id));
+        Assert.Empty(_bench.ControlSentTo(_via));
         Assert.Equal(3, _bench.Actors.Drops(DropReason.SignatureMissing));
     }
 
@@ -219,7 +219,7 @@ public sealed class InboundTests : IDisposable
     public void A_beacon_goes_neither_to_a_legacy_neighbour_nor_through_it()
     {
         PeerId javaScript = Peer(6);
-        _bench.Link(javaScript, isOurs: false);
+        _bench.Link(javaScript, isNative: false);
 
         _bench.Tell(new NetworkRouterProtocol.PublishBeacon());
         _bench.Arrive(Frames.Json(Peer(4), "{}", Subtypes.Beacon), _via);

@@ -12,7 +12,7 @@ public sealed class LazyGossipTests : IDisposable
     {
         _bench.LinkGossip(_one);
         _bench.LinkGossip(_two);
-        _bench.Link(_javaScript, isOurs: false);
+        _bench.Link(_javaScript, isNative: false);
         _bench.Advance(10);
         Forget();
     }
@@ -25,8 +25,8 @@ public sealed class LazyGossipTests : IDisposable
         Arrive(1, _one);
         Arrive(1, _two);
 
-        Assert.Equal(_origin, Assert.IsType<LinkControl.Prune>(Assert.Single(_bench.ToldTo(_two))).Origin);
-        Assert.DoesNotContain(_bench.ToldTo(_one), notice => notice is LinkControl.Prune);
+        Assert.Equal(_origin, Assert.IsType<LinkControl.Prune>(Assert.Single(_bench.ControlSentTo(_two))).Origin);
+        Assert.DoesNotContain(_bench.ControlSentTo(_one), notice => notice is LinkControl.Prune);
     }
 
     [Fact]
@@ -35,8 +35,8 @@ public sealed class LazyGossipTests : IDisposable
         Arrive(1, _one, ttl: 37);
         Arrive(1, _two, ttl: 39);
 
-        Assert.Equal(_origin, Assert.IsType<LinkControl.Prune>(Assert.Single(_bench.ToldTo(_one))).Origin);
-        Assert.Empty(_bench.ToldTo(_two));
+        Assert.Equal(_origin, Assert.IsType<LinkControl.Prune>(Assert.Single(_bench.ControlSentTo(_one))).Origin);
+        Assert.Empty(_bench.ControlSentTo(_two));
     }
 
     [Fact]
@@ -48,9 +48,9 @@ public sealed class LazyGossipTests : IDisposable
         _bench.Advance(0.1);
 
         Assert.Empty(_bench.SentTo(_two));
-        Assert.Equal(Frame(1), Assert.Single(Assert.IsType<LinkControl.Have>(Assert.Single(_bench.ToldTo(_two))).Ids));
+        Assert.Equal(Frame(1), Assert.Single(Assert.IsType<LinkControl.Have>(Assert.Single(_bench.ControlSentTo(_two))).Ids));
         Assert.Single(_bench.SentTo(_javaScript));
-        Assert.Empty(_bench.ToldTo(_javaScript));
+        Assert.Empty(_bench.ControlSentTo(_javaScript));
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class LazyGossipTests : IDisposable
         _bench.Notice(_one, Have(1));
         _bench.Notice(_two, Have(1));
         _bench.Advance(0.15);
-        Assert.Empty(_bench.ToldTo(_one));
+        Assert.Empty(_bench.ControlSentTo(_one));
 
         _bench.Advance(0.6);
 
@@ -144,8 +144,8 @@ public sealed class LazyGossipTests : IDisposable
 
         _bench.Advance(20);
 
-        Assert.Empty(_bench.ToldTo(_one));
-        Assert.Equal(4, _bench.ToldTo(_two).OfType<LinkControl.Have>().Count(have => have.Ids.Contains(id)));
+        Assert.Empty(_bench.ControlSentTo(_one));
+        Assert.Equal(4, _bench.ControlSentTo(_two).OfType<LinkControl.Have>().Count(have => have.Ids.Contains(id)));
     }
 
     [Fact]
@@ -161,8 +161,8 @@ public sealed class LazyGossipTests : IDisposable
         _bench.Notice(old, new LinkControl.Sync(21_000));
         _bench.Advance(0.1);
 
-        Assert.DoesNotContain(_bench.ToldTo(late), notice => notice is LinkControl.Have);
-        LinkControl.Have have = Assert.Single(_bench.ToldTo(old).OfType<LinkControl.Have>());
+        Assert.DoesNotContain(_bench.ControlSentTo(late), notice => notice is LinkControl.Have);
+        LinkControl.Have have = Assert.Single(_bench.ControlSentTo(old).OfType<LinkControl.Have>());
         Assert.Equal(Frame(1), Assert.Single(have.Ids));
         Assert.InRange(Assert.Single(have.Ages), 20_000, 20_100);
     }
@@ -210,9 +210,9 @@ public sealed class LazyGossipTests : IDisposable
 
         Assert.Single(_bench.Delivered);
         Assert.Empty(_bench.SentTo(_two));
-        Assert.InRange(Assert.Single(Assert.Single(_bench.ToldTo(_two).OfType<LinkControl.Have>()).Ages), 8300, 8500);
+        Assert.InRange(Assert.Single(Assert.Single(_bench.ControlSentTo(_two).OfType<LinkControl.Have>()).Ages), 8300, 8500);
         Assert.Empty(_bench.SentTo(late));
-        Assert.DoesNotContain(_bench.ToldTo(late), notice => notice is LinkControl.Have);
+        Assert.DoesNotContain(_bench.ControlSentTo(late), notice => notice is LinkControl.Have);
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class LazyGossipTests : IDisposable
         Arrive(2, _one, content: content);
 
         Assert.Equal([Text(1)], _bench.SentTo(_two).Select(frame => frame.IdText));
-        Assert.Equal([Frame(1), Frame(2)], _bench.ToldTo(_two).OfType<LinkControl.DontWant>().Select(notice => notice.Ids.Single()));
+        Assert.Equal([Frame(1), Frame(2)], _bench.ControlSentTo(_two).OfType<LinkControl.DontWant>().Select(notice => notice.Ids.Single()));
     }
 
     [Fact]
@@ -350,7 +350,7 @@ public sealed class LazyGossipTests : IDisposable
 
     private static LinkControl.Have Have(int frame) => new([Frame(frame)], [2], []);
 
-    private int Wants(PeerId peer) => _bench.ToldTo(peer).OfType<LinkControl.Want>().Count();
+    private int Wants(PeerId peer) => _bench.ControlSentTo(peer).OfType<LinkControl.Want>().Count();
 
     [Fact]
     public void Announcement_ids_are_delayed_and_not_sent_to_peers_that_have_them()
@@ -360,14 +360,14 @@ public sealed class LazyGossipTests : IDisposable
         Announce(2);
         _bench.Notice(_two, new LinkControl.Have([Frame(1)], [], []));
         _bench.Advance(1.9);
-        Assert.Empty(_bench.ToldTo(_two));
+        Assert.Empty(_bench.ControlSentTo(_two));
 
         _bench.Advance(0.2);
 
-        Assert.Equal(Frame(2), Assert.Single(Assert.IsType<LinkControl.Have>(Assert.Single(_bench.ToldTo(_two))).Ids));
-        Assert.Empty(_bench.ToldTo(_one));
+        Assert.Equal(Frame(2), Assert.Single(Assert.IsType<LinkControl.Have>(Assert.Single(_bench.ControlSentTo(_two))).Ids));
+        Assert.Empty(_bench.ControlSentTo(_one));
         _bench.Advance(10);
-        Assert.Single(_bench.ToldTo(_two));
+        Assert.Single(_bench.ControlSentTo(_two));
     }
 
     [Fact]
@@ -398,7 +398,7 @@ public sealed class LazyGossipTests : IDisposable
 
         Assert.Empty(_bench.SentTo(_two));
         _bench.Advance(2.1);
-        Assert.Equal(Frame(1), Assert.Single(Assert.Single(_bench.ToldTo(_two).OfType<LinkControl.Have>()).Ids));
+        Assert.Equal(Frame(1), Assert.Single(Assert.Single(_bench.ControlSentTo(_two).OfType<LinkControl.Have>()).Ids));
     }
 
     private void Announce(int frame) =>

@@ -43,23 +43,23 @@ public sealed class RouterBench : IDisposable, IFrameOwner
         (Router, Network) = Start();
     }
 
-    public void Link(PeerId peer, bool isOurs = true, params string[] more) => Link(peer, isOurs, isSealed: false, more);
+    public void Link(PeerId peer, bool isNative = true, params string[] more) => Link(peer, isNative, isSealed: false, more);
 
     /// <summary>Adds a sealed link to a native peer.</summary>
-    public void LinkSealed(PeerId peer, params string[] more) => Link(peer, isOurs: true, isSealed: true, more);
+    public void LinkSealed(PeerId peer, params string[] more) => Link(peer, isNative: true, isSealed: true, more);
 
-    private void Link(PeerId peer, bool isOurs, bool isSealed, string[] more)
+    private void Link(PeerId peer, bool isNative, bool isSealed, string[] more)
     {
         _links[peer] = Actors.NewProbe();
         Tell(new NetworkRouterProtocol.AttachLink(peer, _links[peer].Ref) { IsSealed = isSealed });
-        if (isOurs)
+        if (isNative)
             Tell(new NetworkRouterProtocol.MarkOurs(peer, [.. Understood, .. more]));
     }
 
     /// <summary>Adds a link to a native peer that supports lazy gossip.</summary>
     public void LinkGossip(PeerId peer)
     {
-        Link(peer, isOurs: false);
+        Link(peer, isNative: false);
         Tell(new NetworkRouterProtocol.MarkOurs(peer, [.. Understood, Capabilities.LazyGossip]));
         Forget(peer);
     }
@@ -67,7 +67,7 @@ public sealed class RouterBench : IDisposable, IFrameOwner
     public IReadOnlyList<GossipFrame> SentTo(PeerId peer) =>
         [.. DataTo(peer).Where(frame => frame.Gossip is not null).Select(frame => frame.Gossip!)];
 
-    public IReadOnlyList<LinkControl> ToldTo(PeerId peer) =>
+    public IReadOnlyList<LinkControl> ControlSentTo(PeerId peer) =>
         [.. DataTo(peer).Where(frame => frame.Control is not null).Select(frame => frame.Control!)];
 
     /// <summary>Discards the frames recorded for the peer so far.</summary>

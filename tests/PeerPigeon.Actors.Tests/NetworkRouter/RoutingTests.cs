@@ -12,14 +12,14 @@ public sealed class RoutingTests : IDisposable
     private const string Answer = $$"""{"message":"{{Text}}"}""";
 
     private readonly RouterBench _bench = new();
-    private readonly PeerId _via = Peer(1), _one = Peer(0x20), _two = Peer(0x21), _tab = Peer(0x22), _origin = Peer(0x40), _far = Peer(0x23);
+    private readonly PeerId _via = Peer(1), _one = Peer(0x20), _two = Peer(0x21), _legacyPeer = Peer(0x22), _origin = Peer(0x40), _far = Peer(0x23);
 
     public RoutingTests()
     {
         _bench.Link(_via);
         _bench.Link(_one);
         _bench.Link(_two);
-        _bench.Link(_tab, isOurs: false);
+        _bench.Link(_legacyPeer, isNative: false);
     }
 
     public void Dispose() => _bench.Dispose();
@@ -30,7 +30,7 @@ public sealed class RoutingTests : IDisposable
         Arrive("dm", to: _two);
 
         Assert.Equal("dm", Assert.Single(_bench.SentTo(_two)).IdText);
-        AssertSilent(_via, _one, _tab);
+        AssertSilent(_via, _one, _legacyPeer);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class RoutingTests : IDisposable
         _bench.Tell(new DetachLink(_one));
         _bench.Arrive(Frames.Json(_far, id: "pretended"), _via);
 
-        _bench.Arrive(DirectMessage("dm", _far), _tab);
+        _bench.Arrive(DirectMessage("dm", _far), _legacyPeer);
 
         Assert.Contains(_bench.SentTo(_two), frame => frame.IdText == "dm");
         Assert.DoesNotContain(_bench.SentTo(_via), frame => frame.IdText == "dm");
@@ -104,11 +104,11 @@ public sealed class RoutingTests : IDisposable
     [Fact]
     public void Answer_to_a_frame_from_a_legacy_neighbour_goes_through_a_native_one()
     {
-        _bench.Arrive(Frames.Json(_far, "1", Subtypes.DirectMessage, "dm", more: Frames.To(_two) + Message), _tab);
+        _bench.Arrive(Frames.Json(_far, "1", Subtypes.DirectMessage, "dm", more: Frames.To(_two) + Message), _legacyPeer);
 
         _bench.Arrive(Frames.Json(_origin, Answer, Subtypes.Ack, "ack", more: Frames.To(_far)), _two);
 
-        Assert.Empty(_bench.SentTo(_tab));
+        Assert.Empty(_bench.SentTo(_legacyPeer));
         Assert.Equal("ack", Assert.Single(_bench.SentTo(_one)).IdText);
     }
 
@@ -118,7 +118,7 @@ public sealed class RoutingTests : IDisposable
         Arrive("dm", to: _far);
 
         Assert.Single(_bench.SentTo(_two));
-        AssertSilent(_via, _one, _tab);
+        AssertSilent(_via, _one, _legacyPeer);
     }
 
     [Fact]
@@ -130,10 +130,10 @@ public sealed class RoutingTests : IDisposable
 
         _bench.Tell(new FrameRefused(_one, frame));
         Assert.Contains(_bench.SentTo(_two), sent => sent.IdText == "dm");
-        Assert.DoesNotContain(new LinkControl.NoWay(frame), _bench.ToldTo(_via));
+        Assert.DoesNotContain(new LinkControl.NoWay(frame), _bench.ControlSentTo(_via));
         _bench.Tell(new FrameRefused(_two, frame));
 
-        Assert.Contains(new LinkControl.NoWay(frame), _bench.ToldTo(_via));
+        Assert.Contains(new LinkControl.NoWay(frame), _bench.ControlSentTo(_via));
         Assert.Equal(1, _bench.Actors.Drops(DropReason.NoRoute));
     }
 
@@ -163,7 +163,7 @@ public sealed class RoutingTests : IDisposable
         _bench.Tell(new FrameRefused(_one, frame));
 
         Assert.Equal(hasAnother, _bench.SentTo(_two).Any(sent => sent.IdText == "dm"));
-        Assert.Equal(!hasAnother, _bench.ToldTo(_via).Contains(new LinkControl.NoWay(frame)));
+        Assert.Equal(!hasAnother, _bench.ControlSentTo(_via).Contains(new LinkControl.NoWay(frame)));
     }
 
     [Fact]
@@ -239,11 +239,11 @@ public sealed class RoutingTests : IDisposable
         FrameId frame = FrameId.FromText("dm");
         Arrive("dm", to: _far);
         Arrive("dm", to: _far);
-        Assert.Equal([new LinkControl.Taken(frame), new LinkControl.Taken(frame)], _bench.ToldTo(_via));
+        Assert.Equal([new LinkControl.Taken(frame), new LinkControl.Taken(frame)], _bench.ControlSentTo(_via));
 
         _bench.Arrive(DirectMessage("dm", _far), _one);
 
-        Assert.Equal([new LinkControl.NoWay(frame)], _bench.ToldTo(_one));
+        Assert.Equal([new LinkControl.NoWay(frame)], _bench.ControlSentTo(_one));
     }
 
     [Fact]
@@ -252,17 +252,17 @@ public sealed class RoutingTests : IDisposable
         _bench.Arrive(Frames.Json(_origin, "1", Subtypes.DirectMessage, "dm", ttl: 1, more: Frames.To(_two)), _via);
 
         Assert.Empty(_bench.SentTo(_two));
-        Assert.Contains(new LinkControl.NoWay(FrameId.FromText("dm")), _bench.ToldTo(_via));
+        Assert.Contains(new LinkControl.NoWay(FrameId.FromText("dm")), _bench.ControlSentTo(_via));
     }
 
     [Fact]
     public void Frame_from_a_legacy_neighbour_is_forwarded_without_a_confirmation()
     {
-        _bench.Arrive(DirectMessage("dm", _far), _tab);
+        _bench.Arrive(DirectMessage("dm", _far), _legacyPeer);
 
         Assert.Single(_bench.SentTo(_two));
-        Assert.Empty(_bench.SentTo(_tab));
-        Assert.Empty(_bench.ToldTo(_tab));
+        Assert.Empty(_bench.SentTo(_legacyPeer));
+        Assert.Empty(_bench.ControlSentTo(_legacyPeer));
     }
 
     [Fact]
@@ -274,8 +274,8 @@ public sealed class RoutingTests : IDisposable
 
         Arrive("dm", to: _far);
 
-        Assert.Single(_bench.SentTo(_tab));
-        Assert.Contains(new LinkControl.NoWay(FrameId.FromText("dm")), _bench.ToldTo(_via));
+        Assert.Single(_bench.SentTo(_legacyPeer));
+        Assert.Contains(new LinkControl.NoWay(FrameId.FromText("dm")), _bench.ControlSentTo(_via));
     }
 
     [Fact]
@@ -295,7 +295,7 @@ public sealed class RoutingTests : IDisposable
 
         Arrive("dm", to: _far);
 
-        Assert.Single(_bench.SentTo(_tab));
+        Assert.Single(_bench.SentTo(_legacyPeer));
     }
 
     [Fact]
@@ -307,7 +307,7 @@ public sealed class RoutingTests : IDisposable
         Assert.Equal(["\"0\""], _bench.SentTo(_two).Select(frame => frame.Content.ToString()));
         Assert.Equal(["\"1\""], _bench.SentTo(_one).Select(frame => frame.Content.ToString()));
         Assert.Equal(["\"2\""], _bench.SentTo(_via).Select(frame => frame.Content.ToString()));
-        Assert.Empty(_bench.SentTo(_tab));
+        Assert.Empty(_bench.SentTo(_legacyPeer));
     }
 
     private void Arrive(string id, PeerId to) => _bench.Arrive(DirectMessage(id, to), _via);

@@ -86,7 +86,7 @@ public sealed class SealedLinkTests : IDisposable
         _bench.LinkSealed(_other, Capabilities.LinkRecords);
 
         _bench.Tell(new SendRouted(_other, Subtypes.Dht, Find));
-        LinkControl told = Assert.Single(_bench.ToldTo(_other));
+        LinkControl told = Assert.Single(_bench.ControlSentTo(_other));
         Assert.Equal(Find.ToString(), Assert.IsType<LinkControl.Records>(told).Content.ToString());
         Assert.Empty(_bench.SentTo(_other));
 
@@ -113,13 +113,13 @@ public sealed class SealedLinkTests : IDisposable
         _bench.Tell(new Serve(Subtypes.Dht, server.Ref));
 
         // A message from the link's actor may arrive before the notification that the link exists.
-        _bench.Tell(new HeardOnLink(_other, Find, new(default, isBinary: false, owner: null)));
-        Assert.Equal(_other, server.Only<HeardOnLink>().From);
+        _bench.Tell(new LinkRecordsReceived(_other, Find, new(default, isBinary: false, owner: null)));
+        Assert.Equal(_other, server.Only<LinkRecordsReceived>().From);
 
         _bench.LinkSealed(_other);
         _bench.Tell(new ScoringProtocol.Silence(_other, IsSilenced: true));
-        _bench.Tell(new HeardOnLink(_other, Find, new(default, isBinary: false, owner: null)));
-        Assert.Single(server.All<HeardOnLink>());
+        _bench.Tell(new LinkRecordsReceived(_other, Find, new(default, isBinary: false, owner: null)));
+        Assert.Single(server.All<LinkRecordsReceived>());
         Assert.Equal(1, _bench.Actors.Drops(DropReason.Silenced));
     }
 
@@ -130,7 +130,7 @@ public sealed class SealedLinkTests : IDisposable
         if (isSealed)
             _bench.LinkSealed(peer, more);
         else
-            _bench.Link(peer, isOurs: true, more);
+            _bench.Link(peer, isNative: true, more);
     }
 
     private void Say(EcdsaPeerKey signer, int count, string name = "frame")

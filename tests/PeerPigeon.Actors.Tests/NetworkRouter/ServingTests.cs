@@ -13,7 +13,7 @@ public sealed class ServingTests : IDisposable
     {
         _bench.Link(_near);
         _bench.Link(_other);
-        _bench.Link(_javaScript, isOurs: false);
+        _bench.Link(_javaScript, isNative: false);
         _server = _bench.Actors.NewProbe();
         _bench.Tell(new NetworkRouterProtocol.Serve(Subtypes.Member, _server.Ref));
         _bench.Tell(new NetworkRouterProtocol.Serve(Subtypes.Dht, _server.Ref));

@@ -53,7 +53,7 @@ public sealed class SharedSignatureTests : IDisposable
     [Fact]
     public void Signatures_are_not_shared_while_a_new_link_is_unidentified()
     {
-        _bench.Link(Peer(1), isOurs: false);
+        _bench.Link(Peer(1), isNative: false);
         AssertAlone(Say(3));
 
         _bench.Advance(5);
@@ -64,8 +64,8 @@ public sealed class SharedSignatureTests : IDisposable
     public void Signatures_are_not_shared_while_a_known_member_lacks_support()
     {
         Link(Capabilities.SharedSignatures);
-        _bench.Tell(new SignAlone(_bench.Actors.Time.Now.AddSeconds(60)));
-        _bench.Tell(new SignAlone(_bench.Actors.Time.Now.AddSeconds(20)));
+        _bench.Tell(new SignSeparately(_bench.Actors.Time.Now.AddSeconds(60)));
+        _bench.Tell(new SignSeparately(_bench.Actors.Time.Now.AddSeconds(20)));
 
         _bench.Advance(59);
         AssertAlone(Say(3));
@@ -81,7 +81,7 @@ public sealed class SharedSignatureTests : IDisposable
         _bench.Forget(Peer(1));
         for (var i = 0; i < 3; i++)
             _bench.Router.Tell(new PublishBroadcast(Subtypes.Chat, RawJson.FromString($"{i}"), SendOptions.Default), _bench.Application.Ref);
-        _bench.Router.Tell(new SignAlone(_bench.Actors.Time.Now.AddSeconds(60)), _bench.Application.Ref);
+        _bench.Router.Tell(new SignSeparately(_bench.Actors.Time.Now.AddSeconds(60)), _bench.Application.Ref);
 
         _bench.Advance(0);
 
@@ -104,7 +104,7 @@ public sealed class SharedSignatureTests : IDisposable
         Assert.Single(_bench.SentTo(Peer(1)));
     }
 
-    private void Link(params string[] more) => _bench.Link(Peer(1), isOurs: true, more);
+    private void Link(params string[] more) => _bench.Link(Peer(1), isNative: true, more);
 
     private GossipFrame[] Say(int count)
     {

@@ -19,13 +19,13 @@ public sealed class PartialNeighbourTests : IDisposable
     {
         _bench.Connect();
         foreach (int peer in (int[])[1, 2, 3])
-            _bench.Say(
+            _bench.Deliver(
                 _bench.LinkWith(Peer(peer)),
                 Encoding.UTF8.GetString(new LinkControl.Hello("peerpigeon-actors/old", [.. capabilities], 3, 3).Encode()));
 
         foreach (int peer in (int[])[4, 5, 6])
         {
-            _bench.HubSays($$"""
+            _bench.DeliverFromHub($$"""
                 {"type":"peer-discovered","data":{"peerId":"{{Peer(peer)}}","capabilities":["topology/1","probe/1","members/1","routing/1","fake/1"]},"fromPeerId":"system","networkName":"team"}
                 """);
         }

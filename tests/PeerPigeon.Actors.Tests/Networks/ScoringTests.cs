@@ -21,10 +21,10 @@ public sealed class ScoringTests : IDisposable
         FakeLink link = _bench.LinkWith(Peer(1));
         Greet(link);
         for (var i = 0; i < times - 1; i++)
-            _bench.Say(link, text ?? Frames.Json(Peer(1), id: $"f{i}", network: "elsewhere"));
+            _bench.Deliver(link, text ?? Frames.Json(Peer(1), id: $"f{i}", network: "elsewhere"));
         Assert.Null(link.Closed);
 
-        _bench.Say(link, text ?? Frames.Json(Peer(1), id: "last", network: "elsewhere"));
+        _bench.Deliver(link, text ?? Frames.Json(Peer(1), id: "last", network: "elsewhere"));
 
         Assert.Equal(LinkReasons.Misbehaved, link.Closed);
         Assert.Equal((times, 1), (_bench.Actors.Mesh.Counters.Acts(kind), _bench.Actors.Mesh.Counters.Refused));
@@ -45,12 +45,12 @@ public sealed class ScoringTests : IDisposable
         FakeLink link = _bench.LinkWith(Peer(1));
         Greet(link);
         for (var i = 0; i < 8; i++)
-            _bench.Say(link, "no frame");
+            _bench.Deliver(link, "no frame");
         link.Break("lost");
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(1));
 
         FakeLink next = _bench.LinkWith(Peer(1));
-        _bench.Say(next, Frames.Json(Peer(1), id: "again"));
+        _bench.Deliver(next, Frames.Json(Peer(1), id: "again"));
 
         Assert.Equal(1, _bench.Actors.Drops(DropReason.Silenced));
     }
@@ -69,7 +69,7 @@ public sealed class ScoringTests : IDisposable
             bench.Actors.Find("/user/*/networks/team"),
             new ScoringProtocol.Yield(10, [Peer(2), Peer(3)], ImmutableSortedDictionary<PeerId, int>.Empty));
 
-        bench.HubSays($$"""{"type":"peer-discovered","data":{"peerId":"{{Peer(4)}}","capabilities":["topology/1"]},"fromPeerId":"system","networkName":"team"}""");
+        bench.DeliverFromHub($$"""{"type":"peer-discovered","data":{"peerId":"{{Peer(4)}}","capabilities":["topology/1"]},"fromPeerId":"system","networkName":"team"}""");
         OfferInNeed(Peer(4));
         OfferInNeed(Peer(1));
         bench.Actors.Time.RunUntilIdle();
@@ -78,7 +78,7 @@ public sealed class ScoringTests : IDisposable
         Assert.DoesNotContain(bench.Mesh.GetPeers(), peer => peer.PeerId == Peer(1));
         Assert.Equal(2, bench.Mesh.GetStatus().ConnectedCount);
 
-        void OfferInNeed(PeerId peer) => bench.Actors.Hub.Last.Say(
+        void OfferInNeed(PeerId peer) => bench.Actors.Hub.Last.Deliver(
             $$"""{"type":"offer","data":{"type":"fake-offer","attempt":"1","need":"Links"},"fromPeerId":"{{peer}}","targetPeerId":"{{bench.Actors.Self}}","networkName":"team"}""");
     }
 
@@ -89,14 +89,14 @@ public sealed class ScoringTests : IDisposable
         FakeLink link = _bench.LinkWith(Peer(1));
         Greet(link);
         for (var i = 0; i < 5; i++)
-            _bench.Say(link, "no frame");
+            _bench.Deliver(link, "no frame");
 
-        _bench.Say(link, Frames.Json(Peer(1), id: "early"));
+        _bench.Deliver(link, Frames.Json(Peer(1), id: "early"));
         Assert.Empty(_bench.Received);
         Assert.Equal(1, _bench.Actors.Drops(DropReason.Silenced));
 
         _bench.Actors.Time.Advance(TimeSpan.FromMinutes(2));
-        _bench.Say(link, Frames.Json(Peer(1), id: "late"));
+        _bench.Deliver(link, Frames.Json(Peer(1), id: "late"));
         Assert.Equal("late", Assert.Single(_bench.Received).MessageId);
         Assert.Equal(link.Arrived, link.Released);
     }
@@ -105,10 +105,10 @@ public sealed class ScoringTests : IDisposable
     public void Legacy_peer_is_not_penalized_for_forwarding_forgeries()
     {
         _bench.Connect();
-        FakeLink link = _bench.LinkWithStranger(Peer(1));
+        FakeLink link = _bench.LinkWithUnidentified(Peer(1));
         using var forger = Transport.EcdsaPeerKey.Create();
         for (var i = 0; i < 50; i++)
-            _bench.Say(link, Forged(forger, i));
+            _bench.Deliver(link, Forged(forger, i));
 
         Assert.Equal(50, _bench.Actors.Drops(DropReason.ForgedSignature));
         Assert.Empty(_bench.Received);
@@ -123,7 +123,7 @@ public sealed class ScoringTests : IDisposable
         Greet(link);
         using var forger = Transport.EcdsaPeerKey.Create();
         for (var i = 0; i < 3; i++)
-            _bench.Say(link, Forged(forger, i));
+            _bench.Deliver(link, Forged(forger, i));
 
         Assert.Equal(LinkReasons.Misbehaved, link.Closed);
         Assert.DoesNotContain(other.Texts, text => text.Contains("forged", StringComparison.Ordinal));
@@ -138,7 +138,7 @@ public sealed class ScoringTests : IDisposable
         Greet(bench, link);
         int before = link.Arrived - link.Released;
         for (var i = 0; i < 60; i++)
-            bench.Say(link, Frames.Json(Peer(1), id: $"f{i}"));
+            bench.Deliver(link, Frames.Json(Peer(1), id: $"f{i}"));
 
         Assert.Equal((10, 50L, 50), (bench.Received.Count, bench.Actors.Mesh.Counters.Gossip.Slowed, link.Arrived - link.Released - before));
         bench.Actors.Time.Advance(TimeSpan.FromSeconds(20));
@@ -157,12 +157,12 @@ public sealed class ScoringTests : IDisposable
     {
         _bench.Connect();
         FakeLink link = _bench.LinkWith(Peer(1));
-        _bench.Say(
+        _bench.Deliver(
             link, Text(new LinkControl.Hello("peerpigeon-actors/test", [Capabilities.Topology, Capabilities.Probe, Capabilities.LazyGossip], 3, 3)));
         for (var i = 0; i < 300; i += 100)
-            _bench.Say(link, Text(new LinkControl.Have([.. Enumerable.Range(i, 100).Select(number => FrameId.FromText($"{number:x32}"))], [], [])));
+            _bench.Deliver(link, Text(new LinkControl.Have([.. Enumerable.Range(i, 100).Select(number => FrameId.FromText($"{number:x32}"))], [], [])));
         for (var i = 0; i < brought; i++)
-            _bench.Say(link, Frames.Json(Peer(1), id: $"f{i}"));
+            _bench.Deliver(link, Frames.Json(Peer(1), id: $"f{i}"));
         _bench.Actors.Time.Advance(TimeSpan.FromSeconds(10));
 
         Assert.Equal(300, _bench.Actors.Mesh.Counters.Gossip.BrokenPromises);
@@ -176,7 +176,7 @@ public sealed class ScoringTests : IDisposable
         bench.Connect();
         FakeLink link = bench.LinkWith(Peer(1));
         for (var i = 0; i < 60; i++)
-            bench.Say(link, Frames.Json(Peer(1), id: $"f{i}"));
+            bench.Deliver(link, Frames.Json(Peer(1), id: $"f{i}"));
         link.Break("gone");
         bench.Actors.Time.RunUntilIdle();
 
@@ -189,10 +189,10 @@ public sealed class ScoringTests : IDisposable
     {
         using MeshBench bench = new("scoring { checks-per-second = 1, checks-in-total = 1 }");
         bench.Connect();
-        FakeLink link = bench.LinkWithStranger(Peer(1)), other = bench.LinkWith(Peer(2));
+        FakeLink link = bench.LinkWithUnidentified(Peer(1)), other = bench.LinkWith(Peer(2));
         using var forger = Transport.EcdsaPeerKey.Create();
         for (var i = 0; i < 4; i++)
-            bench.Say(link, Forged(forger, i));
+            bench.Deliver(link, Forged(forger, i));
 
         Assert.Empty(bench.Received);
         Assert.Equal(2, bench.Actors.Mesh.Counters.UncheckedSignatures);
@@ -203,7 +203,7 @@ public sealed class ScoringTests : IDisposable
     private void Greet(FakeLink link) => Greet(_bench, link);
 
     private static void Greet(MeshBench bench, FakeLink link) =>
-        bench.Say(
+        bench.Deliver(
             link, System.Text.Encoding.UTF8.GetString(new LinkControl.Hello("peerpigeon-actors/test", ["topology/1", "probe/1"], 3, 3).Encode()));
 
     private static string Text(LinkControl control) => System.Text.Encoding.UTF8.GetString(control.Encode());

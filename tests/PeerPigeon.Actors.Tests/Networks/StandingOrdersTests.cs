@@ -7,13 +7,13 @@ namespace PeerPigeon.Actors.Tests;
 
 public sealed class StandingOrdersTests
 {
-    private readonly StandingOrders _orders = new();
+    private readonly RetainedCommands _orders = new();
     private readonly ToRouter _escalation = new(Team, new NetworkRouterProtocol.Escalate(ActorRefs.Nobody));
 
     public StandingOrdersTests()
     {
-        _orders.Note(_escalation);
-        _orders.Note(new RestNetwork(Team));
+        _orders.Record(_escalation);
+        _orders.Record(new RestNetwork(Team));
     }
 
     [Fact]
@@ -23,20 +23,20 @@ public sealed class StandingOrdersTests
     [Fact]
     public void A_network_that_was_joined_again_stays_escalated_until_the_peer_is_home()
     {
-        _orders.Note(new JoinNetwork(Team));
+        _orders.Record(new JoinNetwork(Team));
         Assert.Equal([_escalation], _orders.Of(Team));
 
-        _orders.Note(new ToRouter(Team, new NetworkRouterProtocol.ReturnHome()));
+        _orders.Record(new ToRouter(Team, new NetworkRouterProtocol.ReturnHome()));
         Assert.Empty(_orders.Of(Team));
     }
 
     [Fact]
     public void Network_that_was_left_restarts_without_commands()
     {
-        _orders.Note(new LeaveNetwork(NetworkName.Global));
+        _orders.Record(new LeaveNetwork(NetworkName.Global));
         Assert.NotEmpty(_orders.Of(Team));
 
-        _orders.Note(new LeaveAll());
+        _orders.Record(new LeaveAll());
         Assert.Empty(_orders.Of(Team));
     }
 }

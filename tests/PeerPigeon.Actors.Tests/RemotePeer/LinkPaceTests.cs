@@ -9,7 +9,7 @@ public sealed class LinkPaceTests
     private readonly ManualClock _clock = new();
     private readonly Queue<LinkControl.Ping> _pings = [];
     private readonly List<bool> _told = [];
-    private readonly LinkPace _pace;
+    private readonly LinkLagDetector _pace;
 
     public LinkPaceTests() => _pace = new(_pings.Enqueue, _clock, _told.Add);
 

@@ -95,11 +95,11 @@ public sealed class RemotePeerTests : IDisposable
         FakeLink link = Open();
         RawJson find = new RecordMessage.Find(1, "team:doc").Encode();
         Say(link, Encoding.UTF8.GetString(new LinkControl.Records(find).Encode()));
-        Assert.Empty(_router.All<NetworkRouterProtocol.HeardOnLink>());
+        Assert.Empty(_router.All<NetworkRouterProtocol.LinkRecordsReceived>());
 
         link.IsSealed = true;
         Say(link, Encoding.UTF8.GetString(new LinkControl.Records(find).Encode()));
-        Assert.Equal(find.ToString(), _router.Only<NetworkRouterProtocol.HeardOnLink>().Content.ToString());
+        Assert.Equal(find.ToString(), _router.Only<NetworkRouterProtocol.LinkRecordsReceived>().Content.ToString());
     }
 
     [Fact]
@@ -355,13 +355,13 @@ public sealed class RemotePeerTests : IDisposable
 
     private void Say(FakeLink link, string text)
     {
-        link.Say(text);
+        link.Deliver(text);
         _actors.Time.RunUntilIdle();
     }
 
     private void Say(FakeLink link, byte[] bytes)
     {
-        link.Say(bytes, isBinary: true);
+        link.Deliver(bytes, isBinary: true);
         _actors.Time.RunUntilIdle();
     }
 

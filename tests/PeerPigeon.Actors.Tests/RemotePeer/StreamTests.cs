@@ -285,13 +285,13 @@ public sealed class StreamTests : IDisposable
     private void Chunk(int index, byte[] bytes)
     {
         Say(Encoding.UTF8.GetString(new StreamFrame.Chunk("s", index, bytes.Length).Encode()));
-        _link.Say(bytes, isBinary: true);
+        _link.Deliver(bytes, isBinary: true);
         _actors.Time.RunUntilIdle();
     }
 
     private void Say(string text)
     {
-        _link.Say(text);
+        _link.Deliver(text);
         _actors.Time.RunUntilIdle();
     }
 

@@ -255,7 +255,7 @@ public sealed class SignalingTests : IDisposable
 
     private void Say(string json)
     {
-        _actors.Hub.Last.Say(json);
+        _actors.Hub.Last.Deliver(json);
         _actors.Time.RunUntilIdle();
     }
 

@@ -15,7 +15,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     {
         using (PeerState state = PeerState.Open(_directory))
         {
-            PreferenceKeeper keeper = new(state, TimeProvider.System, []);
+            PreferenceWriter keeper = new(state, TimeProvider.System, []);
             for (var i = 0; i < 200; i++)
                 keeper.OnStatus(Connected($"n{i}"));
             keeper.OnFallbackChosen(allow: false);
@@ -32,7 +32,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     public async Task Preferred_hub_is_remembered_while_a_backup_hub_is_in_use()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceKeeper keeper = new(state, TimeProvider.System, [new("ws://first/"), new("ws://hub/")]);
+        PreferenceWriter keeper = new(state, TimeProvider.System, [new("ws://first/"), new("ws://hub/")]);
 
         keeper.OnStatus(Connected("gaming"));
         await keeper.FlushAsync().WaitAsync(HangGuard);
@@ -44,7 +44,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     public async Task Only_values_that_a_hub_accepted_are_remembered()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceKeeper keeper = new(state, TimeProvider.System, []);
+        PreferenceWriter keeper = new(state, TimeProvider.System, []);
 
         keeper.OnStatus(Connected("gaming") with { Change = MeshStatusChange.Connecting });
         await keeper.FlushAsync().WaitAsync(HangGuard);
@@ -57,7 +57,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     public async Task A_directory_that_cannot_be_written_is_reported_and_tried_again_at_the_next_change()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceKeeper keeper = new(state, TimeProvider.System, []);
+        PreferenceWriter keeper = new(state, TimeProvider.System, []);
         List<Exception> failures = [];
         keeper.WriteFailed += failures.Add;
         string obstacle = Path.Combine(_directory, "preferences.json.new");
@@ -78,7 +78,7 @@ public sealed class PreferenceKeeperTests : IDisposable
     public async Task Nothing_is_written_after_shutdown()
     {
         using PeerState state = PeerState.Open(_directory);
-        PreferenceKeeper keeper = new(state, TimeProvider.System, []);
+        PreferenceWriter keeper = new(state, TimeProvider.System, []);
         await keeper.CloseAsync().WaitAsync(HangGuard);
 
         keeper.OnFallbackChosen(allow: false);

@@ -28,7 +28,7 @@ public sealed class TimerHeapTests
             if (dice == 9 && model.Min is { } first)
             {
                 model.Remove(first);
-                heap.PutOffFirst(first.Due + random.Next(50));
+                heap.PostponeFirst(first.Due + random.Next(50));
                 first.Number = i;
                 model.Add(first);
             }

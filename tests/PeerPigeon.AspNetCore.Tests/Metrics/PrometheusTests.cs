@@ -5,7 +5,7 @@ using PeerPigeon.AspNetCore.Tests.Fakes;
 namespace PeerPigeon.AspNetCore.Tests.Metrics;
 
 // Metrics are process-wide, so a mesh of another test would be counted too.
-[Collection(Alone.Name)]
+[Collection(NonParallelTests.Name)]
 public sealed class PrometheusTests
 {
     [Theory]

@@ -14,7 +14,7 @@ public sealed class NewcomerTests
 {
     private const string Token = "a-token-for-newcomers";
 
-    private static readonly string Stranger = new('a', 40);
+    private static readonly string UnknownId = new('a', 40);
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class NewcomerTests
         await Mesh(member).ConnectAsync(new(member.Url));
 
         using ClientWebSocket socket = new();
-        Assert.Equal(expected, await KnockAsync(socket, member, given, header));
+        Assert.Equal(expected, await TryConnectAsync(socket, member, given, header));
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class NewcomerTests
         await using ApiHost member = await MemberAsync();
         await Mesh(member).ConnectAsync(new(member.Url));
         using ClientWebSocket socket = new();
-        Assert.Equal(HttpStatusCode.SwitchingProtocols, await KnockAsync(socket, member));
+        Assert.Equal(HttpStatusCode.SwitchingProtocols, await TryConnectAsync(socket, member));
 
         await AnnounceAsync(socket, "other");
         string heard = await ReadToEndAsync(socket);
@@ -83,21 +83,21 @@ public sealed class NewcomerTests
     {
         await using ApiHost member = await MemberAsync();
         using ClientWebSocket early = new(), socket = new(), late = new();
-        Assert.Equal(HttpStatusCode.Forbidden, await KnockAsync(early, member));
+        Assert.Equal(HttpStatusCode.Forbidden, await TryConnectAsync(early, member));
 
         await Mesh(member).ConnectAsync(new(member.Url));
-        Assert.Equal(HttpStatusCode.SwitchingProtocols, await KnockAsync(socket, member));
+        Assert.Equal(HttpStatusCode.SwitchingProtocols, await TryConnectAsync(socket, member));
         await AnnounceAsync(socket, "gaming");
         Assert.Contains(Mesh(member).PeerId.ToString(), await ReadAsync(socket, "peer-discovered"), StringComparison.Ordinal);
 
         await Mesh(member).DisconnectAsync();
         await ReadToEndAsync(socket);
         Assert.Equal((WebSocketCloseStatus.NormalClosure, "Server shutting down"), (socket.CloseStatus, socket.CloseStatusDescription));
-        Assert.Equal(HttpStatusCode.Forbidden, await KnockAsync(late, member));
+        Assert.Equal(HttpStatusCode.Forbidden, await TryConnectAsync(late, member));
 
         await Mesh(member).ConnectAsync(new(member.Url));
         using ClientWebSocket again = new();
-        Assert.Equal(HttpStatusCode.SwitchingProtocols, await KnockAsync(again, member));
+        Assert.Equal(HttpStatusCode.SwitchingProtocols, await TryConnectAsync(again, member));
     }
 
     private static Task<ApiHost> MemberAsync(PeerPigeonNewcomerOptions? options = null) => ApiHost.StartAsync(
@@ -108,7 +108,7 @@ public sealed class NewcomerTests
 
     private static IPeerPigeonMesh Mesh(ApiHost host) => host.Services.GetRequiredService<MeshRegistry>().Get(MeshRegistry.DefaultName);
 
-    private static async Task<HttpStatusCode> KnockAsync(ClientWebSocket socket, ApiHost member, string? token = null, string? header = null)
+    private static async Task<HttpStatusCode> TryConnectAsync(ClientWebSocket socket, ApiHost member, string? token = null, string? header = null)
     {
         socket.Options.CollectHttpResponseDetails = true;
         if (token is not null)
@@ -118,7 +118,7 @@ public sealed class NewcomerTests
         using CancellationTokenSource patience = new(HangGuard);
         try
         {
-            await socket.ConnectAsync(new($"{member.Url.Replace("http", "ws", StringComparison.Ordinal)}/?peerId={Stranger}"), patience.Token);
+            await socket.ConnectAsync(new($"{member.Url.Replace("http", "ws", StringComparison.Ordinal)}/?peerId={UnknownId}"), patience.Token);
         }
         catch (WebSocketException)
         {

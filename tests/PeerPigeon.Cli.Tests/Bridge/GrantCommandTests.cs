@@ -27,7 +27,7 @@ public sealed class GrantCommandTests : IDisposable
     {
         DateTimeOffset before = DateTimeOffset.UtcNow;
 
-        Assert.Equal(ExitCodes.Done, await RunAsync(Secret + "\n", "--by", "work", "--days", "2"));
+        Assert.Equal(ExitCodes.Success, await RunAsync(Secret + "\n", "--by", "work", "--days", "2"));
 
         Assert.True(BridgeGrant.TryParse(Assert.Single(_out.Lines), out BridgeGrant? grant));
         Assert.Equal(("work", "gaming", "work"), (grant.By.Value, grant.From.Value, grant.To.Value));
@@ -41,7 +41,7 @@ public sealed class GrantCommandTests : IDisposable
     [InlineData("short", "work", "holds 5 characters; a bridge secret has 16 at least")]
     public async Task Invalid_grant_is_reported_in_one_line_without_the_secret(string secret, string by, string named)
     {
-        Assert.Equal(ExitCodes.Unusable, await RunAsync(secret, "--by", by));
+        Assert.Equal(ExitCodes.UsageError, await RunAsync(secret, "--by", by));
 
         string line = Assert.Single(_error.Lines);
         Assert.Contains(named, line, StringComparison.Ordinal);
@@ -54,6 +54,6 @@ public sealed class GrantCommandTests : IDisposable
         await File.WriteAllTextAsync(_file, secret);
         return await PigeonProgram.RunAsync(
             ["grant", "gaming", "work", "--reader", Reader, "--writer", Writer, "--secret-file", _file, .. arguments],
-            new Surroundings { Out = _out, Error = _error, In = Stream.Null });
+            new CliEnvironment { Out = _out, Error = _error, In = Stream.Null });
     }
 }

@@ -19,7 +19,7 @@ public sealed class HttpAddressTests : IDisposable
     public void Port_or_IP_with_port_is_accepted(string typed, string address) =>
         Assert.Equal(
             address,
-            JoinCommand.Read(PigeonProgram.Create(Around()).Parse(["join", "ws://h:1", "--network", "a", "--http", typed])).Http?.ToString());
+            JoinCommand.Read(PigeonProgram.Create(CreateEnv()).Parse(["join", "ws://h:1", "--network", "a", "--http", typed])).Http?.ToString());
 
     [Theory]
     [InlineData("::1")]
@@ -29,11 +29,11 @@ public sealed class HttpAddressTests : IDisposable
     [InlineData("[::1]:70000")]
     public async Task Address_without_a_valid_port_is_refused(string typed)
     {
-        Assert.Equal(ExitCodes.Unusable, await PigeonProgram.RunAsync(["join", "ws://127.0.0.1:1", "--network", "a", "--http", typed], Around()));
+        Assert.Equal(ExitCodes.UsageError, await PigeonProgram.RunAsync(["join", "ws://127.0.0.1:1", "--network", "a", "--http", typed], CreateEnv()));
         Assert.Contains(
             $"--http '{typed}' must be a whole number of a TCP port from 0 to 65535, or IP:PORT, and [IP]:PORT for IPv6",
             Assert.Single(_screen.Lines), StringComparison.Ordinal);
     }
 
-    private Surroundings Around() => new() { In = Stream.Null, Out = _screen, Error = _screen };
+    private CliEnvironment CreateEnv() => new() { In = Stream.Null, Out = _screen, Error = _screen };
 }

@@ -11,7 +11,7 @@ namespace PeerPigeon.Cli.Tests.CommandLine;
 public sealed class SecretTests : IDisposable
 {
     private const string Secret = "hunter2";
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
     private readonly Screen _out = new();
     private readonly Screen _error = new();
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-secrets-").FullName;
@@ -44,13 +44,13 @@ public sealed class SecretTests : IDisposable
     [InlineData("join ws://HERE --network a --ice-servr=turn:me:hunter2@HERE", "unknown option '…@HERE'; did you mean --ice-server?")]
     [InlineData("join ws://HERE --network a --ice-server stuns:me:hunter2@HERE", "--ice-server: an ICE server must be")]
     [InlineData("join ws://HERE --network a --http me:hunter2@HERE", "--http '…@HERE'")]
-    public async Task An_error_does_not_repeat_a_password(string arguments, string said)
+    public async Task An_error_does_not_repeat_a_password(string arguments, string expected)
     {
-        Assert.Equal(ExitCodes.Unusable, await RunAsync(Here(arguments).Split(' ')));
+        Assert.Equal(ExitCodes.UsageError, await RunAsync(Here(arguments).Split(' ')));
 
         string line = Assert.Single(_error.Lines);
         Assert.DoesNotContain(Secret, line, StringComparison.Ordinal);
-        Assert.Contains(Here(said), line, StringComparison.Ordinal);
+        Assert.Contains(Here(expected), line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class SecretTests : IDisposable
         await File.WriteAllTextAsync(file, $"# ours\r\n\r\nturn:pigeon:{Secret}@127.0.0.1:3478\rstun:127.0.0.1\n");
 
         JoinArguments given = JoinCommand.Read(
-            PigeonProgram.Create(Around()).Parse(
+            PigeonProgram.Create(CreateEnv()).Parse(
                 ["join", "ws://h:1", "--network", "gaming", "--ice-server", "stun:[::1]", "--ice-server-file", file]));
 
         Assert.Equal(["stun:[::1]", $"turn:pigeon:{Secret}@127.0.0.1:3478", "stun:127.0.0.1"], given.Link.IceServers.AsEnumerable());
@@ -75,16 +75,16 @@ public sealed class SecretTests : IDisposable
         "join ws://HERE --network a --ice-server-file FILE",
         "pigeon join: --ice-server-file 'secrets.txt': line 2: a TURN server needs a user and a password")]
     [InlineData("doctor --ice-server-file FILE", "pigeon doctor: --ice-server-file 'secrets.txt': line 2: a TURN server needs a user and a password")]
-    public async Task Invalid_ICE_server_line_is_reported_by_its_number(string arguments, string said)
+    public async Task Invalid_ICE_server_line_is_reported_by_its_number(string arguments, string expected)
     {
         await File.WriteAllTextAsync(Path.Combine(_directory, "secrets.txt"), Here($"stun:HERE\nturn:{Secret}@HERE\n"));
 
         Assert.Equal(
-            ExitCodes.Unusable,
+            ExitCodes.UsageError,
             await RunAsync(Here(arguments).Replace("FILE", Path.Combine(_directory, "secrets.txt"), StringComparison.Ordinal).Split(' ')));
 
         string line = Assert.Single(_error.Lines);
-        Assert.StartsWith(said, line, StringComparison.Ordinal);
+        Assert.StartsWith(expected, line, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, line, StringComparison.Ordinal);
         Assert.Empty(_out.Lines);
     }
@@ -98,7 +98,7 @@ public sealed class SecretTests : IDisposable
         string file = Path.Combine(_directory, "ansi.txt");
         await File.WriteAllBytesAsync(file, [(byte)'\n', .. "hunter2"u8, 0xfc]);
 
-        Assert.Equal(ExitCodes.Unusable, await RunAsync("join", Here("ws://HERE"), "--network", "a", option, file));
+        Assert.Equal(ExitCodes.UsageError, await RunAsync("join", Here("ws://HERE"), "--network", "a", option, file));
 
         Assert.Equal(
             $"pigeon join: {option} 'ansi.txt': line 2, column 8: byte 0xFC is no UTF-8; the file seems to be in Windows-1252 (\"ANSI\") or a code page like it; save it as UTF-8", Assert.Single(_error.Lines));
@@ -113,16 +113,16 @@ public sealed class SecretTests : IDisposable
         string file = Path.Combine(_directory, "locked.txt");
         await using FileStream locked = new(file, FileMode.Create, FileAccess.Write, FileShare.None);
 
-        Assert.Equal(ExitCodes.Unusable, await RunAsync("join", Here("ws://HERE"), "--network", "a", option, file));
+        Assert.Equal(ExitCodes.UsageError, await RunAsync("join", Here("ws://HERE"), "--network", "a", option, file));
 
         string line = Assert.Single(_error.Lines);
         Assert.StartsWith($"pigeon join: {option} 'locked.txt' cannot be read: ", line, StringComparison.Ordinal);
         Assert.EndsWith("; let this user read it", line, StringComparison.Ordinal);
     }
 
-    private Surroundings Around() => new() { In = Stream.Null, Out = _out, Error = _error };
+    private CliEnvironment CreateEnv() => new() { In = Stream.Null, Out = _out, Error = _error };
 
     private string Here(string text) => text.Replace("HERE", $"{_here.LocalEndpoint}", StringComparison.Ordinal);
 
-    private Task<int> RunAsync(params string[] arguments) => PigeonProgram.RunAsync(arguments, Around()).WaitAsync(Hang);
+    private Task<int> RunAsync(params string[] arguments) => PigeonProgram.RunAsync(arguments, CreateEnv()).WaitAsync(HangGuard);
 }

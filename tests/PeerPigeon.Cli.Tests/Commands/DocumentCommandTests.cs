@@ -80,7 +80,7 @@ public sealed class DocumentCommandTests : IAsyncLifetime
     {
         string owner = $"{_peers.First.PeerId}";
         List<string> shown = [];
-        TextCommands typed = new(_peers.First, _commands, shown.Add, new(TimeProvider.System), Paint.None);
+        TextCommands typed = new(_peers.First, _commands, shown.Add, new(TimeProvider.System), AnsiColors.None);
         foreach ((string line, string answer) in (((string, string)[])
             [
                 ("/store list", "no documents"),

@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Tests.Commands;
 
 public sealed class JsonCommandTests : IDisposable
 {
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
     private readonly FakeMesh _mesh = new();
     private readonly Screen _screen = new();
     private readonly Keyboard _keyboard = new();
@@ -119,7 +119,7 @@ public sealed class JsonCommandTests : IDisposable
         _mesh.OnSend = (_, _) => sent.Task;
         for (var i = 0; i <= JsonCommandLoop.MaxRunning; i++)
             await _keyboard.TypeAsync($$"""{"id":{{i}},"cmd":"send","content":"x"}""");
-        await Polling.UntilAsync(() => _time.Pending > 0, Hang, "wait for room");
+        await Polling.UntilAsync(() => _time.Pending > 0, HangGuard, "wait for room");
 
         sent.SetResult(new("m", NetworkName.Global));
 
@@ -133,8 +133,8 @@ public sealed class JsonCommandTests : IDisposable
         _mesh.OnSend = (_, _) => sent.Task;
         for (var i = 0; i <= JsonCommandLoop.MaxRunning; i++)
             await _keyboard.TypeAsync($$"""{"id":{{i}},"cmd":"send","content":"x"}""");
-        await Polling.UntilAsync(() => _time.Pending > 0, Hang, "wait for room");
-        _time.Advance(JsonCommandLoop.Patience);
+        await Polling.UntilAsync(() => _time.Pending > 0, HangGuard, "wait for room");
+        _time.Advance(JsonCommandLoop.SlotTimeout);
 
         JObject refused = await _screen.EventAsync("reply");
         Assert.Equal(MeshErrors.Busy, (string?)refused["error"]!["code"]);
@@ -165,10 +165,10 @@ public sealed class JsonCommandTests : IDisposable
         _mesh.OnSend = (_, stop) => new TaskCompletionSource<SentMessage>().Task.WaitAsync(stop);
         await _keyboard.TypeAsync("""{"id":1,"cmd":"send","content":"x"}""");
         await _keyboard.TypeAsync("""{"id":2,"cmd":"quit"}""");
-        await Polling.UntilAsync(() => _time.Pending > 0, Hang, "timer of the last commands");
-        _time.Advance(JsonCommandLoop.LastCommands);
+        await Polling.UntilAsync(() => _time.Pending > 0, HangGuard, "timer of the last commands");
+        _time.Advance(JsonCommandLoop.DrainTimeout);
 
-        Assert.True(await _running.WaitAsync(Hang));
+        Assert.True(await _running.WaitAsync(HangGuard));
         Assert.Equal(["1", "2"], _screen.Lines.Select(line => Screen.Parse(line)["id"]!.ToString()));
         Assert.Equal(MeshErrors.NotConnected, (string?)Screen.Parse(_screen.Lines[0])["error"]!["code"]);
     }
@@ -178,6 +178,6 @@ public sealed class JsonCommandTests : IDisposable
     {
         _keyboard.Close();
 
-        Assert.False(await _running.WaitAsync(Hang));
+        Assert.False(await _running.WaitAsync(HangGuard));
     }
 }

@@ -19,7 +19,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("pigeon-docs-").FullName;
     private readonly Dictionary<string, string> _ports = [];
     private readonly Dictionary<string, string> _variables = [];
-    private readonly List<(string Command, Process Process)> _staying = [];
+    private readonly List<(string Command, Process Process)> _longRunning = [];
     private string _lastPeer = "";
 
     /// <summary>Runs the page. A failure throws with its line number.</summary>
@@ -36,13 +36,13 @@ internal sealed partial class DocRunner : IAsyncDisposable
                 await RunAsync($"{page}:{block.Line}", Rewrite(command));
         }
 
-        foreach ((string command, Process process) in Enumerable.Reverse(_staying))
+        foreach ((string command, Process process) in Enumerable.Reverse(_longRunning))
             await StopAsync($"{page}: '{command}'", process);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach ((_, Process process) in _staying)
+        foreach ((_, Process process) in _longRunning)
         {
             if (!process.HasExited)
                 process.Kill(entireProcessTree: true);
@@ -65,7 +65,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
     [GeneratedRegex("^(?<id>[0-9a-f]{8}) in ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Joined();
 
-    private static bool Stays(string command) =>
+    private static bool IsLongRunning(string command) =>
         command.StartsWith("sample ", StringComparison.Ordinal)
         || command.StartsWith("curl -N ", StringComparison.Ordinal)
         || (command.Split(' ') is ["pigeon", "hub" or "join" or "demo" or "bridge", ..] && !command.Contains("--seconds", StringComparison.Ordinal)
@@ -91,7 +91,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
             return;
         }
 
-        bool stays = Stays(command);
+        bool stays = IsLongRunning(command);
         ProcessStartInfo start = new("bash", ["-c", (stays ? "exec " : "") + Shell(command)])
         {
             WorkingDirectory = _directory, UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true,
@@ -101,7 +101,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
             start.Environment[name] = value;
         start.Environment["PIGEON"] = Path.Combine(AppContext.BaseDirectory, "pigeon.dll");
         Process process = Process.Start(start)!;
-        List<string> said = [];
+        List<string> output = [];
         TaskCompletionSource ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
         process.OutputDataReceived += (_, line) => Take(line.Data);
         process.ErrorDataReceived += (_, line) => Take(line.Data);
@@ -109,9 +109,9 @@ internal sealed partial class DocRunner : IAsyncDisposable
         process.BeginErrorReadLine();
         if (stays)
         {
-            _staying.Add((command, process));
-            await Task.WhenAny(ready.Task, process.WaitForExitAsync(), Task.Delay(Patience.Start));      // the delay only ends a hang
-            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; it said: {Said()}");
+            _longRunning.Add((command, process));
+            await Task.WhenAny(ready.Task, process.WaitForExitAsync(), Task.Delay(TestTimeouts.Start));      // the delay only ends a hang
+            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; it said: {LastOutput()}");
             return;
         }
 
@@ -120,15 +120,15 @@ internal sealed partial class DocRunner : IAsyncDisposable
         bool ended = process.HasExited;
         if (!ended)
             process.Kill(entireProcessTree: true);
-        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; it said: {Said()}");
+        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; it said: {LastOutput()}");
         process.Dispose();
 
         void Take(string? line)
         {
             if (line is null)
                 return;
-            lock (said)
-                said.Add(line);
+            lock (output)
+                output.Add(line);
             if (Joined().Match(line) is { Success: true } joined)
                 _lastPeer = joined.Groups["id"].Value;
             if (command.StartsWith("curl -N ", StringComparison.Ordinal)
@@ -137,10 +137,10 @@ internal sealed partial class DocRunner : IAsyncDisposable
                 ready.TrySetResult();
         }
 
-        string Said()
+        string LastOutput()
         {
-            lock (said)
-                return string.Join(" | ", said.TakeLast(8));
+            lock (output)
+                return string.Join(" | ", output.TakeLast(8));
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed partial class DocRunner : IAsyncDisposable
         ["sample", string name, string arguments] => $"dotnet '{Path.Combine(AppContext.BaseDirectory, name + ".dll")}' {arguments}",
         // A peer that has just been started may not be there yet.
         ["curl", ..] => $"curl -fsS --retry 5 --retry-all-errors {command["curl ".Length..]}",
-        _ when Stays(command) => $"dotnet \"$PIGEON\" {command["pigeon ".Length..]}",
+        _ when IsLongRunning(command) => $"dotnet \"$PIGEON\" {command["pigeon ".Length..]}",
         _ => $"pigeon() {{ dotnet \"$PIGEON\" \"$@\"; }}; {command}",
     };
 
@@ -158,8 +158,8 @@ internal sealed partial class DocRunner : IAsyncDisposable
     {
         if (!process.HasExited)
             Assert.Equal(0, Kill(process.Id, 2));
-        await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(Patience.End));      // the delay only ends a hang
-        Assert.True(process.HasExited, $"{what} still runs {Patience.End.TotalSeconds:0} s after SIGINT");
+        await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(TestTimeouts.End));      // the delay only ends a hang
+        Assert.True(process.HasExited, $"{what} still runs {TestTimeouts.End.TotalSeconds:0} s after SIGINT");
         Assert.True(process.ExitCode is 0 or 130, $"{what} ended with {process.ExitCode} after SIGINT");
     }
 

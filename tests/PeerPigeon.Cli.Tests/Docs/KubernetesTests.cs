@@ -101,8 +101,8 @@ public sealed class KubernetesTests : IDisposable
         File.WriteAllText(
             Path.Combine(_secret, "tls-combined.pem"), certificate.GetRSAPrivateKey()!.ExportPkcs8PrivateKeyPem() + "\n" + certificate.ExportCertificatePem());
         File.WriteAllText(Path.Combine(_secret, "ca.crt"), certificate.ExportCertificatePem());
-        Surroundings around = new() { In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null };
-        System.CommandLine.ParseResult parsed = PigeonProgram.Create(around).Parse([.. Container.Args.Select(argument => argument
+        CliEnvironment env = new() { In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null };
+        System.CommandLine.ParseResult parsed = PigeonProgram.Create(env).Parse([.. Container.Args.Select(argument => argument
             .Replace("$(POD_IP)", "192.0.2.7", StringComparison.Ordinal)
             .Replace(Container.VolumeMounts.Single().MountPath, _secret, StringComparison.Ordinal))]);
         Assert.Empty(parsed.Errors);

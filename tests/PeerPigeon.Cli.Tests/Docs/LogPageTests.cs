@@ -17,13 +17,13 @@ public sealed partial class LogPageTests
     [Fact]
     public void Documented_table_lists_every_log_event()
     {
-        string[] real = [.. MeshLog.All.Select(line => $"{line.Id.Id} {line.Id.Name} {Name(line.Level)} {string.Join(", ", Hole().Matches(line.Template).Select(hole => $"`{hole.Groups["name"]}`"))}")];
-        string[] told = [.. File.ReadLines(Repository.PathOf("docs/telemetry.md"))
+        string[] real = [.. MeshLog.All.Select(line => $"{line.Id.Id} {line.Id.Name} {Name(line.Level)} {string.Join(", ", Placeholder().Matches(line.Template).Select(hole => $"`{hole.Groups["name"]}`"))}")];
+        string[] documented = [.. File.ReadLines(Repository.PathOf("docs/telemetry.md"))
             .Where(line => Row().IsMatch(line))
             .Select(line => line.Split('|', StringSplitOptions.TrimEntries))
             .Select(cells => $"{cells[1]} {cells[2]} {cells[3]} {cells[5]}")];
 
-        Assert.Equal(real, told);
+        Assert.Equal(real, documented);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed partial class LogPageTests
     };
 
     [GeneratedRegex(@"\{(?<name>\w+)\}", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex Hole();
+    private static partial Regex Placeholder();
 
     [GeneratedRegex(@"^\| [0-9]{4} \|", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Row();

@@ -24,7 +24,7 @@ public sealed partial class SampleTests
             Assert.Equal(202, (int)sent.StatusCode);
 
             JArray heard = await Polling.UntilAsync(
-                async () => JArray.Parse(await two.GetStringAsync("chat")) is { Count: > 0 } messages ? messages : null, Patience.Mesh, "message");
+                async () => JArray.Parse(await two.GetStringAsync("chat")) is { Count: > 0 } messages ? messages : null, TestTimeouts.Mesh, "message");
             Assert.Equal("good morning team-alpha", $"{heard[0]["text"]} {heard[0]["network"]}");
             Assert.Equal("team-alpha", (string?)JObject.Parse(await two.GetStringAsync("api/status"))["networkName"]);
             using HttpResponseMessage refused = await one.PostAsJsonAsync("chat", new { text = " " });
@@ -46,7 +46,7 @@ public sealed partial class SampleTests
 
     private static async Task<Uri> AddressAsync(Process service)
     {
-        while (await service.StandardOutput.ReadLineAsync().WaitAsync(Patience.Start) is { } line)
+        while (await service.StandardOutput.ReadLineAsync().WaitAsync(TestTimeouts.Start) is { } line)
         {
             if (Listening().Match(line) is { Success: true } found)
             {

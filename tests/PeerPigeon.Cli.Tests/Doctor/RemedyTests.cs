@@ -55,7 +55,7 @@ public sealed class RemedyTests
     public async Task Refused_TURN_credentials_from_the_hub_point_to_its_clock_and_secret()
     {
         using Coturn turn = new("--use-auth-secret", "--static-auth-secret=s3cret");
-        HubOffer offer = new(HasRelay: false, new() { Servers = [$"turn:1%3Apeer:expired@{turn.Address}"] });
+        HubTraversalInfo offer = new(HasRelay: false, new() { Servers = [$"turn:1%3Apeer:expired@{turn.Address}"] });
 
         IReadOnlyList<Finding> found =
             await new ReachChecks(new("ws://127.0.0.1:9"), offer, Team, token: null, TimeProvider.System).RunAsync([], CancellationToken.None);

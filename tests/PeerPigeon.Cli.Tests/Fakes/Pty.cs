@@ -11,7 +11,7 @@ internal sealed class Pty : IAsyncDisposable
     private readonly StringBuilder _shown = new();
     private readonly Task _reading;
     private volatile bool _hasEnded;
-    private readonly Changes _changes = new();
+    private readonly ChangeSignal _changes = new();
 
     public Pty(string command, string directory)
     {
@@ -60,7 +60,7 @@ internal sealed class Pty : IAsyncDisposable
     {
         if (!_process.HasExited)
             _process.Kill(entireProcessTree: true);
-        await _process.WaitForExitAsync().WaitAsync(Patience.End);
+        await _process.WaitForExitAsync().WaitAsync(TestTimeouts.End);
         _process.Dispose();
     }
 
@@ -71,10 +71,10 @@ internal sealed class Pty : IAsyncDisposable
         {
             lock (_shown)
                 _shown.Append(buffer, 0, length);
-            _changes.Tell();
+            _changes.Notify();
         }
 
         _hasEnded = true;
-        _changes.Tell();
+        _changes.Notify();
     }
 }

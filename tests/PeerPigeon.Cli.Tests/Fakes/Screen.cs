@@ -8,7 +8,7 @@ namespace PeerPigeon.Cli.Tests.Fakes;
 internal sealed class Screen : TextWriter
 {
     // A guard against hanging for ever, not a measure: nothing in process takes this long.
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     private readonly List<string> _lines = [];
     private readonly StringBuilder _line = new();
@@ -67,7 +67,7 @@ internal sealed class Screen : TextWriter
                 more = _more.Task;
             }
 
-            await more.WaitAsync(Hang);
+            await more.WaitAsync(HangGuard);
         }
     }
 

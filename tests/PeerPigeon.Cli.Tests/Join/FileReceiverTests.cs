@@ -38,7 +38,7 @@ public sealed class FileReceiverTests : IDisposable
     public async Task File_is_refused_when_it_would_use_the_minimum_free_space()
     {
         using FileReceiver files = Receiver(quota: long.MaxValue);
-        _disk = DiskShare.MinFreeBytes + (2 * Chunk);
+        _disk = DiskQuota.MinFreeBytes + (2 * Chunk);
 
         await TakeAsync(files, "a.txt", chunks: 5);
         await TakeAsync(files, "b.txt", chunks: 2);
@@ -51,7 +51,7 @@ public sealed class FileReceiverTests : IDisposable
     [Theory]
     [InlineData(11 * Chunk, "that are theirs")]
     [InlineData(FileReceiver.MaxFileBytes + 1, "the most that one file may have")]
-    public async Task File_announced_as_too_large_is_refused_before_reading(long size, string said)
+    public async Task File_announced_as_too_large_is_refused_before_reading(long size, string expected)
     {
         using FileReceiver files = Receiver(quota: 10 * Chunk);
         var read = false;
@@ -65,22 +65,22 @@ public sealed class FileReceiverTests : IDisposable
         await files.TakeAsync(new(Sender, "a.txt", size, Chunks()));
 
         Assert.False(read);
-        Assert.Contains(said, Assert.Single(_shown), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(_shown), StringComparison.Ordinal);
         Assert.Empty(Kept());
     }
 
     [Fact]
     public void Empty_files_count_towards_the_file_limit()
     {
-        DiskShare share = new(_directory, long.MaxValue, () => long.MaxValue);
+        DiskQuota share = new(_directory, long.MaxValue, () => long.MaxValue);
         string there = Path.Combine(_directory, "there");
         File.WriteAllText(there, "");
-        for (var i = 0; i < DiskShare.MaxFiles - 1; i++)
+        for (var i = 0; i < DiskQuota.MaxFiles - 1; i++)
             Keep(share, Path.Combine(_directory, $"gone-{i}"));
         Keep(share, there);
 
         // All but one were moved away since.
-        for (var i = 0; i < DiskShare.MaxFiles - 1; i++)
+        for (var i = 0; i < DiskQuota.MaxFiles - 1; i++)
             _ = share.Begin(announced: null);
         Assert.Contains("files of neighbours", Assert.Throws<IOException>(() => share.Begin(announced: null)).Message, StringComparison.Ordinal);
     }
@@ -88,25 +88,25 @@ public sealed class FileReceiverTests : IDisposable
     [Theory]
     [InlineData("--save d --save-quota 0", "--save-quota '0' must be a whole number of GiB from 1 to 1000000")]
     [InlineData("--save-quota 3", "--save-quota is for the directory of --save DIR; give both")]
-    public void Invalid_quota_option_is_refused(string options, string said)
+    public void Invalid_quota_option_is_refused(string options, string expected)
     {
-        Surroundings around = new() { In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null };
-        ParseResult parsed = PigeonProgram.Create(around).Parse($"join ws://hub --network a {options}");
+        CliEnvironment env = new() { In = Stream.Null, Out = TextWriter.Null, Error = TextWriter.Null };
+        ParseResult parsed = PigeonProgram.Create(env).Parse($"join ws://hub --network a {options}");
 
         string error = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : Assert.Throws<CliException>(() => JoinCommand.Read(parsed)).Message;
 
-        Assert.Contains(said, error, StringComparison.Ordinal);
+        Assert.Contains(expected, error, StringComparison.Ordinal);
     }
 
-    private static void Keep(DiskShare share, string path)
+    private static void Keep(DiskQuota share, string path)
     {
-        using DiskShare.Part part = share.Begin(announced: null);
+        using DiskQuota.Reservation part = share.Begin(announced: null);
         part.KeptAs = path;
     }
 
     private FileReceiver Receiver(long quota) =>
         new(
-            new FakeMesh(), _directory, quota, new Transfers(TimeProvider.System), _shown.Add, Paint.None,
+            new FakeMesh(), _directory, quota, new Transfers(TimeProvider.System), _shown.Add, AnsiColors.None,
             () => _disk - new DirectoryInfo(_directory).EnumerateFiles().Sum(file => file.Length));
 
     private string[] Kept() => [.. Directory.EnumerateFiles(_directory).Select(file => Path.GetFileName(file)!).Order(StringComparer.Ordinal)];

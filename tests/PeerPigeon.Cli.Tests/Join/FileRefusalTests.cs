@@ -47,7 +47,7 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
     public async Task Saved_file_arrives_intact()
     {
         string directory = Directory.CreateTempSubdirectory("pigeon-saved-").FullName;
-        using FileReceiver receiver = new(_peers.Second, directory, long.MaxValue, new(TimeProvider.System), _there.WriteLine, Paint.None);
+        using FileReceiver receiver = new(_peers.Second, directory, long.MaxValue, new(TimeProvider.System), _there.WriteLine, AnsiColors.None);
 
         await SendAsync();
 
@@ -60,7 +60,7 @@ public sealed class FileRefusalTests : IAsyncLifetime, IDisposable
     private async Task SendAsync()
     {
         using MeshCommands commands = new(_peers.First, TimeProvider.System);
-        await new TextCommands(_peers.First, commands, _here.WriteLine, new(TimeProvider.System), Paint.None).RunAsync(
+        await new TextCommands(_peers.First, commands, _here.WriteLine, new(TimeProvider.System), AnsiColors.None).RunAsync(
             $"/file {_peers.Second.PeerId} {_file}", CancellationToken.None);
     }
 }

@@ -54,8 +54,8 @@ public class JoinCompletionTests
                 phase, null, now.AddMinutes(-1).ToUnixTimeMilliseconds(), next is { } s ? now.AddSeconds(s).ToUnixTimeMilliseconds() : null),
         };
 
-        Assert.Equal(row, StatusRow.Of(status, now, TimeZoneInfo.Utc, 120, Paint.None));
-        Assert.True(Cells.Of(StatusRow.Of(status, now, TimeZoneInfo.Utc, 30, Paint.None)) <= 30);
+        Assert.Equal(row, StatusRow.Of(status, now, TimeZoneInfo.Utc, 120, AnsiColors.None));
+        Assert.True(TextWidth.Of(StatusRow.Of(status, now, TimeZoneInfo.Utc, 30, AnsiColors.None)) <= 30);
     }
 
     [Theory]
@@ -73,8 +73,8 @@ public class JoinCompletionTests
     [InlineData("setup.exe. ", "setup.exe")]
     [InlineData(null, "stream-ab12")]
     [InlineData("a\u001b[31mb.txt", "au001b[31mb.txt")]
-    public void Remote_file_names_are_sanitized(string? theirs, string ours) =>
-        Assert.Equal(ours, FileReceiver.SafeName(theirs, "ab-12"));
+    public void Remote_file_names_are_sanitized(string? remoteName, string sanitized) =>
+        Assert.Equal(sanitized, FileReceiver.SafeName(remoteName, "ab-12"));
 
     [Fact]
     public void Shortening_a_name_does_not_produce_a_device_name() =>

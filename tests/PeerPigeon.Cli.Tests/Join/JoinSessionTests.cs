@@ -10,7 +10,7 @@ namespace PeerPigeon.Cli.Tests.Join;
 
 public sealed class JoinSessionTests : IDisposable
 {
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
     private static readonly PeerId Other = PeerId.Parse("bbbb" + new string('0', 36));
     private readonly FakeMesh _mesh = new();
     private readonly Screen _screen = new();
@@ -32,7 +32,7 @@ public sealed class JoinSessionTests : IDisposable
 
         await _keyboard.TypeAsync("""{"id":1,"cmd":"quit"}""");
 
-        Assert.True(await session.WaitAsync(Hang));
+        Assert.True(await session.WaitAsync(HangGuard));
         Assert.Equal("ready", (string?)Screen.Parse(_screen.Lines[0])["event"]);
         Assert.Equal(["connect ws://hub:1", "disconnect"], _mesh.Calls);
         Assert.False((bool)Screen.Parse(_screen.Lines[^1])["status"]!["connected"]!);
@@ -49,7 +49,7 @@ public sealed class JoinSessionTests : IDisposable
 
         await _stop.CancelAsync();
 
-        Assert.False(await session.WaitAsync(Hang));
+        Assert.False(await session.WaitAsync(HangGuard));
         Assert.Equal("disconnect", _mesh.Calls[^1]);
     }
 
@@ -62,7 +62,7 @@ public sealed class JoinSessionTests : IDisposable
         Assert.Equal("\u009b2J\u007f", (string?)(await _screen.EventAsync("message"))["content"]);
         Assert.DoesNotContain(_screen.Lines, line => line.Any(char.IsControl));
         await _stop.CancelAsync();
-        await session.WaitAsync(Hang);
+        await session.WaitAsync(HangGuard);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class JoinSessionTests : IDisposable
 
         await _keyboard.TypeAsync("good night");
         await _keyboard.TypeAsync("/quit");
-        Assert.True(await session.WaitAsync(Hang));
+        Assert.True(await session.WaitAsync(HangGuard));
         Assert.Contains("dm bbbb0000 \"see you\"", _mesh.Calls);
         Assert.Contains("send good night", _mesh.Calls);
         Assert.DoesNotContain(_screen.Lines, line => line.Contains('\u001b', StringComparison.Ordinal));
@@ -120,13 +120,13 @@ public sealed class JoinSessionTests : IDisposable
         _mesh.Change(MeshStatusChange.Reconnecting, "another outage", status => status);
         await _screen.LineAsync(line => line.Contains("another outage", StringComparison.Ordinal));
 
-        string told = Assert.Single(_screen.Lines, line => line.Contains("hub is not there", StringComparison.Ordinal));
+        string reported = Assert.Single(_screen.Lines, line => line.Contains("hub is not there", StringComparison.Ordinal));
         if (json)
             Assert.Equal(
                 ("error", MeshErrors.HubUnreachable, "hub is not there, try 0"),
-                ((string?)Screen.Parse(told)["event"], (string?)Screen.Parse(told)["code"], (string?)Screen.Parse(told)["message"]));
+                ((string?)Screen.Parse(reported)["event"], (string?)Screen.Parse(reported)["code"], (string?)Screen.Parse(reported)["message"]));
         await _stop.CancelAsync();
-        await session.WaitAsync(Hang);
+        await session.WaitAsync(HangGuard);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class JoinSessionTests : IDisposable
         JObject missed = await _screen.EventAsync("messages-missed");
         Assert.Equal((Other.ToString(), "gaming", 17), ((string?)missed["origin"], (string?)missed["networkName"], (int)missed["count"]!));
         await _stop.CancelAsync();
-        await session.WaitAsync(Hang);
+        await session.WaitAsync(HangGuard);
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class JoinSessionTests : IDisposable
         Assert.DoesNotContain("disconnect", _mesh.Calls);
         arrived.SetResult();
 
-        Assert.True(await session.WaitAsync(Hang));
+        Assert.True(await session.WaitAsync(HangGuard));
         Assert.Contains(_screen.Lines, line => line.StartsWith("→ bbbb0000", StringComparison.Ordinal));
     }
 
@@ -175,10 +175,10 @@ public sealed class JoinSessionTests : IDisposable
         Task<bool> session = Start(json: false);
 
         await _keyboard.TypeAsync(string.Join('\n', Enumerable.Range(0, Lines)) + "\n/quit");
-        await full.Task.WaitAsync(Hang);
+        await full.Task.WaitAsync(HangGuard);
         sent.SetResult(new("id", _mesh.NetworkName));
 
-        Assert.True(await session.WaitAsync(Hang));
+        Assert.True(await session.WaitAsync(HangGuard));
         Assert.Equal(Lines, count);
     }
 
@@ -187,8 +187,8 @@ public sealed class JoinSessionTests : IDisposable
 
     private Task<bool> Start(bool json)
     {
-        Surroundings around = new() { In = _keyboard.Stream, Out = _screen, Error = TextWriter.Null };
+        CliEnvironment env = new() { In = _keyboard.Stream, Out = _screen, Error = TextWriter.Null };
         JoinArguments arguments = new() { Hub = new("ws://hub:1"), Network = NetworkName.Parse("gaming"), Json = json };
-        return new JoinSession(_mesh, arguments, around, static _ => { }).RunAsync(_stop.Token);
+        return new JoinSession(_mesh, arguments, env, static _ => { }).RunAsync(_stop.Token);
     }
 }

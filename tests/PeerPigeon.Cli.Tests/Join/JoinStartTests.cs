@@ -32,7 +32,7 @@ public sealed class JoinStartTests : IDisposable
             Hub = new("ws://127.0.0.1:1"), Network = NetworkName.Parse("gaming"), Http = new(IPAddress.Loopback, 0), Json = true
         };
 
-        Assert.Equal(code, await JoinVerb.RunAsync(arguments, Around(), signals));
+        Assert.Equal(code, await JoinVerb.RunAsync(arguments, CreateEnv(), signals));
         Assert.Empty(_error.Lines);
     }
 
@@ -53,7 +53,7 @@ public sealed class JoinStartTests : IDisposable
         "join ws://127.0.0.1:1 --network a --http 192.0.2.7:3000 --http-token-file TOKEN",
         "cannot listen on http://192.0.2.7:3000: that is no address of this machine")]
     [InlineData("join ws://127.0.0.1:1 --network a --udp 192.0.2.7:4000", "UDP 192.0.2.7:4000 for WebRTC links cannot be bound")]
-    public async Task Address_that_cannot_be_bound_is_reported_with_a_remedy(string arguments, string said)
+    public async Task Address_that_cannot_be_bound_is_reported_with_a_remedy(string arguments, string expected)
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
         taken.Start();
@@ -62,10 +62,10 @@ public sealed class JoinStartTests : IDisposable
         try
         {
             int code = await PigeonProgram.RunAsync(
-                arguments.Replace("TAKEN", port, StringComparison.Ordinal).Replace("TOKEN", token, StringComparison.Ordinal).Split(' '), Around());
+                arguments.Replace("TAKEN", port, StringComparison.Ordinal).Replace("TOKEN", token, StringComparison.Ordinal).Split(' '), CreateEnv());
 
             Assert.Equal(ExitCodes.Failed, code);
-            Assert.Contains(said.Replace("TAKEN", port, StringComparison.Ordinal), Assert.Single(_error.Lines), StringComparison.Ordinal);
+            Assert.Contains(expected.Replace("TAKEN", port, StringComparison.Ordinal), Assert.Single(_error.Lines), StringComparison.Ordinal);
             Assert.Empty(_out.Lines);
         }
         finally
@@ -83,5 +83,5 @@ public sealed class JoinStartTests : IDisposable
     [InlineData("http://*:8080", "http://*:8080")]
     public void Wildcard_listen_address_maps_to_loopback(string listen, string call) => Assert.Equal(call, ListenAddress.Callable(listen));
 
-    private Surroundings Around() => new() { In = Stream.Null, Out = _out, Error = _error };
+    private CliEnvironment CreateEnv() => new() { In = Stream.Null, Out = _out, Error = _error };
 }

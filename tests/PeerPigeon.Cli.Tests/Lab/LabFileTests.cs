@@ -115,7 +115,7 @@ public sealed class LabFileTests : IDisposable
     {
         var refused = Assert.Throws<CliException>(() => Read(text));
 
-        Assert.Equal(ExitCodes.Unusable, refused.ExitCode);
+        Assert.Equal(ExitCodes.UsageError, refused.ExitCode);
         Assert.StartsWith($"pigeon lab: {Path.GetFileName(_file)}: ", refused.Message, StringComparison.Ordinal);
         Assert.Contains(named, refused.Message, StringComparison.Ordinal);
     }

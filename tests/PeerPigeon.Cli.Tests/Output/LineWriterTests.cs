@@ -5,7 +5,7 @@ namespace PeerPigeon.Cli.Tests.Output;
 
 public class LineWriterTests
 {
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Lines_come_out_whole_and_in_order()
@@ -32,12 +32,12 @@ public class LineWriterTests
             for (var i = 0; i < 20; i++)
                 output.Write("12345");
         });
-        await stuck.Stuck.Task.WaitAsync(Hang);
-        await Polling.UntilAsync(() => output.Waits > 0, Hang, "writer that waits");
+        await stuck.Stuck.Task.WaitAsync(HangGuard);
+        await Polling.UntilAsync(() => output.Waits > 0, HangGuard, "writer that waits");
         Assert.False(writing.IsCompleted);
 
         reading.Set();
-        await writing.WaitAsync(Hang);
+        await writing.WaitAsync(HangGuard);
         await output.DisposeAsync();
         Assert.Equal(20, stuck.Written.Count(c => c == '\n'));
     }
@@ -49,7 +49,7 @@ public class LineWriterTests
 
         output.Write("a");
 
-        await Assert.ThrowsAsync<IOException>(() => output.Ended.WaitAsync(Hang));
+        await Assert.ThrowsAsync<IOException>(() => output.Ended.WaitAsync(HangGuard));
         output.Write("b");
     }
 
@@ -75,7 +75,7 @@ public class LineWriterTests
 
         output.Write(new string('a', bytes));
 
-        await stuck.Stuck.Task.WaitAsync(Hang);
+        await stuck.Stuck.Task.WaitAsync(HangGuard);
         Assert.Equal("", stuck.Written);
         reading.Set();
     }
@@ -109,7 +109,7 @@ public class LineWriterTests
 
         output.Write("a");
 
-        await Assert.ThrowsAsync<IOException>(() => output.Ended.WaitAsync(Hang));
+        await Assert.ThrowsAsync<IOException>(() => output.Ended.WaitAsync(HangGuard));
         output.Write("b");
     }
 
@@ -122,7 +122,7 @@ public class LineWriterTests
         public override void Write(string? value)
         {
             Stuck.TrySetResult();
-            reading.Wait(Hang);
+            reading.Wait(HangGuard);
             base.Write(value);
         }
     }

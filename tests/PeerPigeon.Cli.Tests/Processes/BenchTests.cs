@@ -13,7 +13,7 @@ public sealed class BenchTests
     public async Task Quick_WebRTC_run_measures_every_case_with_both_socket_types()
     {
         await using PigeonProcess bench = PigeonProcess.Start("bench", "webrtc", "--quick", "--no-chromium", "--json");
-        Assert.True(await bench.ExitAsync(Patience.Start) == 0, bench.Errors);
+        Assert.True(await bench.ExitAsync(TestTimeouts.Start) == 0, bench.Errors);
 
         JObject[] cases = [.. bench.Events.Where(line => (string?)line["event"] == "case")];
         JObject result = bench.Events[^1];
@@ -43,7 +43,7 @@ public sealed class BenchTests
     public async Task A_quick_run_of_real_processes_loses_nothing_and_measures_every_case(string name, string kinds, params string[] rates)
     {
         await using PigeonProcess bench = PigeonProcess.Start("bench", name, "--quick", "--json");
-        Assert.True(await bench.ExitAsync(Patience.Benchmark) == 0, bench.Errors);
+        Assert.True(await bench.ExitAsync(TestTimeouts.Benchmark) == 0, bench.Errors);
 
         JObject result = bench.Events[^1];
         JToken[] cases = [.. result["cases"]!];
@@ -62,13 +62,13 @@ public sealed class BenchTests
     public async Task An_interrupted_benchmark_ends_at_once_and_leaves_no_process_behind(int processes, params string[] arguments)
     {
         await using PigeonProcess bench = PigeonProcess.Start(["bench", .. arguments, "--seconds", "1", "--json"]);
-        await bench.EventAsync("case", within: Patience.Benchmark);
+        await bench.EventAsync("case", within: TestTimeouts.Benchmark);
         string[] children = await ChildProcesses.OfAsync(bench);
         Assert.Equal(processes, children.Length);
 
         bench.Signal(PosixSignal.SIGINT);
 
-        Assert.Equal(130, await bench.ExitAsync(Patience.Stop));
+        Assert.Equal(130, await bench.ExitAsync(TestTimeouts.Stop));
         await ChildProcesses.EndAsync(children);
     }
 }

@@ -23,7 +23,7 @@ public sealed partial class BridgeTests : IDisposable
         string[] bridge = ["bridge", "gaming", "work", "--hub", url, "--state", Path.Combine(_directory, "state"), "--config"];
 
         await using PigeonProcess ungranted = PigeonProcess.Start([.. bridge, Write("ungranted", "b-to-a = off")]);
-        Assert.Equal(2, await ungranted.ExitAsync(Patience.Start));
+        Assert.Equal(2, await ungranted.ExitAsync(TestTimeouts.Start));
         string refused = Assert.Single(ungranted.Errors.Split('\n'));
         Assert.Contains("network 'gaming' has not granted the direction 'gaming' to 'work'", refused, StringComparison.Ordinal);
         PeerId[] ids = [.. PeerIds().Matches(refused).Select(match => PeerId.Parse(match.Value))];
@@ -36,11 +36,11 @@ public sealed partial class BridgeTests : IDisposable
         await Task.WhenAll(ann.LinkedAsync(1), ben.LinkedAsync(1));
 
         JObject sent = await ann.CommandAsync("send", ("content", "hello work"));
-        JObject heard = await ben.EventAsync("message", within: Patience.Event);
+        JObject received = await ben.EventAsync("message", within: TestTimeouts.Event);
         Assert.Equal(
             ("hello work", "work", ids[1].ToString(), true),
-            ((string?)heard["content"], (string?)heard["networkName"], (string?)heard["from"], (bool)heard["verified"]!));
-        JToken bridged = heard["bridged"]!;
+            ((string?)received["content"], (string?)received["networkName"], (string?)received["from"], (bool)received["verified"]!));
+        JToken bridged = received["bridged"]!;
         Assert.Equal(
             (ann.PeerId, "gaming", (string?)sent["result"]!["messageId"]),
             ((string?)bridged["origin"], (string?)bridged["networkName"], (string?)bridged["messageId"]));
@@ -52,7 +52,7 @@ public sealed partial class BridgeTests : IDisposable
         if (OperatingSystem.IsWindows())
             return;      // no signals there
         carries.Signal(PosixSignal.SIGTERM);
-        Assert.Equal(143, await carries.ExitAsync(Patience.Stop));
+        Assert.Equal(143, await carries.ExitAsync(TestTimeouts.Stop));
     }
 
     private static BridgeGrant Grant(string by, string secret, PeerId[] ids) => new BridgeGrant(

@@ -7,11 +7,11 @@ internal static class ChildProcesses
 {
     /// <summary>Waits until the process has children, and returns their ids.</summary>
     public static Task<string[]> OfAsync(PigeonProcess parent) => Polling.UntilAsync(
-        () => Task.FromResult(Of(parent.Id) is { Length: > 0 } children ? children : null), Patience.Start, $"child of process {parent.Id}");
+        () => Task.FromResult(Of(parent.Id) is { Length: > 0 } children ? children : null), TestTimeouts.Start, $"child of process {parent.Id}");
 
     /// <summary>Waits until none of them runs.</summary>
     public static Task EndAsync(string[] processes) =>
-        Polling.UntilAsync(() => !processes.Any(IsRunning), Patience.Stop, $"end of processes {string.Join(", ", processes)}");
+        Polling.UntilAsync(() => !processes.Any(IsRunning), TestTimeouts.Stop, $"end of processes {string.Join(", ", processes)}");
 
     // Each thread has the processes that it started.
     private static string[] Of(int process) => [

@@ -16,10 +16,10 @@ public class ClosedStreamTests
     public async Task Verb_runs_silently_with_closed_standard_streams(string command, int code)
     {
         using Process shell = Shell(command);
-        Task<string> said = shell.StandardError.ReadToEndAsync();
-        await shell.WaitForExitAsync().WaitAsync(Patience.End);
+        Task<string> errors = shell.StandardError.ReadToEndAsync();
+        await shell.WaitForExitAsync().WaitAsync(TestTimeouts.End);
 
-        Assert.Equal((code, ""), (shell.ExitCode, await said));
+        Assert.Equal((code, ""), (shell.ExitCode, await errors));
     }
 
     [UnixFact("sh closes the streams")]
@@ -31,7 +31,7 @@ public class ClosedStreamTests
         try
         {
             string health = await Polling.UntilAsync(
-                () => TryAsync(hub, http, $"http://127.0.0.1:{port}/health/live"), Patience.Start, "answer of the hub");
+                () => TryAsync(hub, http, $"http://127.0.0.1:{port}/health/live"), TestTimeouts.Start, "answer of the hub");
             Assert.Contains("live", health, StringComparison.Ordinal);
         }
         finally

@@ -15,7 +15,7 @@ public class DoctorTests
             await using PigeonProcess doctor = PigeonProcess.Start(
                 "doctor", (string)hub.Events[0]["listen"]![0]!, "--state", state, "--http", "0", "--json");
 
-            Assert.Equal(0, await doctor.ExitAsync(Patience.End));
+            Assert.Equal(0, await doctor.ExitAsync(TestTimeouts.End));
             Assert.Equal(
                 ["openssl", "udp", "ipv6", "http", "state", "disk", "hub", "clock", "session", "relay", "reach"],
                 Checks(doctor).Select(finding => (string?)finding["check"]).Where(check => check != "files"));
@@ -39,7 +39,7 @@ public class DoctorTests
             await using PigeonProcess doctor = PigeonProcess.Start(
                 "doctor", "ws://127.0.0.1:9", "--state", Path.Combine(file, "state"), "--ice-server", "stun:127.0.0.1:9", "--json");
 
-            Assert.Equal(3, await doctor.ExitAsync(Patience.End));
+            Assert.Equal(3, await doctor.ExitAsync(TestTimeouts.End));
             JObject[] errors = [.. Checks(doctor).Where(finding => (string?)finding["severity"] == "error")];
             Assert.Equal(["state", "session", "ice"], errors.Select(finding => (string?)finding["check"]));
             Assert.All(errors, finding => Assert.NotEmpty((string)finding["remedy"]!));
@@ -62,7 +62,7 @@ public class DoctorTests
             $"turn:pigeon:wrong{turn}",
             "--ice-server", "turn:pigeon:secret@127.0.0.1:9");
 
-        Assert.Equal(3, await doctor.ExitAsync(Patience.End));
+        Assert.Equal(3, await doctor.ExitAsync(TestTimeouts.End));
         JObject[] ice = [.. Checks(doctor).Where(finding => (string?)finding["check"] == "ice")];
         Assert.Equal(["ok", "ok", "error", "error"], ice.Select(finding => (string?)finding["severity"]));
         Assert.Contains("sees us as 127.0.0.1:", (string?)ice[0]["message"], StringComparison.Ordinal);

@@ -15,7 +15,7 @@ public sealed class HubClusterTests
 
         await using PigeonProcess hub = PigeonProcess.Start("hub", "--listen", "http://127.0.0.1:0", "--cluster", $"{taken.LocalEndpoint}");
 
-        Assert.Equal(1, await hub.ExitAsync(Patience.Start));
+        Assert.Equal(1, await hub.ExitAsync(TestTimeouts.Start));
         Assert.Equal(
             $"pigeon hub: cannot listen on {taken.LocalEndpoint}: another program has the port; stop that program, or choose another port with --cluster",
             hub.Errors.Trim());

@@ -69,9 +69,9 @@ public class HubHealthTests
         {
             await promtool.StandardInput.WriteAsync(metrics);
             promtool.StandardInput.Close();
-            string said = await promtool.StandardOutput.ReadToEndAsync() + await promtool.StandardError.ReadToEndAsync();
+            string output = await promtool.StandardOutput.ReadToEndAsync() + await promtool.StandardError.ReadToEndAsync();
             await promtool.WaitForExitAsync();
-            Assert.True(promtool.ExitCode == 0 && said.Length == 0, $"{promtool.ExitCode}: {said}");
+            Assert.True(promtool.ExitCode == 0 && output.Length == 0, $"{promtool.ExitCode}: {output}");
         }
     }
 }

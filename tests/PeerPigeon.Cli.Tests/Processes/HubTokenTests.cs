@@ -26,10 +26,10 @@ public sealed class HubTokenTests : IDisposable
         await one.LinkedAsync(1);
 
         await using PigeonProcess list = PigeonProcess.Start("networks", url, "--hub-token-file", right, "--json");
-        Assert.Equal(0, await list.ExitAsync(Patience.Mesh));
+        Assert.Equal(0, await list.ExitAsync(TestTimeouts.Mesh));
         Assert.Contains(list.Events, line => (string?)line["name"] == "den");
         await using PigeonProcess stranger = PigeonProcess.Start("networks", url);
-        Assert.Equal(1, await stranger.ExitAsync(Patience.Mesh));
+        Assert.Equal(1, await stranger.ExitAsync(TestTimeouts.Mesh));
         Assert.Contains("this hub wants its token", stranger.Errors, StringComparison.Ordinal);
 
         foreach (PigeonProcess process in (PigeonProcess[])[hub, one, two])

@@ -53,7 +53,7 @@ public sealed class HubTraversalTests : IDisposable
     private static async Task<string> TurnFindingAsync(string hub, IReadOnlyList<(string, string)> environment)
     {
         await using PigeonProcess doctor = PigeonProcess.Start(environment, "doctor", hub, "--json");
-        await doctor.ExitAsync(Patience.End);
+        await doctor.ExitAsync(TestTimeouts.End);
         return (string)doctor.Events.Single(line => (string?)line["check"] == "ice")["message"]!;
     }
 

@@ -17,8 +17,8 @@ public sealed class LabMachinesTests : IDisposable
         string left;
         await using (PigeonProcess killed = Start("{ wait = 0 s }, { wait = 1 h }"))
         {
-            await killed.EventAsync("step", within: Patience.Start);
-            killed.Shoot();
+            await killed.EventAsync("step", within: TestTimeouts.Start);
+            killed.ForceKill();
             left = $"pigeon-lab-{killed.Id}";
         }
 

@@ -32,12 +32,12 @@ public sealed class LabRouterProcessTests : IDisposable
             }
             """);
         await using PigeonProcess lab = PigeonProcess.Start(["lab", _file, "--json"]);
-        await lab.EventAsync("step", step => (int)step["number"]! == 4 && (bool)step["ok"]!, Patience.Start);
+        await lab.EventAsync("step", step => (int)step["number"]! == 4 && (bool)step["ok"]!, TestTimeouts.Start);
         string[] children = await ChildProcesses.OfAsync(lab);
 
         lab.Signal(PosixSignal.SIGINT);
 
-        Assert.Equal(130, await lab.ExitAsync(Patience.Stop));
+        Assert.Equal(130, await lab.ExitAsync(TestTimeouts.Stop));
         await ChildProcesses.EndAsync(children);
         Assert.DoesNotContain($"pigeon-lab-{lab.Id}", await NetworkTool.RunAsync("ip", ["netns", "list"]), StringComparison.Ordinal);
     }
@@ -47,7 +47,7 @@ public sealed class LabRouterProcessTests : IDisposable
     {
         await using PigeonProcess lab = PigeonProcess.Start([("PATH", "/nonexistent")], "lab", Repository.PathOf("hocon/lab/routers.conf"));
 
-        Assert.Equal(2, await lab.ExitAsync(Patience.Start));
+        Assert.Equal(2, await lab.ExitAsync(TestTimeouts.Start));
         Assert.Matches("with iproute2 and nftables.*there is no 'nft' in PATH", lab.Errors);
     }
 }

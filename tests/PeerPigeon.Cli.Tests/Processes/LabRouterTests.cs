@@ -70,7 +70,7 @@ public sealed class LabRouterTests : IAsyncLifetime, IDisposable
             _sockets.Open(Machine("server"), ProtocolType.Tcp, port).Listen();
             foreach (IPAddress address in new[] { Server.Address, Server6.Address })
             {
-                using CancellationTokenSource timeout = new(port == 3000 ? Dropped : Patience.Event);
+                using CancellationTokenSource timeout = new(port == 3000 ? Dropped : TestTimeouts.Event);
                 Task connect = _sockets.Open(Machine("a"), ProtocolType.Tcp, 0).ConnectAsync(address, port, timeout.Token).AsTask();
                 await (port == 3000 ? Assert.ThrowsAnyAsync<OperationCanceledException>(() => connect) : connect);
             }

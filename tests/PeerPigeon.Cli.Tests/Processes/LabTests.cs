@@ -53,13 +53,13 @@ public sealed class LabTests : IDisposable
             { freeze = gamer-1 }
             { wait = 1 h }
             """);
-        await lab.EventAsync("step", step => (int)step["number"]! == 2, Patience.Start);
+        await lab.EventAsync("step", step => (int)step["number"]! == 2, TestTimeouts.Start);
         string[] children = await ChildProcesses.OfAsync(lab);
         Assert.True(children.Length >= 2);
 
         lab.Signal(signal);
 
-        Assert.Equal(exitCode, await lab.ExitAsync(Patience.Stop));
+        Assert.Equal(exitCode, await lab.ExitAsync(TestTimeouts.Stop));
         await ChildProcesses.EndAsync(children);
     }
 

@@ -38,7 +38,7 @@ internal sealed partial class MachineSockets : IDisposable
     /// <summary>Sends a datagram that must arrive.</summary>
     /// <returns>The source address that the receiver saw.</returns>
     public static async Task<IPEndPoint> DeliverAsync(Socket sender, IPEndPoint to, Socket receiver) =>
-        await SendAsync(sender, to, receiver, Patience.Event) ?? throw new TimeoutException($"a datagram to {to} did not arrive");
+        await SendAsync(sender, to, receiver, TestTimeouts.Event) ?? throw new TimeoutException($"a datagram to {to} did not arrive");
 
     /// <summary>Sends a datagram that must not arrive.</summary>
     public static async Task DropAsync(Socket sender, IPEndPoint to, Socket receiver) => Assert.Null(await SendAsync(sender, to, receiver, Dropped));

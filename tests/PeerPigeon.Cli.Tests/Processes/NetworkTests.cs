@@ -53,7 +53,7 @@ public class NetworkTests(ITestOutputHelper output)
             foreach (PigeonProcess peer in network)
             {
                 string[] expected = [.. network.Where(other => other != peer).Select(other => $"from {other.PeerId}").Order(StringComparer.Ordinal)];
-                await peer.UntilAsync($"all of {expected.Length} broadcasts", events => Contents(events).Count() >= expected.Length, Patience.Event);
+                await peer.UntilAsync($"all of {expected.Length} broadcasts", events => Contents(events).Count() >= expected.Length, TestTimeouts.Event);
             }
         }
 
@@ -62,7 +62,7 @@ public class NetworkTests(ITestOutputHelper output)
         {
             Assert.True((bool)(await network[0].CommandAsync("send", ("content", "last")))["ok"]!);
             foreach (PigeonProcess peer in network.Skip(1))
-                await peer.EventAsync("message", message => Says(message, "last"));
+                await peer.EventAsync("message", message => HasContent(message, "last"));
         }
 
         foreach (PigeonProcess[] network in networks)
@@ -107,7 +107,7 @@ public class NetworkTests(ITestOutputHelper output)
                 .Select(network => $"{network["name"]} {network["peers"]}")
                 .Order(StringComparer.Ordinal));
         await using PigeonProcess listing = PigeonProcess.Start("networks", hub, "--json");
-        Assert.Equal(0, await listing.ExitAsync(Patience.Start));
+        Assert.Equal(0, await listing.ExitAsync(TestTimeouts.Start));
         Assert.Contains(
             listing.Events, line => ((string?)line["event"], (string?)line["name"], (int?)line["active"]) == ("network-listed", "gaming", 4));
     }
@@ -115,14 +115,14 @@ public class NetworkTests(ITestOutputHelper output)
     private static async Task AKilledPeerIsNoticedAndGossipGoesOnAsync(PigeonProcess[] gaming)
     {
         int[] before = [.. gaming.Select(peer => peer.Events.Count)];
-        gaming[0].Shoot();
+        gaming[0].ForceKill();
         await Task.WhenAll(gaming.Skip(1).Where(peer => IsLinked(peer, gaming[0].PeerId)).Select(
             peer => peer.EventAsync("peer-disconnected", gone => (string?)gone["peerId"] == GivenId)));
         Assert.Contains(gaming.Skip(1), peer => peer.Events.Any(line => (string?)line["event"] == "peer-disconnected"));
 
         Assert.True((bool)(await gaming[1].CommandAsync("send", ("content", "still here")))["ok"]!);
         foreach (PigeonProcess peer in gaming.Skip(2))
-            await peer.EventAsync("message", message => Says(message, "still here"));
+            await peer.EventAsync("message", message => HasContent(message, "still here"));
         Assert.All(before.Skip(1).Zip(gaming.Skip(1)), pair => Assert.True(pair.Second.Events.Count > pair.First));
     }
 
@@ -133,10 +133,10 @@ public class NetworkTests(ITestOutputHelper output)
         await back.LinkedAsync(1);
         Assert.True((bool)(await back.CommandAsync("send", ("content", "back again")))["ok"]!);
         foreach (PigeonProcess peer in gaming.Skip(1))
-            await peer.EventAsync("message", message => Says(message, "back again") && (string?)message["from"] == GivenId);
+            await peer.EventAsync("message", message => HasContent(message, "back again") && (string?)message["from"] == GivenId);
         TimeSpan took = Stopwatch.GetElapsedTime(start);
         output.WriteLine($"the same id was back after {took.TotalSeconds:0.0} s");
-        Assert.True(took < Patience.Return, $"the same id took {took.TotalSeconds:0.0} s to be back, allowed are {Patience.Return.TotalSeconds:0} s");
+        Assert.True(took < TestTimeouts.Return, $"the same id took {took.TotalSeconds:0.0} s to be back, allowed are {TestTimeouts.Return.TotalSeconds:0} s");
         return back;
     }
 
@@ -147,5 +147,5 @@ public class NetworkTests(ITestOutputHelper output)
     private static IEnumerable<string> Contents(IEnumerable<JObject> events) =>
         events.Where(line => (string?)line["event"] == "message" && !(bool)line["direct"]!).Select(line => (string)line["content"]!);
 
-    private static bool Says(JObject message, string text) => JToken.DeepEquals(message["content"], text);
+    private static bool HasContent(JObject message, string text) => JToken.DeepEquals(message["content"], text);
 }

@@ -11,24 +11,24 @@ public sealed class NewcomerTests
         var url = (string)hub.Events[0]["listen"]![0]!;
         await using PigeonProcess member = await JoinAsync(url, "--http", "0"), other = await JoinAsync(url);
         await Task.WhenAll(member.LinkedAsync(1), other.LinkedAsync(1));
-        hub.Shoot();
-        await hub.ExitAsync(Patience.Stop);
+        hub.ForceKill();
+        await hub.ExitAsync(TestTimeouts.Stop);
 
         await using PigeonProcess newcomer = await JoinAsync((string)member.Events[0]["http"]!);
         await newcomer.LinkedAsync(2);
-        await SayAsync(other, "welcome", newcomer, member);
-        member.Shoot();
+        await BroadcastAsync(other, "welcome", newcomer, member);
+        member.ForceKill();
         await newcomer.EventAsync("peer-disconnected", line => (string?)line["peerId"] == member.PeerId);
-        await SayAsync(newcomer, "still here", other);
-        await SayAsync(other, "here too", newcomer);
+        await BroadcastAsync(newcomer, "still here", other);
+        await BroadcastAsync(other, "here too", newcomer);
     }
 
     private static Task<PigeonProcess> JoinAsync(string hub, params string[] more) =>
         PigeonProcess.ReadyAsync(["join", hub, "--network", "den", .. more]);
 
-    private static async Task SayAsync(PigeonProcess speaker, string text, params PigeonProcess[] listeners)
+    private static async Task BroadcastAsync(PigeonProcess sender, string text, params PigeonProcess[] listeners)
     {
-        Assert.True((bool)(await speaker.CommandAsync("send", ("content", text)))["ok"]!);
+        Assert.True((bool)(await sender.CommandAsync("send", ("content", text)))["ok"]!);
         foreach (PigeonProcess listener in listeners)
             await listener.EventAsync("message", line => (string?)line["content"] == text);
     }

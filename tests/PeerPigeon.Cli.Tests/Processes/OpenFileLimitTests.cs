@@ -26,7 +26,7 @@ public sealed class OpenFileLimitTests : IDisposable
     public async Task A_hub_at_the_limit_refuses_new_clients_keeps_its_sessions_and_recovers()
     {
         await using var hub = PigeonProcess.StartAfter($"ulimit -n {Limit}", "hub", "--listen", "http://127.0.0.1:0", "--json");
-        Uri url = new((string)(await hub.EventAsync("ready", within: Patience.Start))["listen"]![0]!);
+        Uri url = new((string)(await hub.EventAsync("ready", within: TestTimeouts.Start))["listen"]![0]!);
         ClientWebSocket first = await ConnectAsync(url), last = first;
         while (last.State == WebSocketState.Open)
             last = await ConnectAsync(url);
@@ -53,7 +53,7 @@ public sealed class OpenFileLimitTests : IDisposable
         await using var peer = PigeonProcess.StartAfter(
             $"ulimit -n {Limit}", "join", $"ws://127.0.0.1:{FreePort()}", "--network", "x", "--link", "direct",
             "--direct-listen", $"127.0.0.1:{directPort}", "--http", "0", "--json");
-        Uri api = new((string)(await peer.EventAsync("ready", within: Patience.Start))["http"]!);
+        Uri api = new((string)(await peer.EventAsync("ready", within: TestTimeouts.Start))["http"]!);
 
         await FloodAsync(directPort);
         await WarnedAsync(peer, "SharedSockets");
@@ -68,7 +68,7 @@ public sealed class OpenFileLimitTests : IDisposable
     private static async Task StopAsync(PigeonProcess process)
     {
         process.Signal(System.Runtime.InteropServices.PosixSignal.SIGTERM);
-        Assert.Equal(Cli.Shell.ExitCodes.Terminated, await process.ExitAsync(Patience.Start));
+        Assert.Equal(Cli.Shell.ExitCodes.Terminated, await process.ExitAsync(TestTimeouts.Start));
     }
 
     private static int FreePort()

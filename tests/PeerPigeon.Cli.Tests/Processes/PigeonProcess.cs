@@ -98,7 +98,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public static async Task<PigeonProcess> ReadyAsync(IReadOnlyList<(string Name, string Value)> environment, params IEnumerable<string> arguments)
     {
         PigeonProcess process = Start(environment, [.. arguments, "--json"]);
-        await process.EventAsync("ready", within: Patience.Start);
+        await process.EventAsync("ready", within: TestTimeouts.Start);
         return process;
     }
 
@@ -106,7 +106,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
     public Task<JObject> EventAsync(string name, Func<JObject, bool>? wanted = null, TimeSpan? within = null) => WaitAsync(
         $"event {name}",
         () => _events.Find(line => (string?)line["event"] == name && (wanted?.Invoke(line) ?? true)),
-        within ?? Patience.Event);
+        within ?? TestTimeouts.Event);
 
     /// <summary>Waits until the events so far fulfil a condition.</summary>
     public async Task UntilAsync(string what, Func<IReadOnlyList<JObject>, bool> condition, TimeSpan within) =>
@@ -120,11 +120,11 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
             command[field] = value;
         await _process.StandardInput.WriteLineAsync(command.ToString(Newtonsoft.Json.Formatting.None));
         await _process.StandardInput.FlushAsync();
-        return await EventAsync("reply", reply => (int?)reply["id"] == id, Patience.Command);
+        return await EventAsync("reply", reply => (int?)reply["id"] == id, TestTimeouts.Command);
     }
 
     /// <summary>Waits until the peer has at least so many links.</summary>
-    public Task LinkedAsync(int links) => EventAsync("status", line => (int)line["status"]!["connectedCount"]! >= links, Patience.Mesh);
+    public Task LinkedAsync(int links) => EventAsync("status", line => (int)line["status"]!["connectedCount"]! >= links, TestTimeouts.Mesh);
 
     public void EndInput() => _process.StandardInput.Close();
 
@@ -132,7 +132,7 @@ internal sealed partial class PigeonProcess : IAsyncDisposable
         Assert.Equal(0, Kill(_process.Id, signal switch { PosixSignal.SIGINT => 2, PosixSignal.SIGTERM => 15, _ => 9 }));
 
     /// <summary>Sends SIGKILL, so the process cannot shut down gracefully.</summary>
-    public void Shoot() => _process.Kill();
+    public void ForceKill() => _process.Kill();
 
     public async Task<int> ExitAsync(TimeSpan within)
     {

@@ -30,7 +30,7 @@ public sealed class PrivateNetworkTests : IDisposable
         await one.LinkedAsync(1);
         string seen = relay.Seen;
         string wireName = seen[seen.IndexOf("pk1-", StringComparison.Ordinal)..][..36];
-        await using PigeonProcess stranger = await Join(open.OriginalString, link, "three", "family");
+        await using PigeonProcess outsider = await Join(open.OriginalString, link, "three", "family");
         await using PigeonProcess spy = await Join(open.OriginalString, link, "four", wireName);
 
         Assert.True((bool)(await one.CommandAsync("send", ("content", Secrets[1])))["ok"]!);
@@ -41,10 +41,10 @@ public sealed class PrivateNetworkTests : IDisposable
 
         JToken found = read["result"]!;
         Assert.Equal((Secrets[3], Secrets[4], "family"), ((string?)found["key"], (string?)found["value"], (string?)found["networkName"]));
-        IEnumerable<JObject> heard = two.Events.Where(line => (string?)line["event"] == "message");
-        Assert.Equal([Secrets[1], Secrets[2]], heard.Select(line => (string?)line["content"]).Order());
+        IEnumerable<JObject> received = two.Events.Where(line => (string?)line["event"] == "message");
+        Assert.Equal([Secrets[1], Secrets[2]], received.Select(line => (string?)line["content"]).Order());
         Assert.NotEqual(JTokenType.Object, unread["result"]?.Type);
-        foreach (PigeonProcess outside in (PigeonProcess[])[stranger, spy])
+        foreach (PigeonProcess outside in (PigeonProcess[])[outsider, spy])
             Assert.DoesNotContain(outside.Events, line => (string?)line["event"] is "message" or "peer-connected" or "member-joined");
         foreach (string secret in Secrets)
         {

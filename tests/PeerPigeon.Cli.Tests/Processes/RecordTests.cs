@@ -25,7 +25,7 @@ public class RecordTests
 
             await WriteAllAsync([.. peers]);
             foreach (PigeonProcess killed in peers[..3])
-                killed.Shoot();
+                killed.ForceKill();
             await FindAllAsync([.. peers[3..]]);
         }
         finally
@@ -46,7 +46,7 @@ public class RecordTests
             await using (PigeonProcess peer = await Join(url, state))
             {
                 Assert.True((bool)(await peer.CommandAsync("dhtPut", ("key", "kept"), ("value", new JObject { ["a"] = 1 })))["ok"]!);
-                peer.Shoot();
+                peer.ForceKill();
             }
 
             await using PigeonProcess again = await Join(url, state);

@@ -19,7 +19,7 @@ public class StoreWatchTests
 
         watch.Signal(signal);
 
-        Assert.Equal(code, await watch.ExitAsync(Patience.End));
+        Assert.Equal(code, await watch.ExitAsync(TestTimeouts.End));
         Assert.Empty(watch.Errors);
     }
 }

@@ -49,7 +49,7 @@ public class TelemetryTests
     {
         private readonly WebApplication _web;
         private readonly ConcurrentDictionary<string, bool> _texts = [];
-        private readonly Changes _changes = new();
+        private readonly ChangeSignal _changes = new();
 
         private Collector(WebApplication web) => _web = web;
 
@@ -73,7 +73,7 @@ public class TelemetryTests
 
         public Task HasAsync(params IReadOnlyList<string> names) => _changes.UntilAsync(
             () => names.All(_texts.ContainsKey),
-            Patience.Mesh,
+            TestTimeouts.Mesh,
             () => $"{string.Join(", ", names.Where(name => !_texts.ContainsKey(name)))} did not arrive; there are {string.Join(", ", _texts.Keys.Order())}");
 
         public async ValueTask DisposeAsync() => await _web.DisposeAsync();
@@ -94,7 +94,7 @@ public class TelemetryTests
             await http.Request.Body.CopyToAsync(body);
             foreach (int[] path in paths)
                 Collect(body.ToArray(), path);
-            _changes.Tell();
+            _changes.Notify();
             http.Response.ContentType = "application/x-protobuf";
         }
 

@@ -10,18 +10,18 @@ public class TerminalTests
     {
         await using Pty terminal = new(
             $"dotnet '{Path.Combine(AppContext.BaseDirectory, "pigeon.dll")}' join ws://127.0.0.1:1 --network gaming", AppContext.BaseDirectory);
-        await terminal.ShowsAsync("\u001b[?2004h", Patience.Start);
-        await terminal.ShowsAsync("\u001b[J> ", Patience.Event);
+        await terminal.ShowsAsync("\u001b[?2004h", TestTimeouts.Start);
+        await terminal.ShowsAsync("\u001b[J> ", TestTimeouts.Event);
 
         await terminal.TypeAsync($"/dht\u001b[200~ g\rabc {new string('x', 20_000)}\n\u001b[201~!");
-        await terminal.ShowsAsync("x!", Patience.Event);
+        await terminal.ShowsAsync("x!", TestTimeouts.Event);
         Assert.DoesNotContain("> /dht g\r\n", terminal.Shown, StringComparison.Ordinal);
 
         // The prompt redraws once per change, not once per character.
         Assert.True(terminal.Shown.Length < 10_000, $"{terminal.Shown.Length} characters were drawn");
 
         await terminal.TypeAsync("\u0003");
-        Assert.Equal(130, await terminal.ExitAsync(Patience.Stop));
+        Assert.Equal(130, await terminal.ExitAsync(TestTimeouts.Stop));
         Assert.EndsWith("\u001b[?2004l", terminal.Shown, StringComparison.Ordinal);
     }
 }

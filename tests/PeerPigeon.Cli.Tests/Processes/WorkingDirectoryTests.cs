@@ -15,9 +15,9 @@ public sealed class WorkingDirectoryTests : IDisposable
     public async Task Hub_and_peer_run_in_a_deleted_directory_and_watch_no_files()
     {
         await using PigeonProcess hub = StartInDeletedDirectory("hub", "--listen", "http://127.0.0.1:0", "--json");
-        var url = (string)(await hub.EventAsync("ready", within: Patience.Start))["listen"]![0]!;
+        var url = (string)(await hub.EventAsync("ready", within: TestTimeouts.Start))["listen"]![0]!;
         await using PigeonProcess peer = StartInDeletedDirectory("join", url, "--network", "x", "--link", "direct", "--http", "0", "--json");
-        var api = (string)(await peer.EventAsync("ready", within: Patience.Start))["http"]!;
+        var api = (string)(await peer.EventAsync("ready", within: TestTimeouts.Start))["http"]!;
         await hub.EventAsync("session-entered");
         using HttpClient http = new();
 
@@ -39,7 +39,7 @@ public sealed class WorkingDirectoryTests : IDisposable
         await using var hub = PigeonProcess.StartAfter(
             $"cd '{_directory}' && export Kestrel__Certificates__Default__Path=hub.pem Kestrel__Certificates__Default__KeyPath=hub.key",
             "hub", "--listen", "https://127.0.0.1:0", "--json");
-        var url = (string)(await hub.EventAsync("ready", within: Patience.Start))["listen"]![0]!;
+        var url = (string)(await hub.EventAsync("ready", within: TestTimeouts.Start))["listen"]![0]!;
 
         using SocketsHttpHandler handler = new();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, _) => certificate.Equals(shown);

@@ -93,10 +93,10 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("dm bb x", "2 peers have ids that begin with 'bb'; give more characters")]
     [InlineData("dm ee x", "no peer that the node knows has an id that begins with 'ee'")]
     [InlineData("dht get nothing", "nothing under 'nothing' (not_found)")]
-    public async Task Peer_error_is_reported_in_one_line_with_exit_code_1(string arguments, string said)
+    public async Task Peer_error_is_reported_in_one_line_with_exit_code_1(string arguments, string expected)
     {
         Assert.Equal(1, await RunAsync(arguments.Split(' ')));
-        Assert.Contains(said, Assert.Single(_error.Lines), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(_error.Lines), StringComparison.Ordinal);
         Assert.Empty(_out.Lines);
     }
 
@@ -133,7 +133,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("text/plain", 500, "oops", "it answered 500 and no problem document for /")]
     [InlineData("application/json", 500, "{\"code\":[1],\"detail\":{}}", "it answered 500 and no problem document for /")]
     [InlineData("application/json", 404, "{\"code\":\"not_here\",\"detail\":7}", "refused (not_here)")]
-    public async Task Response_from_something_other_than_a_peer_is_reported(string type, int status, string body, string said)
+    public async Task Response_from_something_other_than_a_peer_is_reported(string type, int status, string body, string expected)
     {
         await using WebApplication other = await AnswerAsync(type, status, body);
         foreach (string arguments in (string[])[
@@ -144,7 +144,7 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
                 continue;
             Assert.Equal(1, await RunAtAsync(other.Urls.First(), arguments.Split(' ')));
             string line = Assert.Single(_error.Lines);
-            Assert.Contains(said, line, StringComparison.Ordinal);
+            Assert.Contains(expected, line, StringComparison.Ordinal);
             Assert.True(
                 status == 404 || line.StartsWith($"pigeon {arguments.Split(' ')[0]}", StringComparison.Ordinal)
                     && line.EndsWith("use the URL that pigeon join --http printed", StringComparison.Ordinal),
@@ -158,23 +158,23 @@ public sealed class NodeVerbTests : IAsyncLifetime, IDisposable
     [InlineData("text/event-stream", 200, "data: 7\n\n", "it answered no object for /api/storage?watch=true; use the URL")]
     [InlineData("text/event-stream", 200, "retry: 2000\n\n", "ended the stream; is the peer still running?")]
     [InlineData("application/json", 503, "{\"code\":\"busy\",\"detail\":\"32 streams are open\"}", "32 streams are open (busy)")]
-    public async Task Watch_reports_an_invalid_or_ended_event_stream(string type, int status, string body, string said)
+    public async Task Watch_reports_an_invalid_or_ended_event_stream(string type, int status, string body, string expected)
     {
         await using WebApplication other = await AnswerAsync(type, status, body);
 
         Assert.Equal(1, await RunAtAsync(other.Urls.First(), "store", "watch"));
-        Assert.Contains(said, Assert.Single(_error.Lines), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(_error.Lines), StringComparison.Ordinal);
         Assert.Empty(_out.Lines);
     }
 
     [Theory]
     [InlineData("0123456789\nabcdef", "PIGEON_TOKEN has white space at character 11 of 17; it must be the token alone")]
     [InlineData("0123456789é", "PIGEON_TOKEN has a character that no header can carry at character 11 of 11")]
-    public async Task Token_that_is_invalid_in_a_header_is_refused_and_not_shown(string token, string said)
+    public async Task Token_that_is_invalid_in_a_header_is_refused_and_not_shown(string token, string expected)
     {
         Assert.Equal(2, await RunAtAsync(_server.BaseUrl, token, ["status"]));
         string line = Assert.Single(_error.Lines);
-        Assert.Contains(said, line, StringComparison.Ordinal);
+        Assert.Contains(expected, line, StringComparison.Ordinal);
         Assert.DoesNotContain("0123456789", line, StringComparison.Ordinal);
         Assert.Equal(0, await RunAtAsync(_server.BaseUrl, "0123456789abcdef\n", ["status"]));
     }

@@ -10,7 +10,7 @@ namespace PeerPigeon.Cli.Tests.Remote;
 /// <summary><c>pigeon store</c>, through a real peer.</summary>
 public sealed partial class StoreVerbTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
     private TwoPeers _peers = null!;
     private Screen _out = new();
     private Screen _error = new();
@@ -139,10 +139,10 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     [InlineData("get nothing", 1, "no document 'nothing'")]
     [InlineData("grant doc eeee", 1, "no peer that the node knows has an id that begins with 'eeee'")]
     [InlineData("grant doc bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb", 1, "(not_found)")]
-    public async Task Invalid_store_command_is_reported_in_one_line(string arguments, int code, string said)
+    public async Task Invalid_store_command_is_reported_in_one_line(string arguments, int code, string expected)
     {
         Assert.Equal(code, await RunAsync(["store", .. arguments.Split(' ')]));
-        Assert.Contains(said, Assert.Single(_error.Lines), StringComparison.Ordinal);
+        Assert.Contains(expected, Assert.Single(_error.Lines), StringComparison.Ordinal);
         Assert.Empty(_out.Lines);
     }
 
@@ -153,7 +153,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
         await OneAsync("store", "put", "diary", "dear");
         string reader = $"{_peers.Second.PeerId}";
         // The key of the reader comes with its announcement, which may follow the link.
-        await Polling.UntilAsync(async () => await RunAsync("store", "grant", "diary", reader) == 0 ? this : null, Hang, "key of the reader");
+        await Polling.UntilAsync(async () => await RunAsync("store", "grant", "diary", reader) == 0 ? this : null, HangGuard, "key of the reader");
 
         Assert.Equal($"@{Owner}/diary: {reader} can read it", Assert.Single(_out.Lines));
         Assert.Equal($"@{Owner}/diary: {reader} can read it no more", await OneAsync("store", "revoke", "diary", reader));
@@ -176,7 +176,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
         Assert.Equal(1, await RunAsync(["store", "put", "book", "-", "--space", "shared"], new MemoryStream([.. typed, .. typed])));
         Assert.Contains("exceeds the 4194304 bytes", Assert.Single(_error.Lines), StringComparison.Ordinal);
         await _peers.DisposeAsync();
-        Assert.Equal(1, await watching.WaitAsync(Hang));
+        Assert.Equal(1, await watching.WaitAsync(HangGuard));
     }
 
     [Fact]
@@ -193,7 +193,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
         await _out.EventAsync("document-changed", change => (bool)change["isDeleted"]!);
 
         await _peers.DisposeAsync();
-        Assert.Equal(1, await watching.WaitAsync(Hang));
+        Assert.Equal(1, await watching.WaitAsync(HangGuard));
         Assert.Contains("ended the stream; is the peer still running?", Assert.Single(_error.Lines), StringComparison.Ordinal);
     }
 
@@ -212,7 +212,7 @@ public sealed partial class StoreVerbTests : IAsyncLifetime
     private async Task<string> OneAsync(params string[] arguments)
     {
         int code = await RunAsync(arguments);
-        Assert.True(code == ExitCodes.Done, string.Join('\n', _error.Lines));
+        Assert.True(code == ExitCodes.Success, string.Join('\n', _error.Lines));
         return Assert.Single(_out.Lines);
     }
 

@@ -6,7 +6,7 @@ namespace PeerPigeon.Cli.Tests.Shell;
 
 public sealed class InputThreadTests
 {
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Read_continuation_runs_on_the_input_thread()
@@ -18,7 +18,7 @@ public sealed class InputThreadTests
         Task<string?> reading = await Task.Run(() => Task.FromResult(ThreadAfterAsync(input)));
         typed.Set();
 
-        Assert.Equal("pigeon-input", await reading.WaitAsync(Hang));
+        Assert.Equal("pigeon-input", await reading.WaitAsync(HangGuard));
     }
 
     [Fact]
@@ -33,17 +33,17 @@ public sealed class InputThreadTests
             await writer.WriteAsync(Encoding.UTF8.GetBytes(line));
         await writer.DisposeAsync();
 
-        Assert.Equal("abc", await reading.WaitAsync(Hang));
+        Assert.Equal("abc", await reading.WaitAsync(HangGuard));
     }
 
     [Fact]
     public async Task Stream_exception_fails_one_read_and_the_next_succeeds()
     {
-        InputThread input = new(new Moody());
+        InputThread input = new(new FailOnceStream());
         var buffer = new byte[1];
 
-        await Assert.ThrowsAsync<IOException>(() => input.ReadAsync(buffer).AsTask().WaitAsync(Hang));
-        Assert.Equal(1, await input.ReadAsync(buffer).AsTask().WaitAsync(Hang));
+        await Assert.ThrowsAsync<IOException>(() => input.ReadAsync(buffer).AsTask().WaitAsync(HangGuard));
+        Assert.Equal(1, await input.ReadAsync(buffer).AsTask().WaitAsync(HangGuard));
     }
 
     private static async Task<string?> ThreadAfterAsync(InputThread input)
@@ -56,12 +56,12 @@ public sealed class InputThreadTests
     {
         public override int Read(Span<byte> buffer)
         {
-            typed.Wait(Hang);
+            typed.Wait(HangGuard);
             return 1;
         }
     }
 
-    private sealed class Moody : MemoryStream
+    private sealed class FailOnceStream : MemoryStream
     {
         private bool _hasFailed;
 

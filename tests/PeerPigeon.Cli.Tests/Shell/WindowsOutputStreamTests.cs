@@ -35,9 +35,9 @@ public sealed class WindowsOutputStreamTests
             return code;
         });
         using Screen error = new();
-        Surroundings around = new() { In = Stream.Null, Out = new StreamWriter(stream) { AutoFlush = true }, Error = error };
+        CliEnvironment env = new() { In = Stream.Null, Out = new StreamWriter(stream) { AutoFlush = true }, Error = error };
 
-        Assert.Equal(ExitCodes.Failed, await PigeonProgram.RunAsync(["sim", "--list"], around));
+        Assert.Equal(ExitCodes.Failed, await PigeonProgram.RunAsync(["sim", "--list"], env));
         Assert.Equal(isSilent, error.Lines.Count == 0);
     }
 }

@@ -91,9 +91,9 @@ public sealed class ShellTests : IDisposable
     {
         await using Pty terminal = new(shell, _directory);
         await terminal.TypeAsync($"{Pigeon}\n{setup}\necho rea''dy\n");
-        await terminal.ShowsAsync("ready", Patience.Event);
+        await terminal.ShowsAsync("ready", TestTimeouts.Event);
         await terminal.TypeAsync(typed + "\n");
-        await terminal.ShowsAsync(called, Patience.Event);
+        await terminal.ShowsAsync(called, TestTimeouts.Event);
         await terminal.TypeAsync("exit\n");
     }
 }

@@ -13,7 +13,7 @@ public sealed class SimSeedsTests
     {
         long ticks = 0;
         double simulated = 0;
-        await foreach ((_, ScenarioResult result, _) in SimSeeds.PlayAsync(
+        await foreach ((_, ScenarioResult result, _) in SimSeeds.RunAsync(
             Mesh(seeds: 3), time => Interlocked.Add(ref ticks, time.Ticks), CancellationToken.None))
             simulated += result.SimulatedSeconds;
 
@@ -26,7 +26,7 @@ public sealed class SimSeedsTests
     {
         using CancellationTokenSource stop = new();
         List<ulong> ended = [];
-        await foreach ((ulong seed, _, _) in SimSeeds.PlayAsync(Mesh(seeds: 100), _ => stop.Cancel(), stop.Token))
+        await foreach ((ulong seed, _, _) in SimSeeds.RunAsync(Mesh(seeds: 100), _ => stop.Cancel(), stop.Token))
             ended.Add(seed);
 
         Assert.Empty(ended);

@@ -22,5 +22,5 @@ public class ProgressTextTests
     [InlineData("日本", 4)]
     [InlineData("🙂", 2)]
     [InlineData("e\u0301", 1)]
-    public void Columns_are_counted_as_a_terminal_counts_them(string text, int columns) => Assert.Equal(columns, Cells.Of(text));
+    public void Columns_are_counted_as_a_terminal_counts_them(string text, int columns) => Assert.Equal(columns, TextWidth.Of(text));
 }

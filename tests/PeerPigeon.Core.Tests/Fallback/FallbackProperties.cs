@@ -20,19 +20,19 @@ public sealed class FallbackProperties
     public void Any_sequence_of_events_keeps_the_rules_of_fallback(ulong seed)
     {
         var random = new SeededRandom(seed);
-        var story = new FallbackStory(random.Next(2) == 0 ? new() : Quick, random.Fork());
+        var scenario = new FallbackScenario(random.Next(2) == 0 ? new() : Quick, random.Fork());
         var isInGlobal = false;
         var departures = 0;
         for (var i = 0; i < Steps; i++)
         {
-            int before = story.Effects.Count;
-            FallbackState was = story.State;
-            story.Then(Any(random, story.Health));
-            Check(story, was, before, ref isInGlobal, ref departures);
-            before = story.Effects.Count;
-            was = story.State;
-            story.Wait(random.NextDouble() * 5);
-            Check(story, was, before, ref isInGlobal, ref departures);
+            int before = scenario.Effects.Count;
+            FallbackState was = scenario.State;
+            scenario.Then(Any(random, scenario.Health));
+            Check(scenario, was, before, ref isInGlobal, ref departures);
+            before = scenario.Effects.Count;
+            was = scenario.State;
+            scenario.Wait(random.NextDouble() * 5);
+            Check(scenario, was, before, ref isInGlobal, ref departures);
         }
     }
 
@@ -40,18 +40,18 @@ public sealed class FallbackProperties
     public void No_input_causes_rapid_phase_oscillation(ulong seed)
     {
         var random = new SeededRandom(seed);
-        var story = new FallbackStory(new()
+        var scenario = new FallbackScenario(new()
         {
             Delay = TimeSpan.FromMilliseconds(1), ReturnDwell = TimeSpan.FromMilliseconds(1), FlapWindow = TimeSpan.Zero
         }, random.Fork());
         var changes = 0;
-        FallbackPhase phase = story.State.Phase;
+        FallbackPhase phase = scenario.State.Phase;
         for (var i = 0; i < 20_000; i++)
         {
-            story.Then(Any(random, story.Health) with { MayFallBack = true }).Wait(0.001);
-            if (story.State.Phase == phase)
+            scenario.Then(Any(random, scenario.Health) with { MayFallBack = true }).Wait(0.001);
+            if (scenario.State.Phase == phase)
                 continue;
-            phase = story.State.Phase;
+            phase = scenario.State.Phase;
             changes++;
         }
 
@@ -63,24 +63,24 @@ public sealed class FallbackProperties
     public void Every_peer_eventually_reaches_the_expected_network(ulong seed)
     {
         var random = new SeededRandom(seed);
-        var story = new FallbackStory(random: random.Fork());
+        var scenario = new FallbackScenario(random: random.Fork());
         for (var i = 0; i < 50; i++)
-            story.Then(Any(random, story.Health)).Wait(random.NextDouble() * 30);
+            scenario.Then(Any(random, scenario.Health)).Wait(random.NextDouble() * 30);
 
-        story.Then(FallbackStory.Alone with { HasGlobalLink = true }).Wait(400);
-        Assert.Equal((FallbackPhase.Fallback, true), (story.State.Phase, story.State.IsInGlobal));
+        scenario.Then(FallbackScenario.Alone with { HasGlobalLink = true }).Wait(400);
+        Assert.Equal((FallbackPhase.Fallback, true), (scenario.State.Phase, scenario.State.IsInGlobal));
 
-        story.Then(new(true, 1, 1, MayFallBack: true, HasHomeLink: true, HasGlobalLink: true)).Wait(30);
-        Assert.Equal((FallbackPhase.Home, false), (story.State.Phase, story.State.IsInGlobal));
+        scenario.Then(new(true, 1, 1, MayFallBack: true, HasHomeLink: true, HasGlobalLink: true)).Wait(30);
+        Assert.Equal((FallbackPhase.Home, false), (scenario.State.Phase, scenario.State.IsInGlobal));
     }
 
     [Theory, MemberData(nameof(Seeds))]
     public void State_changes_without_input_only_at_the_deadline(ulong seed)
     {
         var random = new SeededRandom(seed);
-        FallbackState state = FallbackState.Start(FallbackStory.Start);
-        FallbackHealth health = FallbackStory.Alone;
-        DateTimeOffset now = FallbackStory.Start;
+        FallbackState state = FallbackState.Start(FallbackScenario.Start);
+        FallbackHealth health = FallbackScenario.Alone;
+        DateTimeOffset now = FallbackScenario.Start;
         for (var i = 0; i < Steps; i++)
         {
             health = Any(random, health);
@@ -109,9 +109,9 @@ public sealed class FallbackProperties
     // Ignores the timers, which advance with every evaluation.
     private static FallbackState LookedAtAsOf(FallbackState earlier, FallbackState later) => later with { At = earlier.At, Waited = earlier.Waited };
 
-    private static void Check(FallbackStory story, FallbackState was, int before, ref bool isInGlobal, ref int departures)
+    private static void Check(FallbackScenario scenario, FallbackState was, int before, ref bool isInGlobal, ref int departures)
     {
-        foreach ((_, FallbackEffect effect) in story.Effects.Skip(before))
+        foreach ((_, FallbackEffect effect) in scenario.Effects.Skip(before))
         {
             // One active network at any time: flips alternate, and the state says the same as the effects.
             switch (effect)
@@ -125,30 +125,30 @@ public sealed class FallbackProperties
                     break;
                 case FallbackEffect.EnterGlobal:
                     departures++;
-                    Assert.True(story.Health.IsKnown, "a switch began while home was unknown");
+                    Assert.True(scenario.Health.IsKnown, "a switch began while home was unknown");
                     break;
-                case FallbackEffect.EnterHome when story.State.Phase == FallbackPhase.Returning:
-                    Assert.True(story.Health.IsKnown, "a return began while home was unknown");
+                case FallbackEffect.EnterHome when scenario.State.Phase == FallbackPhase.Returning:
+                    Assert.True(scenario.Health.IsKnown, "a return began while home was unknown");
                     break;
             }
 
             if (effect is FallbackEffect.EnterGlobal or FallbackEffect.ActivateGlobal)
-                Assert.True(story.Health.MayFallBack, "a strict peer left home");
+                Assert.True(scenario.Health.MayFallBack, "a strict peer left home");
             if (effect is FallbackEffect.ActivateGlobal)
-                Assert.True(story.Health.IsKnown || story.Health.HasGlobalLink, "a switch without a link while home was unknown");
+                Assert.True(scenario.Health.IsKnown || scenario.Health.HasGlobalLink, "a switch without a link while home was unknown");
         }
 
-        Assert.Equal(isInGlobal, story.State.IsInGlobal);
-        if (!story.Health.MayFallBack)
+        Assert.Equal(isInGlobal, scenario.State.IsInGlobal);
+        if (!scenario.Health.MayFallBack)
         {
-            Assert.False(story.State.IsInGlobal);
-            Assert.Contains(story.State.Phase, new[] { FallbackPhase.Home, FallbackPhase.Thin });
+            Assert.False(scenario.State.IsInGlobal);
+            Assert.Contains(scenario.State.Phase, new[] { FallbackPhase.Home, FallbackPhase.Thin });
             if (was.IsInGlobal)
-                Assert.Contains(story.Effects.Skip(before), entry => entry.Effect is FallbackEffect.EndGlobal);
+                Assert.Contains(scenario.Effects.Skip(before), entry => entry.Effect is FallbackEffect.EndGlobal);
         }
 
-        if (story.State is { FlipBy: null })
-            Assert.Equal(story.State.Phase is FallbackPhase.Fallback or FallbackPhase.Returning, story.State.IsInGlobal);
+        if (scenario.State is { FlipBy: null })
+            Assert.Equal(scenario.State.Phase is FallbackPhase.Fallback or FallbackPhase.Returning, scenario.State.IsInGlobal);
     }
 
     private static FallbackHealth Any(SeededRandom random, FallbackHealth last)

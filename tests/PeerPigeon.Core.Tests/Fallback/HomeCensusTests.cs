@@ -9,7 +9,7 @@ public sealed class HomeCensusTests
     private static readonly PeerId Old = Given.Peer(99);
     private static readonly PeerId B = Given.Peer(1);
     private static readonly PeerId C = Given.Peer(2);
-    private static readonly DateTimeOffset Start = FallbackStory.Start;
+    private static readonly DateTimeOffset Start = FallbackScenario.Start;
 
     private readonly HomeCensus _census = new(Self, ImmutableSortedSet.Create(Old), new());
 

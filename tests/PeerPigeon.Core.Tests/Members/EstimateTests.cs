@@ -10,7 +10,7 @@ public sealed class EstimateTests
     [InlineData(64)]
     public void While_all_members_fit_into_the_view_the_size_is_counted(int others)
     {
-        var bench = new MemberBench();
+        var bench = new MemberViewFixture();
         for (var peer = 1; peer <= others; peer++)
             bench.Alive(peer);
 
@@ -27,7 +27,7 @@ public sealed class EstimateTests
         [
             .. Enumerable.Range(0, 60).Select(self =>
             {
-                var bench = new MemberBench(self: self * 7, seed: (ulong)self);
+                var bench = new MemberViewFixture(self: self * 7, seed: (ulong)self);
                 for (var peer = 0; peer < size; peer++)
                     bench.Alive(peer);
                 return bench.View.Estimate(Given.At(1)) / (double)size;
@@ -43,14 +43,14 @@ public sealed class EstimateTests
     [Fact]
     public void A_network_that_has_shrunk_is_counted_again_when_the_leases_of_the_others_are_over()
     {
-        var bench = new MemberBench();
+        var bench = new MemberViewFixture();
         for (var peer = 1; peer <= 300; peer++)
             bench.Alive(peer);
         foreach (PeerId gone in bench.Ids.Skip(20).ToArray())
             bench.View.Gone(gone, new(1000, 2), isProven: true);
 
         int[] left = [.. bench.Ids.Select((_, index) => index)];
-        Assert.Equal(left.Length + 1, bench.View.Estimate(Given.At(MemberBench.Lease.TotalSeconds + 1)));
+        Assert.Equal(left.Length + 1, bench.View.Estimate(Given.At(MemberViewFixture.Lease.TotalSeconds + 1)));
     }
 
     [Theory]
@@ -120,9 +120,9 @@ public sealed class EstimateTests
         var heard = new HeardMembers(100, Given.At(0));
         RingPosition one = RingPosition.OfPeer(Given.Peer(1));
 
-        Assert.True(heard.Note(one, MemberBench.Lease, Given.At(0)));
-        Assert.False(heard.Note(one, MemberBench.Lease, Given.At(MemberBench.Lease.TotalSeconds + 1)));
-        Assert.True(heard.Note(one, MemberBench.Lease, Given.At((MemberBench.Lease.TotalSeconds * 4) + 1)));
+        Assert.True(heard.Note(one, MemberViewFixture.Lease, Given.At(0)));
+        Assert.False(heard.Note(one, MemberViewFixture.Lease, Given.At(MemberViewFixture.Lease.TotalSeconds + 1)));
+        Assert.True(heard.Note(one, MemberViewFixture.Lease, Given.At((MemberViewFixture.Lease.TotalSeconds * 4) + 1)));
     }
 
     private static AnnouncePlan Speaking()

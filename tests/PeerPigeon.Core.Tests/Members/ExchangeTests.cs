@@ -5,7 +5,7 @@ namespace PeerPigeon.Core.Tests;
 
 public sealed class ExchangeTests
 {
-    private readonly MemberBench _bench = new();
+    private readonly MemberViewFixture _bench = new();
 
     [Fact]
     public void Newcomer_receives_all_members_of_a_small_network()
@@ -16,7 +16,7 @@ public sealed class ExchangeTests
         ImmutableArray<HandedAnnouncement> handed = _bench.View.LackedBy(Given.Peer(99), [], Given.At(10));
 
         Assert.Equal(40, handed.Length);
-        Assert.All(handed, one => Assert.Equal((long)(MemberBench.Lease - TimeSpan.FromSeconds(10)).TotalMilliseconds, one.Left));
+        Assert.All(handed, one => Assert.Equal((long)(MemberViewFixture.Lease - TimeSpan.FromSeconds(10)).TotalMilliseconds, one.Left));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class ExchangeTests
         PeerId newcomer = Given.Peer(5000);
         for (var peer = 1; peer <= 1000; peer++)
             _bench.Alive(peer);
-        var other = new MemberBench(seed: 5);
+        var other = new MemberViewFixture(seed: 5);
         for (var peer = 1001; peer <= 2000; peer++)
             other.Alive(peer);
 
@@ -85,7 +85,7 @@ public sealed class ExchangeTests
     [Fact]
     public void Exchange_is_limited_in_size()
     {
-        var bench = new MemberBench(new() { HandedOn = 10 });
+        var bench = new MemberViewFixture(new() { HandedOn = 10 });
         for (var peer = 1; peer <= 40; peer++)
             bench.Alive(peer);
 

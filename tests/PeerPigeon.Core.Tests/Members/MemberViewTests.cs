@@ -4,7 +4,7 @@ namespace PeerPigeon.Core.Tests;
 
 public sealed class MemberViewTests
 {
-    private readonly MemberBench _bench = new();
+    private readonly MemberViewFixture _bench = new();
 
     [Fact]
     public void Only_a_newer_announcement_is_applied()
@@ -106,7 +106,7 @@ public sealed class MemberViewTests
     [Fact]
     public void Former_neighbour_can_be_evicted()
     {
-        var crowded = new MemberBench(new() { Ring = 2, Sample = 0 });
+        var crowded = new MemberViewFixture(new() { Ring = 2, Sample = 0 });
         for (var peer = 1; peer <= 50; peer++)
         {
             crowded.View.Linked(Given.Peer(peer));
@@ -122,8 +122,8 @@ public sealed class MemberViewTests
     [Fact]
     public void Frequent_announcements_do_not_change_the_sampling_rank()
     {
-        var often = new MemberBench(seed: 9);
-        var once = new MemberBench(seed: 9);
+        var often = new MemberViewFixture(seed: 9);
+        var once = new MemberViewFixture(seed: 9);
         for (var peer = 1; peer <= 1000; peer++)
             once.Alive(peer);
         for (var round = 1; round <= 20; round++)
@@ -138,8 +138,8 @@ public sealed class MemberViewTests
     [Fact]
     public void Two_members_draw_different_samples()
     {
-        var one = new MemberBench(seed: 1);
-        var other = new MemberBench(seed: 2);
+        var one = new MemberViewFixture(seed: 1);
+        var other = new MemberViewFixture(seed: 2);
         for (var peer = 1; peer <= 1000; peer++)
         {
             one.Alive(peer);
@@ -157,7 +157,7 @@ public sealed class MemberViewTests
 
         _bench.Alive(1, sequence: 2);
         Assert.Equal(before, _bench.View.Version);
-        _bench.View.Alive(MemberBench.Word(1, sequence: 3, capabilities: [Capabilities.Dht]), MemberBench.Lease, Given.At(0));
+        _bench.View.Alive(MemberViewFixture.Word(1, sequence: 3, capabilities: [Capabilities.Dht]), MemberViewFixture.Lease, Given.At(0));
         Assert.Equal(before + 1, _bench.View.Version);
         _bench.Suspect(1, by: 2, sequence: 3);
         Assert.Equal(before + 2, _bench.View.Version);
@@ -171,7 +171,7 @@ public sealed class MemberViewTests
     public void View_stays_bounded_and_keeps_the_nearest_for_any_announcements() => Given.ForSeeds(40, seed =>
     {
         var random = new SeededRandom((ulong)seed);
-        var bench = new MemberBench(new() { Ring = 3, Sample = 5, Unproven = 4, Departed = 10 }, seed: (ulong)seed);
+        var bench = new MemberViewFixture(new() { Ring = 3, Sample = 5, Unproven = 4, Departed = 10 }, seed: (ulong)seed);
         HashSet<int> alive = [];
         for (var step = 0; step < 400; step++)
         {

@@ -4,7 +4,7 @@ namespace PeerPigeon.Core.Tests;
 
 public sealed class SuspicionTests
 {
-    private readonly MemberBench _bench = new();
+    private readonly MemberViewFixture _bench = new();
 
     public SuspicionTests() => _bench.Alive(1, sequence: 3);
 
@@ -92,7 +92,7 @@ public sealed class SuspicionTests
     [Fact]
     public void Expired_lease_leads_to_suspicion_and_then_removal()
     {
-        double lease = MemberBench.Lease.TotalSeconds;
+        double lease = MemberViewFixture.Lease.TotalSeconds;
 
         _bench.Run(until: lease + 0.1);
         Assert.True(_bench.Fact(1).IsSuspected);

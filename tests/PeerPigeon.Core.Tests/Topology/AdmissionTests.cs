@@ -173,14 +173,14 @@ public sealed class AdmissionTests
         {
             MaxPeers = random.Next(1, 6), ReserveLinks = random.Next(1, 4), KnownPeers = 24, OffersToJavaScript = random.Next(2) == 0
         };
-        var story = new TopologyStory(rules, random);
+        var scenario = new TopologyScenario(rules, random);
         for (var i = 0; i < 200; i++)
         {
-            story.Step();
-            int taken = story.State.Links.Keys.Union(story.State.Attempts.Keys).Count();
+            scenario.Step();
+            int taken = scenario.State.Links.Keys.Union(scenario.State.Attempts.Keys).Count();
             Assert.InRange(taken, 0, rules.MaxPeers + rules.ReserveLinks);
-            Assert.InRange(story.State.Known.Count, 0, rules.KnownPeers);
-            Assert.DoesNotContain(story.State.Self, story.State.Known.Keys);
+            Assert.InRange(scenario.State.Known.Count, 0, rules.KnownPeers);
+            Assert.DoesNotContain(scenario.State.Self, scenario.State.Known.Keys);
         }
     });
 

@@ -14,13 +14,13 @@ public sealed class TopologyDeadlineTests
         Given.ForSeeds(200, seed =>
         {
             var random = new SeededRandom((ulong)seed);
-            var story = new TopologyStory(Given.Rules, random);
+            var scenario = new TopologyScenario(Given.Rules, random);
             for (var step = 0; step < 60; step++)
             {
-                story.Step();
-                DateTimeOffset now = story.Now;
+                scenario.Step();
+                DateTimeOffset now = scenario.Now;
                 TopologyRules rules = Given.Rules with { AutoDiscovery = seed % 4 != 0 };
-                TopologyState state = Topology.Decide(story.State, rules, random, now).Next;
+                TopologyState state = Topology.Decide(scenario.State, rules, random, now).Next;
                 DateTimeOffset deadline = Topology.NextDeadline(state, rules, now);
                 Assert.True(deadline > now, "a deadline that has passed makes its caller spin");
                 if (deadline - now == NextMoment)
@@ -50,6 +50,6 @@ public sealed class TopologyDeadlineTests
 
     // A peer with enough links fills a free slot only at the deadline.
     private static bool MayOfferForOneMore(TopologyState state, ImmutableArray<TopologyEffect> effects) =>
-        Seeking.HasEnough(state, Given.Rules) && Seeking.IsLacking(state, Given.Rules)
+        LinkSeeking.HasEnough(state, Given.Rules) && LinkSeeking.IsLacking(state, Given.Rules)
         && effects.Length > 0 && effects.All(effect => effect is TopologyEffect.Offer { Need: LinkNeed.None });
 }

@@ -22,8 +22,8 @@ internal sealed class PageCost(Chromium chromium, int rounds)
 
     public async Task MeasureAsync()
     {
-        await using Stage stage = await Stage.StartAsync(options => options.Neighbourhood = Bystander.Crowd(Crowd));
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Neighbourhood = PassiveMesh.Crowd(Crowd));
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
         Counter heard = new(stage.Mesh);
         await RoundAsync(friend.Mesh, heard);
@@ -39,13 +39,13 @@ internal sealed class PageCost(Chromium chromium, int rounds)
         Console.WriteLine($"load at the end {await LoadAsync()}");
     }
 
-    private async Task CompareAsync(Stage stage, IPeerPigeonMesh friend, Counter heard, string tab)
+    private async Task CompareAsync(DashboardRig stage, IPeerPigeonMesh friend, Counter heard, string tab)
     {
         List<(double Without, double With)> processor = [], time = [];
         for (var round = 0; round < rounds; round++)
         {
             (double Processor, double Time) without = await RoundAsync(friend, heard);
-            await using (Look look = await (await chromium.OpenAsync($"{stage.Url}/{tab}")).AliveAsync())
+            await using (BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/{tab}")).AliveAsync())
             {
                 await Task.Delay(Settle);
                 (double Processor, double Time) with = await RoundAsync(friend, heard);
@@ -79,9 +79,9 @@ internal sealed class PageCost(Chromium chromium, int rounds)
         return ((Environment.CpuUsage.TotalTime - processor).TotalMicroseconds / Messages, took.TotalMicroseconds / Messages);
     }
 
-    private async Task AnswersAsync(Stage stage, IPeerPigeonMesh friend, Counter heard)
+    private async Task AnswersAsync(DashboardRig stage, IPeerPigeonMesh friend, Counter heard)
     {
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/network")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/network")).AliveAsync();
         using CancellationTokenSource over = new();
         Task events = SendAsync(friend, over.Token);
         await Task.Delay(Settle);

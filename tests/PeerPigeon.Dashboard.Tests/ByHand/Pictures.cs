@@ -20,13 +20,13 @@ internal sealed class Pictures(Chromium chromium, string directory)
     public async Task TakeAsync()
     {
         Directory.CreateDirectory(directory);
-        await using Stage stage = await Stage.StartAsync(withHubPage: true);
+        await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
         stage.Mesh.SetAllowGlobalFallback(false);
-        Dictionary<string, Friend> cast = new(StringComparer.Ordinal) { ["jo"] = await stage.JoinAsync("global") };
+        Dictionary<string, JoinedPeer> cast = new(StringComparer.Ordinal) { ["jo"] = await stage.JoinAsync("global") };
 
         // Trends are counted while a page is open: these two stay open all the while.
-        await using Look seen = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
-        await using Look hub = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard")).AliveAsync();
+        await using BrowserPage seen = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using BrowserPage hub = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard")).AliveAsync();
         stage.Mesh.SetAllowGlobalFallback(true);
         await Until.HoldsAsync(() => stage.Mesh.IsUsingGlobalFallback, "fallback");
         foreach ((string name, string network) in Others)
@@ -52,7 +52,7 @@ internal sealed class Pictures(Chromium chromium, string directory)
         }
     }
 
-    private static async Task TalkAsync(Stage stage, Friend bob, Friend cleo)
+    private static async Task TalkAsync(DashboardRig stage, JoinedPeer bob, JoinedPeer cleo)
     {
         await bob.Mesh.SendMessageAsync("Anybody up for a round?");
         await stage.State.Control!.SendAsync(stage.State.Mesh!, "Two minutes, then I am there.", null);
@@ -71,10 +71,10 @@ internal sealed class Pictures(Chromium chromium, string directory)
         await bob.Mesh.SendDirectMessageAsync(stage.Mesh.PeerId, "Sure. I bring gina.");
     }
 
-    private async Task TakeAsync(Stage stage, Friend bob, string tab, int width, bool dark)
+    private async Task TakeAsync(DashboardRig stage, JoinedPeer bob, string tab, int width, bool dark)
     {
         string url = tab == "hub" ? $"{stage.HubUrl}/dashboard" : $"{stage.Url}/{tab}";
-        await using Look look = await (await chromium.OpenAsync(url, width, dark)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(url, width, dark)).AliveAsync();
         switch (tab)
         {
             case "mesh":
@@ -82,12 +82,12 @@ internal sealed class Pictures(Chromium chromium, string directory)
                 break;
             case "data":
                 await look.Page.GetByRole(AriaRole.Button, new() { Name = "next round" }).ClickAsync();
-                await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "signature verified");
+                await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "signature verified");
                 await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("scores/today");
                 await look.Button("Subscribe").ClickAsync();
-                await Look.SaysAsync(look.Page.Locator("[aria-labelledby=watched]"), "scores/today");
+                await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=watched]"), "scores/today");
                 await look.Button("Look up").ClickAsync();
-                await Look.SaysAsync(look.Page.Locator("[aria-labelledby=answer]"), "signature verified");
+                await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=answer]"), "signature verified");
                 break;
         }
 

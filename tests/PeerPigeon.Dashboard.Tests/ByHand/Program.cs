@@ -15,7 +15,7 @@ internal static class Program
 
     public static async Task<int> Main(string[] arguments)
     {
-        if (BrowserNeeds.Missing is { } missing)
+        if (BrowserSetup.Missing is { } missing)
         {
             await Console.Error.WriteLineAsync(missing);
             return 1;

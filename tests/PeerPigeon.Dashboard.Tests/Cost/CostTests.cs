@@ -13,9 +13,9 @@ public sealed class CostTests(Chromium chromium)
     [BrowserFact]
     public async Task A_page_that_is_closed_listens_to_nothing()
     {
-        await using Stage stage = await Stage.StartAsync(options => options.KeepsHistory = false, withHubPage: true);
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.KeepsHistory = false, withHubPage: true);
         int before = Handlers(stage.Mesh);
-        Look look = await (await chromium.OpenAsync($"{stage.Url}/mesh")).AliveAsync();
+        BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/mesh")).AliveAsync();
         await Until.HoldsAsync(() => stage.State.Mesh!.Listeners > 0, "listener");
         Assert.True(Handlers(stage.Mesh) > before);
         Assert.Equal(1, stage.State.Pages);
@@ -29,10 +29,10 @@ public sealed class CostTests(Chromium chromium)
     [BrowserFact]
     public async Task Page_beyond_the_limit_shows_a_notice()
     {
-        await using Stage stage = await Stage.StartAsync(options => options.MaxPages = 1);
-        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
-        await using Look other = await chromium.OpenAsync(stage.Url);
-        await Look.SaysAsync(other.Page.Locator("main"), "No room for another page");
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.MaxPages = 1);
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using BrowserPage other = await chromium.OpenAsync(stage.Url);
+        await BrowserPage.ContainsTextAsync(other.Page.Locator("main"), "No room for another page");
         Assert.Equal(1, stage.State.Refused);
     }
 

@@ -10,7 +10,7 @@ public sealed class FeedTests
     {
         ManualTime time = new();
         int first = 0, last = 0, seconds = 0, signals = 0;
-        using Pulse pulse = new(time, () => first++, () => last++, () => seconds++);
+        using ChangeNotifier pulse = new(time, () => first++, () => last++, () => seconds++);
         pulse.Changed();
         Assert.Equal(0, time.Timers);
 

@@ -21,13 +21,13 @@ public sealed class Chromium : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (BrowserNeeds.Missing is not null)
+        if (BrowserSetup.Missing is not null)
             return;      // every test in a browser is skipped
         await NpmPackage.InstallAsync();
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new()
         {
-            ExecutablePath = BrowserNeeds.Chromium ?? throw new InvalidOperationException(BrowserNeeds.NoChromium),
+            ExecutablePath = BrowserSetup.Chromium ?? throw new InvalidOperationException(BrowserSetup.NoChromium),
             Args = Flags,
         });
     }
@@ -43,7 +43,7 @@ public sealed class Chromium : IAsyncLifetime
     /// <param name="url">Where.</param>
     /// <param name="width">Pixels across.</param>
     /// <param name="dark">Which of the two themes.</param>
-    internal async Task<Look> OpenAsync(string url, int width = 1280, bool dark = false)
+    internal async Task<BrowserPage> OpenAsync(string url, int width = 1280, bool dark = false)
     {
         IBrowserContext context = await _browser!.NewContextAsync(new()
         {
@@ -51,7 +51,7 @@ public sealed class Chromium : IAsyncLifetime
             ColorScheme = dark ? ColorScheme.Dark : ColorScheme.Light,
             Permissions = ["clipboard-read", "clipboard-write", "camera", "microphone"],
         });
-        Look look = new(context, await context.NewPageAsync());
+        BrowserPage look = new(context, await context.NewPageAsync());
         await look.Page.GotoAsync(url);
         return look;
     }

@@ -15,10 +15,10 @@ public sealed class AccessibilityTests(Chromium chromium)
     [BrowserTheory, InlineData(1280, false), InlineData(1280, true), InlineData(390, false), InlineData(390, true)]
     public async Task No_tab_has_a_violation_nor_a_line_too_wide(int width, bool dark)
     {
-        await using Stage stage = await Stage.StartAsync(withHubPage: true);
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log", width, dark)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log", width, dark)).AliveAsync();
         await friend.Mesh.SendMessageAsync("hello");
         await friend.Mesh.SendDirectMessageAsync(stage.Mesh.PeerId, "hello, you");
         await stage.Mesh.Dht.PutAsync("key", 1);
@@ -43,19 +43,19 @@ public sealed class AccessibilityTests(Chromium chromium)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Layout_does_not_shift_during_startup_or_when_peers_join_and_leave(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.JoinAsync("gaming");
-        await using Look look = await chromium.OpenAsync("about:blank", width);
+        await using BrowserPage look = await chromium.OpenAsync("about:blank", width);
         await look.Page.AddInitScriptAsync(
             "window.shift = 0; new PerformanceObserver(list => { for (const entry of list.getEntries()) if (!entry.hadRecentInput) window.shift += entry.value; }).observe({ type: 'layout-shift', buffered: true });");
         await look.Page.GotoAsync($"{stage.Url}/network");
         await look.AliveAsync();
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
-        await Look.SaysAsync(look.Test("connected"), "1 of");
-        Friend friend = await stage.JoinAsync("gaming");
-        await Look.SaysAsync(look.Test("connected"), "2 of");
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
+        JoinedPeer friend = await stage.JoinAsync("gaming");
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "2 of");
         await friend.DisposeAsync();
-        await Look.SaysAsync(look.Test("connected"), "1 of");
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
         double shift = await look.Page.EvaluateAsync<double>("() => window.shift");
         Assert.True(shift < 0.1, $"the layout shifted by {shift}");
     }

@@ -17,8 +17,8 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task A_document_is_made_changed_and_deleted(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
         ILocator value = look.Page.GetByLabel("Value as JSON"), open = look.Page.Locator("[aria-labelledby=document]");
 
         await look.UseAsync(look.Button("New document"));
@@ -26,30 +26,30 @@ public sealed class DocumentTests(Chromium chromium)
         await look.Page.GetByLabel("Space").Last.SelectOptionAsync("Shared");
         await value.FillAsync("2 l");
         await look.UseAsync(look.Button("Create"));
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "put it in quotes");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "put it in quotes");
         Assert.Null(await stage.Mesh.Storage.GetAsync("list/milk"));
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
 
         await value.FillAsync("{\"litres\": 2}");
         await look.UseAsync(look.Button("Create"));
-        await Look.SaysAsync(open, "shared");
-        await Look.SaysAsync(open, "signature verified");
+        await BrowserPage.ContainsTextAsync(open, "shared");
+        await BrowserPage.ContainsTextAsync(open, "signature verified");
         await Assertions.Expect(look.Page.Locator("#document")).ToBeFocusedAsync();
-        await Look.SaysAsync(look.Test("pending"), "1 change of this peer waits");
+        await BrowserPage.ContainsTextAsync(look.Test("pending"), "1 change of this peer waits");
 
         await value.FillAsync("{\"litres\": 3}");
         await look.UseAsync(look.Button("Save"));
-        await Look.SaysAsync(open, "Saved at");
+        await BrowserPage.ContainsTextAsync(open, "Saved at");
         Assert.Equal(3, (int)(await stage.Mesh.Storage.GetAsync("list/milk"))!.Value["litres"]!);
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
 
         await look.UseAsync(look.Button("Delete document"));
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Dialog), "Delete list/milk?");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Delete list/milk?");
         await look.UseAsync(look.Button("Keep it"));
         Assert.NotNull(await stage.Mesh.Storage.GetAsync("list/milk"));
         await look.UseAsync(look.Button("Delete document"));
         await look.UseAsync(look.Button("Delete it"));
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=documents]"), "There is no document yet.");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "There is no document yet.");
         Assert.Null(await stage.Mesh.Storage.GetAsync("list/milk"));
         Assert.Empty(look.Errors);
     }
@@ -57,10 +57,10 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Draft_is_kept_when_the_document_changes_and_both_values_are_shown()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
-        await using Look look = await OpenAsync(stage, "plan");
+        await using BrowserPage look = await OpenAsync(stage, "plan");
         ILocator value = look.Page.GetByLabel("Value as JSON"), now = look.Page.GetByLabel("Value by now");
         await Until.HoldsAsync(async () => await friend.Mesh.Storage.GetAsync("plan") is not null, "document");
 
@@ -71,23 +71,23 @@ public sealed class DocumentTests(Chromium chromium)
               .observe(document, { subtree: true, childList: true })
             """);
         await friend.Mesh.Storage.StoreAsync("plan", "second", Shared);
-        await Assertions.Expect(value).ToHaveValueAsync("\"second\"", new() { Timeout = Look.Patience });
+        await Assertions.Expect(value).ToHaveValueAsync("\"second\"", new() { Timeout = BrowserPage.PageTimeout });
         Assert.False(await look.Page.EvaluateAsync<bool>("() => window.hasAsked ?? false"));
 
         await value.FillAsync("\"mine\"");
         await friend.Mesh.Storage.StoreAsync("plan", "theirs", Shared);
-        await Look.SaysAsync(now, "\"theirs\"");
+        await BrowserPage.ContainsTextAsync(now, "\"theirs\"");
         await Assertions.Expect(value).ToHaveValueAsync("\"mine\"");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
 
         // Pressing Save anyway overwrites nothing.
         await look.Button("Save").ClickAsync();
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert).First, "Nothing was saved");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert).First, "Nothing was saved");
         Assert.Equal("theirs", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
         await Assertions.Expect(value).ToHaveValueAsync("\"mine\"");
 
         await look.Button("Save mine over it").ClickAsync();
-        await Assertions.Expect(now).ToHaveCountAsync(0, new() { Timeout = Look.Patience });
+        await Assertions.Expect(now).ToHaveCountAsync(0, new() { Timeout = BrowserPage.PageTimeout });
         Assert.Equal("mine", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
 
         await value.FillAsync("\"not so good\"");
@@ -95,16 +95,16 @@ public sealed class DocumentTests(Chromium chromium)
         await friend.Mesh.Storage.StoreAsync("plan", "better", Shared);
         await look.Button("Take this one, discard mine").ClickAsync();
         await Assertions.Expect(value).ToHaveValueAsync("\"better\"");
-        await Assertions.Expect(now).ToHaveCountAsync(0, new() { Timeout = Look.Patience });
+        await Assertions.Expect(now).ToHaveCountAsync(0, new() { Timeout = BrowserPage.PageTimeout });
         Assert.Empty(look.Errors);
     }
 
     [BrowserFact]
     public async Task One_of_two_pages_that_save_at_once_gets_a_conflict()
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", 1, Shared);
-        await using Look ada = await OpenAsync(stage, "plan"), bob = await OpenAsync(stage, "plan");
+        await using BrowserPage ada = await OpenAsync(stage, "plan"), bob = await OpenAsync(stage, "plan");
         await ada.Page.GetByLabel("Value as JSON").FillAsync("\"of ada\"");
         await bob.Page.GetByLabel("Value as JSON").FillAsync("\"of bob\"");
 
@@ -112,8 +112,8 @@ public sealed class DocumentTests(Chromium chromium)
 
         await Until.HoldsAsync(async () => (await stage.Mesh.Storage.GetAsync("plan"))!.Value.Type == JTokenType.String, "write");
         string written = (string)(await stage.Mesh.Storage.GetAsync("plan"))!.Value!;
-        (Look slower, string lost) = written == "of ada" ? (bob, "of bob") : (ada, "of ada");
-        await Look.SaysAsync(slower.Page.GetByLabel("Value by now"), written);
+        (BrowserPage slower, string lost) = written == "of ada" ? (bob, "of bob") : (ada, "of ada");
+        await BrowserPage.ContainsTextAsync(slower.Page.GetByLabel("Value by now"), written);
         await Assertions.Expect(slower.Page.GetByLabel("Value as JSON")).ToHaveValueAsync($"\"{lost}\"");
         await Assertions.Expect(slower.Page.GetByText("Before that by")).ToBeVisibleAsync();
     }
@@ -121,42 +121,42 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Draft_can_be_saved_after_the_document_was_deleted()
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
-        await using Look look = await OpenAsync(stage, "plan");
+        await using BrowserPage look = await OpenAsync(stage, "plan");
         await look.Page.GetByLabel("Value as JSON").FillAsync("\"typed\"");
         await stage.Mesh.Storage.DeleteAsync("plan");
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "Somebody deleted this document");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "Somebody deleted this document");
 
         await look.Button("Write it anew").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
         Assert.Equal("typed", (string?)(await stage.Mesh.Storage.GetAsync("plan"))!.Value);
     }
 
     [BrowserFact]
     public async Task Draft_survives_a_tab_switch_and_a_reload()
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "first", Shared);
-        await using Look look = await OpenAsync(stage, "plan");
+        await using BrowserPage look = await OpenAsync(stage, "plan");
         ILocator value = look.Page.GetByLabel("Value as JSON");
         await value.FillAsync("\"typed\"");
 
         await look.Tab("Log").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("h1"), "Log");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("h1"), "Log");
         await stage.Mesh.Storage.StoreAsync("plan", "second", Shared);
         await look.Tab("Data").ClickAsync();
         await ChooseAsync(look, "plan");
-        await Assertions.Expect(value).ToHaveValueAsync("\"typed\"", new() { Timeout = Look.Patience });
+        await Assertions.Expect(value).ToHaveValueAsync("\"typed\"", new() { Timeout = BrowserPage.PageTimeout });
         await look.Page.ReloadAsync();
-        await Assertions.Expect(value).ToHaveValueAsync("\"typed\"", new() { Timeout = Look.Patience });
-        await Look.SaysAsync(look.Page.GetByLabel("Value by now"), "\"second\"");
+        await Assertions.Expect(value).ToHaveValueAsync("\"typed\"", new() { Timeout = BrowserPage.PageTimeout });
+        await BrowserPage.ContainsTextAsync(look.Page.GetByLabel("Value by now"), "\"second\"");
 
         await look.Button("Discard").ClickAsync();
         await Assertions.Expect(value).ToHaveValueAsync("\"second\"");
         await look.Button("Close").ClickAsync();
         await ChooseAsync(look, "plan");
-        await Assertions.Expect(value).ToHaveValueAsync("\"second\"", new() { Timeout = Look.Patience });
+        await Assertions.Expect(value).ToHaveValueAsync("\"second\"", new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(look.Button("Discard")).ToBeHiddenAsync();
     }
 
@@ -164,34 +164,34 @@ public sealed class DocumentTests(Chromium chromium)
     public async Task Names_and_values_stay_text_and_large_values_whole()
     {
         const string Name = "<img src=x onerror=alert(1)>";
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         string large = string.Concat(Enumerable.Repeat("größer </textarea><b>", 2_700));
         string json = JValue.CreateString(large).ToString(Formatting.None);
         await stage.Mesh.Storage.StoreAsync(Name, large, Shared);
         JToken odd = JToken.Parse("""{"big": 123456789012345678901234567890, "date": "2026-01-01T00:00:00Z", "turned": "a\u202eb"}""");
         await stage.Mesh.Storage.StoreAsync("numbers", odd, Shared);
-        await using Look look = await OpenAsync(stage, Name);
+        await using BrowserPage look = await OpenAsync(stage, Name);
         ILocator value = look.Page.GetByLabel("Value as JSON");
-        await Assertions.Expect(value).ToHaveValueAsync(json, new() { Timeout = Look.Patience });
+        await Assertions.Expect(value).ToHaveValueAsync(json, new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(look.Page.Locator("main img, main b:not(.log b)")).ToHaveCountAsync(0);
         await Assertions.Expect(look.Page.Locator("#document")).ToHaveTextAsync(Name);
         Assert.True(await look.Page.EvaluateAsync<bool>("() => document.documentElement.scrollWidth <= innerWidth"));
 
         await value.FillAsync($"\"{large}!\"");
         await look.Button("Save").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
         Assert.Equal($"{large}!", (string?)(await stage.Mesh.Storage.GetAsync(Name))!.Value);
         await value.FillAsync($"\"{new string('x', 4_200_000)}\"");
         await look.Button("Save").ClickAsync();
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "exceeds the 4194304 bytes");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "exceeds the 4194304 bytes");
 
         // Saving the displayed text unchanged stores the same value.
         await ChooseAsync(look, "numbers");
         JToken before = (await stage.Mesh.Storage.GetAsync("numbers"))!.Value;
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "numbers");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "numbers");
         await look.Page.WaitForFunctionAsync("""() => document.querySelector('#document-value')?.value.includes('"a\\u202eb"')""");
         await look.Button("Save").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
         Assert.True(JToken.DeepEquals(before, (await stage.Mesh.Storage.GetAsync("numbers"))!.Value));
         Assert.Empty(look.Errors);
     }
@@ -199,38 +199,38 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task The_list_has_pages_and_filters_and_follows_changes()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         for (var i = 10; i < 35; i++)
             await stage.Mesh.Storage.StoreAsync($"list/{i}", i, Shared);
         await stage.Mesh.Storage.StoreAsync("mine", 1, new() { Space = DocumentSpace.Public });
         await friend.Mesh.Storage.StoreAsync("secret", 1);
         await Until.HoldsAsync(async () => (await stage.Mesh.Storage.ListAsync(new() { Prefix = "secret" })).Documents.Length == 1, "document");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
         ILocator documents = look.Page.GetByRole(AriaRole.List, new() { Name = "Documents" }).GetByRole(AriaRole.Button);
-        await Assertions.Expect(documents).ToHaveCountAsync(20, new() { Timeout = Look.Patience });
+        await Assertions.Expect(documents).ToHaveCountAsync(20, new() { Timeout = BrowserPage.PageTimeout });
 
         await look.Button("Next page").ClickAsync();
         await Assertions.Expect(documents).ToHaveCountAsync(7);
         await friend.Mesh.Storage.StoreAsync("zebra", 1, Shared);
-        await Look.SaysAsync(documents.Last, "zebra");
+        await BrowserPage.ContainsTextAsync(documents.Last, "zebra");
         await look.Button("Previous page").ClickAsync();
-        await Look.SaysAsync(documents.First, "list/10");
+        await BrowserPage.ContainsTextAsync(documents.First, "list/10");
 
         await look.Page.GetByLabel("Space").SelectOptionAsync("Private");
         await Assertions.Expect(documents).ToHaveCountAsync(1);
-        await Look.SaysAsync(documents, "for others");
+        await BrowserPage.ContainsTextAsync(documents, "for others");
         await documents.ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "is private");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "is private");
 
         await look.Page.GetByLabel("Space").SelectOptionAsync("");
         await look.Page.GetByLabel("Owner").FillAsync(stage.Mesh.PeerId.ToString());
         await look.Page.Keyboard.PressAsync("Enter");
-        await Look.SaysAsync(documents.First, "mine");
+        await BrowserPage.ContainsTextAsync(documents.First, "mine");
         await Assertions.Expect(documents).ToHaveCountAsync(1);
         await look.Page.GetByLabel("Owner").FillAsync("nobody");
         await look.Page.Keyboard.PressAsync("Enter");
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "'nobody' is not a peer id");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "'nobody' is not a peer id");
         await look.Page.GetByLabel("Owner").FillAsync("");
         await look.Page.Keyboard.PressAsync("Enter");
         await look.Page.GetByLabel("Name begins with").FillAsync("list/3");
@@ -241,28 +241,28 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Owner_of_a_private_document_can_change_its_readers()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
         string name = (await stage.Mesh.Storage.StoreAsync("diary", "dear diary")).Name, reader = friend.Mesh.PeerId.ToString();
-        await using Look look = await OpenAsync(stage, "diary");
+        await using BrowserPage look = await OpenAsync(stage, "diary");
         ILocator value = look.Page.GetByLabel("Value as JSON"), readers = look.Page.Locator("[aria-labelledby=readers]");
         await value.FillAsync("\"not yet\"");
 
         await readers.GetByRole(AriaRole.Combobox).FillAsync(reader);
         await look.Button("Grant").ClickAsync();
-        await Look.SaysAsync(readers, reader[..8]);
+        await BrowserPage.ContainsTextAsync(readers, reader[..8]);
         await Until.HoldsAsync(async () => await ReadAsync() == "dear diary", "reading");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
 
         // Only the readers changed, so what was typed meanwhile can be saved.
         await Assertions.Expect(value).ToHaveValueAsync("\"not yet\"");
         await look.Button("Save").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "Saved at");
         await Until.HoldsAsync(async () => await ReadAsync() == "not yet", "change");
 
         await look.Button($"Revoke reading from {friend.Mesh.PeerId.ToShortString()}").ClickAsync();
-        await Look.SaysAsync(readers, "Nobody.");
+        await BrowserPage.ContainsTextAsync(readers, "Nobody.");
         await Until.HoldsAsync(async () => await ReadAsync() is null, "revocation");
 
         async Task<string?> ReadAsync()
@@ -281,38 +281,38 @@ public sealed class DocumentTests(Chromium chromium)
     [BrowserFact]
     public async Task Shared_document_is_not_confused_with_an_owned_one_of_the_same_name()
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.Mesh.Storage.StoreAsync("plan", "of all", Shared);
         await stage.Mesh.Storage.StoreAsync("plan", "of this peer", new() { Space = DocumentSpace.Private });
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/data?document=plan")).AliveAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), "which hides the shared one");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data?document=plan")).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), "which hides the shared one");
         await Assertions.Expect(look.Page.GetByLabel("Value as JSON")).ToHaveCountAsync(0);
     }
 
     [BrowserFact]
     public async Task Another_home_network_has_other_documents()
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.Mesh.Storage.StoreAsync("of gaming", 1, Shared);
-        await using Look look = await OpenAsync(stage, "of gaming");
+        await using BrowserPage look = await OpenAsync(stage, "of gaming");
         await stage.State.Control!.SwitchAsync("work");
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=documents]"), "There is no document yet.");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=documents]"), "There is no document yet.");
         await Assertions.Expect(look.Page.Locator("#document")).ToHaveCountAsync(0);
         await stage.Mesh.Storage.StoreAsync("of work", 1, Shared);
         await ChooseAsync(look, "of work");
-        await Look.SaysAsync(look.Page.Locator("#document"), "of work");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("#document"), "of work");
     }
 
-    private static async Task ChooseAsync(Look look, string name)
+    private static async Task ChooseAsync(BrowserPage look, string name)
     {
         ILocator list = look.Page.GetByRole(AriaRole.List, new() { Name = "Documents" });
         await list.GetByRole(AriaRole.Button).Filter(new() { HasText = name }).ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("#document"), name);
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("#document"), name);
     }
 
-    private async Task<Look> OpenAsync(Stage stage, string name)
+    private async Task<BrowserPage> OpenAsync(DashboardRig stage, string name)
     {
-        Look look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
+        BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
         await ChooseAsync(look, name);
         return look;
     }

@@ -25,19 +25,19 @@ public sealed class EventSourceTests(Chromium chromium)
             app => app.MapPeerPigeonApi(new() { Token = token }));
         IPeerPigeonMesh mesh = node.Services.GetRequiredService<IPeerPigeonMesh>();
         await using ErrorPage proxy = await ErrorPage.StartAsync(502);
-        await using Wire wire = Wire.To(node.Url);
-        await using Look look = await chromium.OpenAsync($"{wire.Url}/health/live");
+        await using CuttableProxy wire = CuttableProxy.To(node.Url);
+        await using BrowserPage look = await chromium.OpenAsync($"{wire.Url}/health/live");
         await look.Page.EvaluateAsync($"() => {{ {Scripts()}\nwindow.heard = []; const take = event => window.heard.push(event); {call}; }}");
         await HeardAsync(1);
 
         await wire.CutAsync();
-        wire.Mend(proxy.Url);
+        wire.Restore(proxy.Url);
         await Until.HoldsAsync(() => proxy.Events >= 2, "second try");      // an EventSource that is left alone makes one
         mesh.SetAllowGlobalFallback(false);
         await Until.HoldsAsync(() => !mesh.GetStatus().AllowGlobalFallback, "change");
 
         await wire.CutAsync();
-        wire.Mend(node.Url);
+        wire.Restore(node.Url);
         await HeardAsync(2);
         mesh.SetAllowGlobalFallback(true);
         await HeardAsync(3);

@@ -12,8 +12,8 @@ public sealed class HistoryTests(Chromium chromium)
     [BrowserFact]
     public async Task What_happened_before_the_page_was_opened_is_on_it()
     {
-        await using Stage stage = await Stage.StartAsync(withHubPage: true);
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
         await friend.Mesh.SendMessageAsync("before you came");
         await Until.HoldsAsync(() => stage.State.Mesh!.Chat.Added == 1, "message");
@@ -22,59 +22,59 @@ public sealed class HistoryTests(Chromium chromium)
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 0, "end of the link");
         Assert.Equal(0, stage.State.Mesh!.Listeners);
 
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
         ILocator log = look.Page.Locator(".log");
-        await Look.SaysAsync(log, $"link with {id} in gaming opened");
-        await Look.SaysAsync(log, $"link with {id} in gaming ended");
+        await BrowserPage.ContainsTextAsync(log, $"link with {id} in gaming opened");
+        await BrowserPage.ContainsTextAsync(log, $"link with {id} in gaming ended");
         await look.Tab("Messages").ClickAsync();
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Log), "before you came");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "before you came");
 
         await look.Page.GotoAsync($"{stage.HubUrl}/dashboard");
-        await Look.SaysAsync(look.Page.Locator(".log"), $"{id} is in gaming");
-        await Look.SaysAsync(look.Page.Locator(".log"), $"{id} left");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), $"{id} is in gaming");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), $"{id} left");
     }
 
     [BrowserFact]
     public async Task History_can_be_turned_off()
     {
-        await using Stage stage = await Stage.StartAsync(options => options.KeepsHistory = false);
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.KeepsHistory = false);
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
-        await Look.SaysAsync(look.Page.Locator(".log"), "Nothing happened yet");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "Nothing happened yet");
         await friend.DisposeAsync();
-        await Look.SaysAsync(look.Page.Locator(".log"), "ended");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "ended");
         await Assertions.Expect(look.Page.Locator(".log")).Not.ToContainTextAsync("opened");
     }
 
     [BrowserFact]
     public async Task Hub_page_lists_connected_peers_and_no_unlisted_network()
     {
-        await using Stage stage = await Stage.StartAsync(withHubPage: true);
-        Friend friend = await stage.JoinAsync("work"), hidden = await stage.JoinAsync("hidden-one", isUnlisted: true);
-        await using Look look = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard", 390)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
+        JoinedPeer friend = await stage.JoinAsync("work"), hidden = await stage.JoinAsync("hidden-one", isUnlisted: true);
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard", 390)).AliveAsync();
         friend.Mesh.SetAllowGlobalFallback(false);
         hidden.Mesh.SetAllowGlobalFallback(false);
         ILocator peers = look.Test("peers");
-        await Assertions.Expect(peers.Locator("tr")).ToHaveCountAsync(3, new() { Timeout = Look.Patience });
-        await Look.SaysAsync(peers.Locator("tr").Filter(new() { HasText = friend.Mesh.PeerId.ToString()[..8] }), "work");
-        await Look.SaysAsync(peers.Locator("tr").Filter(new() { HasText = hidden.Mesh.PeerId.ToString()[..8] }), "unlisted");
+        await Assertions.Expect(peers.Locator("tr")).ToHaveCountAsync(3, new() { Timeout = BrowserPage.PageTimeout });
+        await BrowserPage.ContainsTextAsync(peers.Locator("tr").Filter(new() { HasText = friend.Mesh.PeerId.ToString()[..8] }), "work");
+        await BrowserPage.ContainsTextAsync(peers.Locator("tr").Filter(new() { HasText = hidden.Mesh.PeerId.ToString()[..8] }), "unlisted");
         Assert.DoesNotContain("hidden-one", await look.Page.ContentAsync(), StringComparison.Ordinal);
 
         await friend.DisposeAsync();
-        await Assertions.Expect(peers.Locator("tr")).ToHaveCountAsync(2, new() { Timeout = Look.Patience });
+        await Assertions.Expect(peers.Locator("tr")).ToHaveCountAsync(2, new() { Timeout = BrowserPage.PageTimeout });
         Assert.Empty(look.Errors);
     }
 
     [BrowserFact]
     public async Task Typing_a_kind_into_the_filter_finds_its_lines()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
         await look.Page.GetByLabel("Filter").FillAsync(" Member ");
-        await Assertions.Expect(look.Page.Locator(".log li")).ToHaveCountAsync(1, new() { Timeout = Look.Patience });
-        await Look.SaysAsync(look.Page.Locator(".log li"), $"{friend.Mesh.PeerId.ToString()[..8]} is in gaming");
+        await Assertions.Expect(look.Page.Locator(".log li")).ToHaveCountAsync(1, new() { Timeout = BrowserPage.PageTimeout });
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log li"), $"{friend.Mesh.PeerId.ToString()[..8]} is in gaming");
     }
 }

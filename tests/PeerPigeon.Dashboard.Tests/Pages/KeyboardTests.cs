@@ -21,10 +21,10 @@ public sealed class KeyboardTests(Chromium chromium)
     [InlineData(390, "network"), InlineData(390, "mesh"), InlineData(390, "messages"), InlineData(390, "data"), InlineData(390, "log")]
     public async Task The_keyboard_reaches_every_control_and_the_page_shows_where_it_is(int width, string tab)
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/{tab}", width)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/{tab}", width)).AliveAsync();
         await look.Page.EvaluateAsync(
             """
             () => {

@@ -15,9 +15,9 @@ public sealed class LongNameTests(Chromium chromium)
     [BrowserFact]
     public async Task A_name_of_64_characters_breaks_no_layout()
     {
-        await using Stage stage = await Stage.StartAsync(
+        await using DashboardRig stage = await DashboardRig.StartAsync(
             options => options.PeerPackageDirectory = PeerPigeon.Interop.Tests.NpmPackage.Folder, Long, withHubPage: true);
-        Friend friend = await stage.JoinAsync(Long), other = await stage.JoinAsync($"{Long[..^1]}M");
+        JoinedPeer friend = await stage.JoinAsync(Long), other = await stage.JoinAsync($"{Long[..^1]}M");
         other.Mesh.SetAllowGlobalFallback(false);
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
         await friend.Mesh.SendMessageAsync("hello");
@@ -28,11 +28,11 @@ public sealed class LongNameTests(Chromium chromium)
         foreach (string address in (string[])[
             .. ((string[])["network", "mesh", "messages", "data", "log"]).Select(tab => $"{stage.Url}/{tab}"), $"{stage.HubUrl}/dashboard"])
         {
-            await using Look look = await (await chromium.OpenAsync(address, 390)).AliveAsync();
+            await using BrowserPage look = await (await chromium.OpenAsync(address, 390)).AliveAsync();
             if (address.EndsWith("network", StringComparison.Ordinal))
             {
                 await Assertions.Expect(look.Page.Locator(".chip")).ToHaveCountAsync(
-                    DashboardOptions.DefaultQuickNetworks.Count + 2, new() { Timeout = Look.Patience });
+                    DashboardOptions.DefaultQuickNetworks.Count + 2, new() { Timeout = BrowserPage.PageTimeout });
                 await look.Page.Locator(".chip").Last.ClickAsync();
                 await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
                 wide.AddRange(await TooWideAsync("dialog", look.Page));
@@ -43,18 +43,18 @@ public sealed class LongNameTests(Chromium chromium)
             {
                 await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("key");
                 await look.Button("Look up").ClickAsync();
-                await Look.SaysAsync(look.Page.Locator("[aria-labelledby=answer]"), "signature verified");
+                await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=answer]"), "signature verified");
                 await look.Page.GetByRole(AriaRole.List, new() { Name = "Documents" }).GetByRole(AriaRole.Button).ClickAsync();
-                await Look.SaysAsync(look.Page.Locator("[aria-labelledby=document]"), document);
+                await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=document]"), document);
             }
 
             wide.AddRange(await TooWideAsync(address, look.Page));
         }
 
-        await using (Look peer = await chromium.OpenAsync($"{stage.Url}/peer", 390))
+        await using (BrowserPage peer = await chromium.OpenAsync($"{stage.Url}/peer", 390))
         {
             await peer.Button("Connect").ClickAsync();
-            await Look.SaysAsync(peer.Page.Locator("#state"), $"Waiting for a peer in {Long}");
+            await BrowserPage.ContainsTextAsync(peer.Page.Locator("#state"), $"Waiting for a peer in {Long}");
             wide.AddRange(await TooWideAsync("peer", peer.Page));
         }
 

@@ -17,12 +17,12 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task The_count_changes_within_three_seconds_of_a_join(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         ConcurrentDictionary<string, long> happened = [];
         stage.Mesh.PeerConnected += (_, _) => happened.TryAdd("1", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         stage.Mesh.PeerDisconnected += (_, _) => happened.TryAdd("0", DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        await using Look look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
-        await Look.SaysAsync(look.Test("connected"), "0 of");
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "0 of");
         await look.Page.EvaluateAsync(
             """
             () => {
@@ -32,7 +32,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
             }
             """);
 
-        Friend friend = await stage.JoinAsync("gaming");
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await TookAsync("1");
         await friend.DisposeAsync();
         await TookAsync("0");
@@ -40,7 +40,7 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
 
         async Task TookAsync(string count)
         {
-            await Look.SaysAsync(look.Test("connected"), $"{count} of");
+            await BrowserPage.ContainsTextAsync(look.Test("connected"), $"{count} of");
             double took = await look.Page.EvaluateAsync<double>("count => window.shown[count]", count) - happened[count];
             output.WriteLine($"{width} px: {count} link(s) shown {took:N0} ms after the event; promised {Promised:N0} ms");
             Assert.True(took <= Allowed, $"{took:N0} ms, {Promised:N0} promised");
@@ -50,13 +50,13 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task A_button_switches_to_work_and_back_after_asking(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.JoinAsync("work");
         await stage.JoinAsync("gaming");
-        await using Look look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
 
         await look.UseAsync(look.Button("work"), "Space");
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Dialog), "Switch to work?");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "Switch to work?");
         await look.UseAsync(look.Button("Stay"));
         await Assertions.Expect(look.Page.GetByRole(AriaRole.Dialog)).ToBeHiddenAsync();
         Assert.Equal("gaming", stage.Mesh.OriginalNetworkName.Value);
@@ -65,12 +65,12 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
         {
             await look.UseAsync(look.Button(network));
             await look.UseAsync(look.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Switch" }), "Space");
-            await Look.SaysAsync(look.Test("active"), network);
-            await Look.SaysAsync(look.Test("connected"), "1 of");
+            await BrowserPage.ContainsTextAsync(look.Test("active"), network);
+            await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
             Assert.Equal(network, stage.Mesh.NetworkName.Value);
         }
 
-        await Look.SaysAsync(
+        await BrowserPage.ContainsTextAsync(
             look.Page.GetByRole(AriaRole.Region, new() { Name = "Time line" }).Or(look.Page.Locator("[aria-labelledby=changes]")).First, "work");
         Assert.Empty(look.Errors);
     }
@@ -78,8 +78,8 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     [BrowserFact]
     public async Task Keys_alone_enter_a_network_and_escape_keeps_the_old_one()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync(stage.Url, 390)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, 390)).AliveAsync();
         ILocator field = look.Page.GetByLabel("Another network");
 
         await field.FocusAsync();
@@ -92,41 +92,41 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
 
         await field.FocusAsync();
         await look.Page.Keyboard.PressAsync("Enter");
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Dialog), "team-alpha");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "team-alpha");
         await look.Page.Keyboard.PressAsync("Tab");
         await look.Page.Keyboard.PressAsync("Enter");
-        await Look.SaysAsync(look.Test("home"), "team-alpha");
+        await BrowserPage.ContainsTextAsync(look.Test("home"), "team-alpha");
         Assert.Empty(look.Errors);
     }
 
     [BrowserFact]
     public async Task Invalid_network_name_is_refused_with_the_reason()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await look.Page.GetByLabel("Another network").FocusAsync();
         await look.Page.Keyboard.PressAsync("Enter");
-        await Look.SaysAsync(look.Test("note"), "Enter the name");
+        await BrowserPage.ContainsTextAsync(look.Test("note"), "Enter the name");
         await look.Page.GetByLabel("Another network").FillAsync("a:b");
         await look.Page.GetByRole(AriaRole.Button, new() { Name = "Switch", Exact = true }).ClickAsync();
-        await Look.SaysAsync(look.Test("note"), ":");
+        await BrowserPage.ContainsTextAsync(look.Test("note"), ":");
         Assert.Equal("gaming", stage.Mesh.OriginalNetworkName.Value);
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Fallback_switched_off_while_in_global_brings_the_peer_home(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await stage.JoinAsync("global");
-        await using Look look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
-        await Look.SaysAsync(look.Test("active"), "global");
-        await Look.SaysAsync(look.Test("state"), "because gaming is empty");
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("active"), "global");
+        await BrowserPage.ContainsTextAsync(look.Test("state"), "because gaming is empty");
 
         ILocator allow = look.Page.GetByRole(AriaRole.Switch, new() { Name = "Global fallback" });
         await Assertions.Expect(allow).ToBeCheckedAsync();
         await look.UseAsync(allow, "Space");
-        await Look.SaysAsync(look.Test("active"), "gaming");
-        await Look.SaysAsync(look.Test("state"), "Fallback is off");
+        await BrowserPage.ContainsTextAsync(look.Test("active"), "gaming");
+        await BrowserPage.ContainsTextAsync(look.Test("state"), "Fallback is off");
         Assert.False(stage.Mesh.GetStatus().AllowGlobalFallback);
         Assert.Equal("gaming", stage.Mesh.NetworkName.Value);
         Assert.Empty(look.Errors);
@@ -135,27 +135,27 @@ public sealed class NetworkTabTests(Chromium chromium, ITestOutputHelper output)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task The_page_shows_the_hub_die_and_come_back(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
         ILocator pill = look.Page.Locator("header .pill[role=status]");
-        await Look.SaysAsync(pill, "Hub connected");
+        await BrowserPage.ContainsTextAsync(pill, "Hub connected");
         await stage.SetHubAsync(runs: false);
-        await Look.SaysAsync(pill, "Hub unreachable");
+        await BrowserPage.ContainsTextAsync(pill, "Hub unreachable");
         await stage.SetHubAsync(runs: true);
-        await Look.SaysAsync(pill, "Hub connected");
+        await BrowserPage.ContainsTextAsync(pill, "Hub connected");
         await stage.JoinAsync("gaming");
-        await Look.SaysAsync(look.Test("connected"), "1 of");
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
         Assert.Empty(look.Errors);
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Disconnect_and_connect_are_one_button(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url, width)).AliveAsync();
         await look.UseAsync(look.Button("Disconnect"));
-        await Look.SaysAsync(look.Test("state"), "Not connected");
+        await BrowserPage.ContainsTextAsync(look.Test("state"), "Not connected");
         await look.UseAsync(look.Button("Connect"), "Space");
-        await Look.SaysAsync(look.Page.Locator("header .pill[role=status]"), "Hub connected");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("header .pill[role=status]"), "Hub connected");
     }
 }

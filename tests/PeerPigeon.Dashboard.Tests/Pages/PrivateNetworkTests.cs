@@ -15,31 +15,31 @@ public sealed class PrivateNetworkTests(Chromium chromium)
     [BrowserFact]
     public async Task A_broadcast_is_readable_by_members_only_and_a_direct_message_is_encrypted()
     {
-        await using Stage stage = await Stage.StartAsync(network: "payroll", key: _key);
-        Friend member = await stage.JoinAsync("payroll", key: _key);
+        await using DashboardRig stage = await DashboardRig.StartAsync(network: "payroll", key: _key);
+        JoinedPeer member = await stage.JoinAsync("payroll", key: _key);
         await member.Mesh.SendMessageAsync("to all");
         await member.Mesh.SendDirectMessageAsync(stage.Mesh.PeerId, "to you");
 
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
 
         await Assertions.Expect(look.Page.Locator(".line footer")).ToContainTextAsync(
-            [", readable by members only,", ", encrypted,"], new() { Timeout = Look.Patience });
+            [", readable by members only,", ", encrypted,"], new() { Timeout = BrowserPage.PageTimeout });
     }
 
     [BrowserFact]
     public async Task A_quick_network_keeps_the_peer_private()
     {
-        await using Stage stage = await Stage.StartAsync(network: "payroll", key: _key);
-        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync(network: "payroll", key: _key);
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await Assertions.Expect(look.Page.Locator(".chip")).ToHaveTextAsync(["gaming", "work", "family", "test", "payroll"]);
 
         await look.Button("payroll").ClickAsync();
-        await Look.SaysAsync(look.Test("note"), "payroll is the home network already.");
+        await BrowserPage.ContainsTextAsync(look.Test("note"), "payroll is the home network already.");
         await look.Button("work").ClickAsync();
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Dialog), "It keeps its network key");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Dialog), "It keeps its network key");
         await look.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Switch" }).ClickAsync();
 
-        await Look.SaysAsync(look.Test("home"), "work");
+        await BrowserPage.ContainsTextAsync(look.Test("home"), "work");
         Assert.True(stage.Mesh.OriginalNetworkName.IsPrivate);
     }
 }

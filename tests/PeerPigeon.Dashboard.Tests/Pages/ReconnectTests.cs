@@ -12,58 +12,58 @@ public sealed class ReconnectTests(Chromium chromium)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task A_page_whose_connection_broke_says_so_and_is_live_again_when_it_is_back(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Wire wire = Wire.To(stage.Url);
-        await using Look look = await (await chromium.OpenAsync(wire.Url, width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using CuttableProxy wire = CuttableProxy.To(stage.Url);
+        await using BrowserPage look = await (await chromium.OpenAsync(wire.Url, width)).AliveAsync();
         await look.Page.GetByLabel("Another network").FillAsync("half-typed");
-        await Look.SaysAsync(look.Test("connected"), "0 of");
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "0 of");
 
         await wire.CutAsync();
         ILocator lost = look.Page.GetByText("Connection to this peer lost. Trying again");
-        await Assertions.Expect(lost).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        await Assertions.Expect(lost).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
 
-        wire.Mend(stage.Url);
-        await Assertions.Expect(lost).ToBeHiddenAsync(new() { Timeout = Look.Patience });
-        await Look.SaysAsync(look.Test("connected"), "1 of");
+        wire.Restore(stage.Url);
+        await Assertions.Expect(lost).ToBeHiddenAsync(new() { Timeout = BrowserPage.PageTimeout });
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "1 of");
 
         // It is the same page, not a new one.
         await Assertions.Expect(look.Page.GetByLabel("Another network")).ToHaveValueAsync("half-typed");
         await stage.JoinAsync("gaming");
-        await Look.SaysAsync(look.Test("connected"), "2 of");
+        await BrowserPage.ContainsTextAsync(look.Test("connected"), "2 of");
         Assert.Equal(1, stage.State.Pages);
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Heading_shows_that_the_peer_is_gone_until_it_returns(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Wire wire = Wire.To(stage.Url);
-        await using Look look = await (await chromium.OpenAsync(wire.Url, width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using CuttableProxy wire = CuttableProxy.To(stage.Url);
+        await using BrowserPage look = await (await chromium.OpenAsync(wire.Url, width)).AliveAsync();
         ILocator connected = look.Page.Locator("header").GetByText("Hub connected"), gone = look.Page.Locator("header").GetByText("Peer does not answer");
-        await Assertions.Expect(connected).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        await Assertions.Expect(connected).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(gone).ToBeHiddenAsync();
 
         await wire.CutAsync();
-        await Assertions.Expect(gone).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        await Assertions.Expect(gone).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(connected).ToBeHiddenAsync();
 
-        wire.Mend(stage.Url);
-        await Assertions.Expect(connected).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        wire.Restore(stage.Url);
+        await Assertions.Expect(connected).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(gone).ToBeHiddenAsync();
     }
 
     [BrowserTheory, InlineData(502), InlineData(200)]
     public async Task Page_retries_after_the_error_page_of_a_proxy(int status)
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         await using ErrorPage proxy = await ErrorPage.StartAsync(status);
-        await using Wire wire = Wire.To(stage.Url);
-        await using Look look = await (await chromium.OpenAsync(wire.Url)).AliveAsync();
+        await using CuttableProxy wire = CuttableProxy.To(stage.Url);
+        await using BrowserPage look = await (await chromium.OpenAsync(wire.Url)).AliveAsync();
 
         await wire.CutAsync();
-        wire.Mend(proxy.Url);
+        wire.Restore(proxy.Url);
 
         // Blazor gives up only after minutes, so trigger that state at once.
         await look.Page.EvaluateAsync(
@@ -72,17 +72,17 @@ public sealed class ReconnectTests(Chromium chromium)
         await Assertions.Expect(look.Page.GetByText("Please come back later")).ToBeHiddenAsync();
 
         await wire.CutAsync();
-        wire.Mend(stage.Url);
+        wire.Restore(stage.Url);
         await look.AliveAsync();
-        await Look.SaysAsync(look.Test("home"), "gaming");
-        await Assertions.Expect(look.Page.Locator("header").GetByText("Hub connected")).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        await BrowserPage.ContainsTextAsync(look.Test("home"), "gaming");
+        await Assertions.Expect(look.Page.Locator("header").GetByText("Hub connected")).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
     }
 
     [BrowserFact]
     public async Task A_page_whose_script_did_not_come_loads_itself_again()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await chromium.OpenAsync("about:blank");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await chromium.OpenAsync("about:blank");
         var asked = 0;
         await look.Page.RouteAsync("**/blazor.web.js*", route => Interlocked.Increment(ref asked) == 1 ? route.FulfillAsync(new()
         {
@@ -96,18 +96,18 @@ public sealed class ReconnectTests(Chromium chromium)
     [BrowserFact]
     public async Task Page_reloads_after_its_peer_restarts()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Stage restarted = await Stage.StartAsync(network: "work");
-        await using Wire wire = Wire.To(stage.Url);
-        await using Look look = await (await chromium.OpenAsync(wire.Url)).AliveAsync();
-        await Look.SaysAsync(look.Test("home"), "gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using DashboardRig restarted = await DashboardRig.StartAsync(network: "work");
+        await using CuttableProxy wire = CuttableProxy.To(stage.Url);
+        await using BrowserPage look = await (await chromium.OpenAsync(wire.Url)).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("home"), "gaming");
 
         await wire.CutAsync();
-        await Assertions.Expect(look.Page.Locator("#components-reconnect-modal")).ToBeVisibleAsync(new() { Timeout = Look.Patience });
-        wire.Mend(restarted.Url);
-        await Look.SaysAsync(look.Test("home"), "work");
+        await Assertions.Expect(look.Page.Locator("#components-reconnect-modal")).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
+        wire.Restore(restarted.Url);
+        await BrowserPage.ContainsTextAsync(look.Test("home"), "work");
         await look.AliveAsync();
         await look.Tab("Mesh").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=chosen]"), restarted.Mesh.PeerId.ToString());
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=chosen]"), restarted.Mesh.PeerId.ToString());
     }
 }

@@ -13,8 +13,8 @@ public sealed class TabTests(Chromium chromium)
     [BrowserFact]
     public async Task Arrow_keys_walk_the_tabs_and_each_has_an_address()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await look.Tab("Network").FocusAsync();
         foreach (string name in (string[])["Mesh", "Messages", "Data", "Log", "Network"])
         {
@@ -33,11 +33,11 @@ public sealed class TabTests(Chromium chromium)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task The_ring_shows_peers_to_mouse_and_keyboard(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/mesh", width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/mesh", width)).AliveAsync();
         ILocator peer = look.Page.Locator($"#p-{friend.Mesh.PeerId}");
-        await Assertions.Expect(peer).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        await Assertions.Expect(peer).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         await Assertions.Expect(look.Page.Locator(".chord")).ToHaveCountAsync(1);
         ILocator details = look.Page.Locator("[aria-labelledby=chosen]");
 
@@ -50,39 +50,39 @@ public sealed class TabTests(Chromium chromium)
             await Assertions.Expect(look.Page.Locator(".ring")).ToHaveAttributeAsync("aria-activedescendant", $"p-{friend.Mesh.PeerId}");
         }
 
-        await Look.SaysAsync(details, friend.Mesh.PeerId.ToString());
-        await Look.SaysAsync(details, "direct");
+        await BrowserPage.ContainsTextAsync(details, friend.Mesh.PeerId.ToString());
+        await BrowserPage.ContainsTextAsync(details, "direct");
 
         await friend.Mesh.SendMessageAsync("a pulse");
-        await Assertions.Expect(look.Page.Locator(".flow")).ToHaveCountAsync(1, new() { Timeout = Look.Patience });
+        await Assertions.Expect(look.Page.Locator(".flow")).ToHaveCountAsync(1, new() { Timeout = BrowserPage.PageTimeout });
         Assert.Empty(look.Errors);
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Messages_go_both_ways_and_show_their_delivery_state(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         TaskCompletionSource<string> heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
         friend.Mesh.MessageReceived += (_, message) => heard.TrySetResult((string)message.Content!);
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/messages", width)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages", width)).AliveAsync();
         ILocator chat = look.Page.GetByRole(AriaRole.Log);
-        await Look.SaysAsync(chat, "Nothing was said");
+        await BrowserPage.ContainsTextAsync(chat, "Nothing was said");
 
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("hello <b>you</b>");
         await look.Page.Keyboard.PressAsync("Enter");
         Assert.Equal("hello <b>you</b>", await heard.Task.WaitAsync(TimeSpan.FromSeconds(30)));
-        await Look.SaysAsync(chat, "confirmed by 1");
+        await BrowserPage.ContainsTextAsync(chat, "confirmed by 1");
 
         await friend.Mesh.SendMessageAsync("hello back");
-        await Look.SaysAsync(chat, "hello back");
-        await Look.SaysAsync(chat, "from a neighbour, not encrypted, signature verified");
+        await BrowserPage.ContainsTextAsync(chat, "hello back");
+        await BrowserPage.ContainsTextAsync(chat, "from a neighbour, not encrypted, signature verified");
 
         await look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true }).SelectOptionAsync(friend.Mesh.PeerId.ToString());
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("for you alone");
         await look.UseAsync(look.Button("Send"));
-        await Look.SaysAsync(chat, "acknowledged");
+        await BrowserPage.ContainsTextAsync(chat, "acknowledged");
 
         await look.Page.GetByLabel("Show").SelectOptionAsync("direct");
         await Assertions.Expect(chat.Locator("article")).ToHaveCountAsync(1);
@@ -91,30 +91,30 @@ public sealed class TabTests(Chromium chromium)
         await look.Page.GetByRole(AriaRole.Textbox, new() { Name = "Its id" }).FillAsync("nobody");
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("to whom?");
         await look.UseAsync(look.Button("Send"));
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "is not a peer id");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "is not a peer id");
         Assert.Empty(look.Errors);
     }
 
     [BrowserFact]
     public async Task Direct_message_is_not_sent_to_others_when_its_recipient_leaves()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend leaving = await stage.JoinAsync("gaming"), staying = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer leaving = await stage.JoinAsync("gaming"), staying = await stage.JoinAsync("gaming");
         TaskCompletionSource<string> heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
         staying.Mesh.MessageReceived += (_, message) => heard.TrySetResult((string)message.Content!);
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 2, "members");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
         ILocator to = look.Page.GetByRole(AriaRole.Combobox, new() { Name = "To", Exact = true });
         string chosen = leaving.Mesh.PeerId.ToString();
         await to.SelectOptionAsync(chosen);
 
         await leaving.DisposeAsync();
-        await Look.SaysAsync(to.Locator("option:checked"), ", gone");
+        await BrowserPage.ContainsTextAsync(to.Locator("option:checked"), ", gone");
 
         await Assertions.Expect(to).ToHaveValueAsync(chosen);
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("private");
         await look.UseAsync(look.Button("Send"));
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Log), $"direct to {chosen[..8]}");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), $"direct to {chosen[..8]}");
         await to.SelectOptionAsync("");
         await look.Page.GetByLabel("Message", new() { Exact = true }).FillAsync("for all");
         await look.UseAsync(look.Button("Send"));
@@ -124,86 +124,86 @@ public sealed class TabTests(Chromium chromium)
     [BrowserFact]
     public async Task Scroll_position_is_kept_and_new_messages_are_indicated()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages")).AliveAsync();
         ILocator chat = look.Page.GetByRole(AriaRole.Log);
         for (var i = 0; i < 30; i++)
             await friend.Mesh.SendMessageAsync($"line {i}.");
-        await Look.SaysAsync(chat, "line 29.");
-        await Assertions.Expect(chat.Locator("article").Last).ToBeInViewportAsync(new() { Timeout = Look.Patience });
+        await BrowserPage.ContainsTextAsync(chat, "line 29.");
+        await Assertions.Expect(chat.Locator("article").Last).ToBeInViewportAsync(new() { Timeout = BrowserPage.PageTimeout });
 
         await chat.EvaluateAsync("chat => chat.scrollTop = 0");
         await friend.Mesh.SendMessageAsync("the newest");
-        await Assertions.Expect(look.Button("New messages below")).ToBeVisibleAsync(new() { Timeout = Look.Patience });
+        await Assertions.Expect(look.Button("New messages below")).ToBeVisibleAsync(new() { Timeout = BrowserPage.PageTimeout });
         Assert.Equal(0, await chat.EvaluateAsync<int>("chat => chat.scrollTop"));
 
         await look.UseAsync(look.Button("New messages below"));
-        await Assertions.Expect(chat.Locator("article").Last).ToBeInViewportAsync(new() { Timeout = Look.Patience });
-        await Assertions.Expect(look.Button("New messages below")).ToBeHiddenAsync(new() { Timeout = Look.Patience });
+        await Assertions.Expect(chat.Locator("article").Last).ToBeInViewportAsync(new() { Timeout = BrowserPage.PageTimeout });
+        await Assertions.Expect(look.Button("New messages below")).ToBeHiddenAsync(new() { Timeout = BrowserPage.PageTimeout });
     }
 
     [BrowserFact]
     public async Task The_token_opens_the_page_in_a_browser()
     {
         const string Token = "0123456789abcdef0123";
-        await using Stage stage = await Stage.StartAsync(options => options.Token = Token);
-        await using Look look = await chromium.OpenAsync(stage.Url);
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Token = Token);
+        await using BrowserPage look = await chromium.OpenAsync(stage.Url);
         ILocator field = look.Page.GetByLabel("Token");
 
         await field.FillAsync("guessed-it-wrongly");
         await look.Page.Keyboard.PressAsync("Enter");
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "That is not it");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "That is not it");
         await field.FillAsync(Token);
         await look.UseAsync(look.Button("Open"));
 
         await look.AliveAsync();
-        await Look.SaysAsync(look.Test("home"), "gaming");
+        await BrowserPage.ContainsTextAsync(look.Test("home"), "gaming");
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task Records_are_put_looked_up_subscribed_and_deleted(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         await Until.HoldsAsync(() => stage.Mesh.GetMembers().Members.Length == 1, "member");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data", width)).AliveAsync();
         ILocator answer = look.Page.Locator("[aria-labelledby=answer]"), watched = look.Page.Locator("[aria-labelledby=watched]");
 
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("scores/today");
         await look.UseAsync(look.Button("Look up"));
-        await Look.SaysAsync(answer, "Nothing under 'scores/today'");
+        await BrowserPage.ContainsTextAsync(answer, "Nothing under 'scores/today'");
         await look.UseAsync(look.Button("Subscribe"));
-        await Look.SaysAsync(watched, "scores/today");
+        await BrowserPage.ContainsTextAsync(watched, "scores/today");
 
         await look.Page.GetByLabel("Value, JSON or plain text").FillAsync("{\"ada\": 3}");
         await look.UseAsync(look.Button("Put"));
-        await Look.SaysAsync(answer, "1 other member hold");
-        await Look.SaysAsync(watched, "{\"ada\":3}");
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=shards]"), "1 record");
+        await BrowserPage.ContainsTextAsync(answer, "1 other member hold");
+        await BrowserPage.ContainsTextAsync(watched, "{\"ada\":3}");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=shards]"), "1 record");
 
         await friend.Mesh.Dht.PutAsync("scores/today", Newtonsoft.Json.Linq.JToken.Parse("{\"bob\": 4}"));
-        await Look.SaysAsync(watched, "{\"bob\":4}");
+        await BrowserPage.ContainsTextAsync(watched, "{\"bob\":4}");
         await look.Page.GetByLabel("Key", new() { Exact = true }).PressAsync("Enter");
-        await Look.SaysAsync(answer, "\"bob\": 4");
-        await Look.SaysAsync(answer, "signature verified");
+        await BrowserPage.ContainsTextAsync(answer, "\"bob\": 4");
+        await BrowserPage.ContainsTextAsync(answer, "signature verified");
 
         await look.UseAsync(look.Button("Delete"));
-        await Look.SaysAsync(answer, "is deleted");
+        await BrowserPage.ContainsTextAsync(answer, "is deleted");
         await look.UseAsync(look.Button("End subscription to scores/today"));
-        await Look.SaysAsync(watched, "None.");
+        await BrowserPage.ContainsTextAsync(watched, "None.");
         Assert.Empty(look.Errors);
     }
 
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task The_log_filters_pauses_copies_and_clears(int width)
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log", width)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log", width)).AliveAsync();
         ILocator log = look.Page.Locator(".log");
-        Friend friend = await stage.JoinAsync("gaming");
-        await Look.SaysAsync(log, $"link with {friend.Mesh.PeerId.ToString()[..8]}");
+        JoinedPeer friend = await stage.JoinAsync("gaming");
+        await BrowserPage.ContainsTextAsync(log, $"link with {friend.Mesh.PeerId.ToString()[..8]}");
 
         await look.UseAsync(look.Button("Pause"), "Space");
         await Assertions.Expect(look.Button("Resume")).ToBeVisibleAsync();
@@ -211,10 +211,10 @@ public sealed class TabTests(Chromium chromium)
         await Until.HoldsAsync(() => stage.State.Mesh!.Chat.Added == 1, "message");
         // The filter re-renders the list, which still leaves out later entries.
         await look.Page.GetByLabel("Filter").FillAsync("while paused");
-        await Look.SaysAsync(log, "No event matches.");
+        await BrowserPage.ContainsTextAsync(log, "No event matches.");
         await look.Page.GetByLabel("Filter").FillAsync("");
         await look.UseAsync(look.Button("Resume"));
-        await Look.SaysAsync(log, "while paused");
+        await BrowserPage.ContainsTextAsync(log, "while paused");
 
         ILocator messages = look.Page.GetByLabel("message", new() { Exact = true });
         await look.UseAsync(messages, "Space");
@@ -226,7 +226,7 @@ public sealed class TabTests(Chromium chromium)
         await Assertions.Expect(log.Locator("li")).ToHaveCountAsync(1);
 
         await look.UseAsync(look.Button("Copy"));
-        await Look.SaysAsync(look.Page.Locator("main").GetByRole(AriaRole.Status), "1 event copied");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("main").GetByRole(AriaRole.Status), "1 event copied");
         Assert.Contains("while paused", await look.Page.EvaluateAsync<string>("() => navigator.clipboard.readText()"), StringComparison.Ordinal);
 
         await look.Page.GetByLabel("Filter").FillAsync("");
@@ -238,16 +238,16 @@ public sealed class TabTests(Chromium chromium)
     [BrowserFact]
     public async Task Log_shows_how_many_events_arrived_while_paused()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/log")).AliveAsync();
         await look.Button("Pause").ClickAsync();
         await Assertions.Expect(look.Button("Resume")).ToBeVisibleAsync();
         for (var i = 0; i < MeshFeed.MaxLog + 250; i++)
             stage.State.Mesh!.Note(LogKind.Status, $"event {i}");
         await Assertions.Expect(look.Test("unseen")).ToHaveCountAsync(0);
         await look.Button("Resume").ClickAsync();
-        await Look.SaysAsync(look.Test("unseen"), "2");
-        await Look.SaysAsync(look.Test("unseen"), "events came and were forgotten before this page could show them");
+        await BrowserPage.ContainsTextAsync(look.Test("unseen"), "2");
+        await BrowserPage.ContainsTextAsync(look.Test("unseen"), "events came and were forgotten before this page could show them");
         await look.Button("Clear").ClickAsync();
         await Assertions.Expect(look.Test("unseen")).ToHaveCountAsync(0);
     }
@@ -255,13 +255,13 @@ public sealed class TabTests(Chromium chromium)
     [BrowserTheory, InlineData(1280), InlineData(390)]
     public async Task The_hubs_page_counts_networks_sessions_and_refusals(int width)
     {
-        await using Stage stage = await Stage.StartAsync(withHubPage: true);
-        await using Look look = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard", width)).AliveAsync();
-        await Look.SaysAsync(look.Test("sessions"), "1 of");
+        await using DashboardRig stage = await DashboardRig.StartAsync(withHubPage: true);
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.HubUrl}/dashboard", width)).AliveAsync();
+        await BrowserPage.ContainsTextAsync(look.Test("sessions"), "1 of");
         await stage.JoinAsync("work");
-        await Look.SaysAsync(look.Test("sessions"), "2 of", within: 6_000);
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=networks]").First, "work");
-        await Look.SaysAsync(look.Page.Locator(".log"), "is in work");
+        await BrowserPage.ContainsTextAsync(look.Test("sessions"), "2 of", within: 6_000);
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=networks]").First, "work");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator(".log"), "is in work");
         await Assert.ThrowsAnyAsync<Exception>(async () =>
         {
             using System.Net.WebSockets.ClientWebSocket nobody = new();
@@ -269,7 +269,7 @@ public sealed class TabTests(Chromium chromium)
             await nobody.ReceiveAsync(new byte[64], CancellationToken.None);
             throw new InvalidOperationException(nobody.CloseStatusDescription);
         });
-        await Look.SaysAsync(look.Page.Locator("[aria-labelledby=refused]").First, "invalid_peer_id");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("[aria-labelledby=refused]").First, "invalid_peer_id");
         Assert.Empty(look.Errors);
     }
 }

@@ -10,25 +10,25 @@ namespace PeerPigeon.Dashboard.Tests.Pages;
 [Trait("Category", "Long")]
 public sealed class TypedTests(Chromium chromium)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [BrowserFact]
     public async Task A_long_message_of_many_lines_arrives_whole_and_one_too_long_is_refused_with_its_length()
     {
-        await using Stage stage = await Stage.StartAsync();
-        Friend friend = await stage.JoinAsync("gaming");
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        JoinedPeer friend = await stage.JoinAsync("gaming");
         TaskCompletionSource<string> heard = new(TaskCreationOptions.RunContinuationsAsynchronously);
         friend.Mesh.MessageReceived += (_, message) => heard.TrySetResult((string)message.Content!);
         await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/messages", 390)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/messages", 390)).AliveAsync();
         ILocator field = look.Page.GetByLabel("Message", new() { Exact = true }), alert = look.Page.GetByRole(AriaRole.Alert);
 
         string pasted = string.Join('\n', Enumerable.Range(0, 6_000).Select(line => $"  {line} größer"));
         await PasteAsync(look, field, pasted);
         await field.PressAsync("Enter");
-        Assert.Equal(pasted, await heard.Task.WaitAsync(Patience));
+        Assert.Equal(pasted, await heard.Task.WaitAsync(WaitTimeout));
         await Assertions.Expect(field).ToHaveValueAsync("");
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Log), "characters in all");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Log), "characters in all");
 
         // One message is larger than a frame by itself, and the other only with its envelope.
         foreach ((int length, string said) in ((int, string)[])[
@@ -37,7 +37,7 @@ public sealed class TypedTests(Chromium chromium)
             string tooLong = new('x', length);
             await PasteAsync(look, field, tooLong);
             await look.UseAsync(look.Button("Send"));
-            await Look.SaysAsync(alert, said);
+            await BrowserPage.ContainsTextAsync(alert, said);
             await Assertions.Expect(field).ToHaveValueAsync(tooLong);
         }
 
@@ -47,29 +47,29 @@ public sealed class TypedTests(Chromium chromium)
     [BrowserFact]
     public async Task A_name_and_a_key_that_are_too_long_are_refused_with_their_length()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         await look.Page.GetByLabel("Another network").FillAsync(new string('n', 65));
         await look.Button("Switch").ClickAsync();
-        await Look.SaysAsync(look.Test("note"), "65 characters exceeds 64");
+        await BrowserPage.ContainsTextAsync(look.Test("note"), "65 characters exceeds 64");
 
         await look.Tab("Data").ClickAsync();
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync(new string('k', 513));
         await look.Button("Look up").ClickAsync();
-        await Look.SaysAsync(look.Page.GetByRole(AriaRole.Alert), "513");
+        await BrowserPage.ContainsTextAsync(look.Page.GetByRole(AriaRole.Alert), "513");
     }
 
     [BrowserFact]
     public async Task Broken_JSON_is_kept_as_a_text_only_after_asking()
     {
-        await using Stage stage = await Stage.StartAsync();
-        await using Look look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync($"{stage.Url}/data")).AliveAsync();
         ILocator answer = look.Page.Locator("[aria-labelledby=answer]"), value = look.Page.GetByLabel("Value, JSON or plain text");
         const string Broken = "{\"ada\": 3";
         await look.Page.GetByLabel("Key", new() { Exact = true }).FillAsync("scores");
         await value.FillAsync(Broken);
         await look.Button("Put").ClickAsync();
-        await Look.SaysAsync(answer, "looks like JSON and is none");
+        await BrowserPage.ContainsTextAsync(answer, "looks like JSON and is none");
         Assert.Equal("", await AccessibilityTests.ViolationsAsync(look.Page));
         await look.Button("Mend it").ClickAsync();
         await Assertions.Expect(value).ToBeFocusedAsync();
@@ -77,7 +77,7 @@ public sealed class TypedTests(Chromium chromium)
 
         await look.Button("Put").ClickAsync();
         await look.Button("Keep as text").ClickAsync();
-        await Look.SaysAsync(answer, "Written as 'scores'");
+        await BrowserPage.ContainsTextAsync(answer, "Written as 'scores'");
         Assert.Equal(Broken, (string?)(await stage.Mesh.Dht.GetAsync("scores"))!.Value);
 
         await value.FillAsync("plain, as it is");
@@ -88,16 +88,16 @@ public sealed class TypedTests(Chromium chromium)
     [BrowserFact]
     public async Task Quick_networks_are_offered_beside_those_that_the_hub_lists()
     {
-        await using Stage stage = await Stage.StartAsync();
+        await using DashboardRig stage = await DashboardRig.StartAsync();
         stage.Mesh.SetAllowGlobalFallback(false);
         (await stage.JoinAsync("team-alpha")).Mesh.SetAllowGlobalFallback(false);
-        await using Look look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
+        await using BrowserPage look = await (await chromium.OpenAsync(stage.Url)).AliveAsync();
         ILocator offered = look.Page.GetByRole(AriaRole.Group, new() { Name = "Known networks" }).GetByRole(AriaRole.Button);
         await Assertions.Expect(offered).ToHaveTextAsync(
-            ["global", "gaming", "work", "family", "test", "team-alpha"], new() { Timeout = Look.Patience });
+            ["global", "gaming", "work", "family", "test", "team-alpha"], new() { Timeout = BrowserPage.PageTimeout });
     }
 
-    private static async Task PasteAsync(Look look, ILocator field, string text)
+    private static async Task PasteAsync(BrowserPage look, ILocator field, string text)
     {
         await look.Page.EvaluateAsync("text => navigator.clipboard.writeText(text)", text);
         await field.FocusAsync();

@@ -14,11 +14,11 @@ public sealed class UnderPathTests(Chromium chromium)
     [BrowserTheory, InlineData(false), InlineData(true)]
     public async Task The_pages_of_a_node_and_of_a_hub_live_below_a_path(bool isNamed)
     {
-        await using Stage stage = await Stage.StartAsync(options => options.Token = Token, withHubPage: true, proxy: new(isNamed));
+        await using DashboardRig stage = await DashboardRig.StartAsync(options => options.Token = Token, withHubPage: true, proxy: new(isNamed));
         foreach ((string start, string tab) in ((string, string)[])[
             ($"{stage.Url}{UnderPath.Path}/", "mesh"), ($"{stage.HubUrl}{UnderPath.Path}/dashboard", "hub")])
         {
-            await using Look look = await chromium.OpenAsync(start);
+            await using BrowserPage look = await chromium.OpenAsync(start);
             await look.Page.GetByLabel("Token").FillAsync(Token);
             await look.Button("Open").ClickAsync();
             await look.AliveAsync();
@@ -39,11 +39,11 @@ public sealed class UnderPathTests(Chromium chromium)
     [BrowserFact]
     public async Task A_browser_that_is_to_be_a_peer_finds_the_hub_of_this_host_below_the_path()
     {
-        await using Stage stage = await Stage.StartAsync(
+        await using DashboardRig stage = await DashboardRig.StartAsync(
             options => options.PeerPackageDirectory = PeerPigeon.Interop.Tests.NpmPackage.Folder, withHubPage: true, proxy: new(IsNamed: false));
-        await using Look look = await chromium.OpenAsync($"{stage.HubUrl}{UnderPath.Path}/dashboard/peer");
-        await Look.SaysAsync(look.Page.Locator("#hub"), $"ws{stage.HubUrl[4..]}{UnderPath.Path}/");
+        await using BrowserPage look = await chromium.OpenAsync($"{stage.HubUrl}{UnderPath.Path}/dashboard/peer");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("#hub"), $"ws{stage.HubUrl[4..]}{UnderPath.Path}/");
         await look.Button("Connect").ClickAsync();
-        await Look.SaysAsync(look.Page.Locator("#state"), "Waiting for a peer in global");
+        await BrowserPage.ContainsTextAsync(look.Page.Locator("#state"), "Waiting for a peer in global");
     }
 }

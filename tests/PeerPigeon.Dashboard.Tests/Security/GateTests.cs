@@ -12,9 +12,9 @@ public sealed class GateTests : IAsyncLifetime
     private static readonly (string Name, string Value) Bearer = ("Authorization", $"Bearer {Token}");
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
-    private Stage _stage = null!;
+    private DashboardRig _stage = null!;
 
-    public async Task InitializeAsync() => _stage = await Stage.StartAsync(options => options.Token = Token);
+    public async Task InitializeAsync() => _stage = await DashboardRig.StartAsync(options => options.Token = Token);
 
     public async Task DisposeAsync()
     {
@@ -128,7 +128,7 @@ public sealed class GateTests : IAsyncLifetime
     [Fact]
     public async Task Remote_callers_are_refused_when_no_token_is_set()
     {
-        await using Stage closed = await Stage.StartAsync();
+        await using DashboardRig closed = await DashboardRig.StartAsync();
         using HttpRequestMessage ask = new(HttpMethod.Get, closed.Url);
         ask.Headers.Host = "peer.example";
         using HttpResponseMessage answer = await _http.SendAsync(ask);

@@ -48,7 +48,7 @@ public sealed class KnownNetworksTests
     public async Task Quick_networks_from_configuration_replace_the_presets()
     {
         IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection([new("QuickNetworks:0", "orders")]).Build();
-        await using Stage stage = await Stage.StartAsync(configuration.Bind, network: "home");
+        await using DashboardRig stage = await DashboardRig.StartAsync(configuration.Bind, network: "home");
 
         Assert.Equal(["orders", "home"], KnownNetworks.Of(stage.State.Options, stage.State.Mesh!, []));
     }

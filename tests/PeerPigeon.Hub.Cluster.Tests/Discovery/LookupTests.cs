@@ -8,7 +8,7 @@ namespace PeerPigeon.Hub.Cluster.Tests;
 /// <summary>How lookups interpret the responses of DNS and Kubernetes.</summary>
 public sealed class LookupTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Pods_count_before_they_are_ready_and_not_after_their_end()
@@ -66,13 +66,13 @@ public sealed class LookupTests
     [Fact]
     public async Task A_name_that_is_not_there_yet_has_no_addresses()
     {
-        Assert.Empty((await new DnsDiscovery(new NoDns(SocketError.HostNotFound)).Lookup("hubs.example", Patience)).Addresses);
-        await Assert.ThrowsAsync<SocketException>(static () => new DnsDiscovery(new NoDns(SocketError.TryAgain)).Lookup("hubs.example", Patience));
+        Assert.Empty((await new DnsDiscovery(new NoDns(SocketError.HostNotFound)).Lookup("hubs.example", LookupTimeout)).Addresses);
+        await Assert.ThrowsAsync<SocketException>(static () => new DnsDiscovery(new NoDns(SocketError.TryAgain)).Lookup("hubs.example", LookupTimeout));
     }
 
     private static async Task<IEnumerable<string>> FindAsync(FakeKubernetes api, string selector)
     {
-        ServiceDiscovery.Resolved found = await new KubernetesDiscovery(api.Server, api.Account).Lookup(selector, Patience);
+        ServiceDiscovery.Resolved found = await new KubernetesDiscovery(api.Server, api.Account).Lookup(selector, LookupTimeout);
         return found.Addresses.Select(static pod => pod.Host).Order(StringComparer.Ordinal);
     }
 

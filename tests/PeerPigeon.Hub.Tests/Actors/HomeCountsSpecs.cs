@@ -16,9 +16,9 @@ public sealed class HomeCountsSpecs
         VirtualClient old = hub.Join(HubClient.Name(2), "gaming");
         VirtualClient second = hub.Join(HubClient.Name(3), "gaming", Counts);
         second.Break();
-        Assert.Equal(["1+0", "2+0", "3+0", "2+0"], Told(first));
-        Assert.Equal(["3+0"], Told(second));
-        Assert.Empty(Told(old));
+        Assert.Equal(["1+0", "2+0", "3+0", "2+0"], ReceivedCounts(first));
+        Assert.Equal(["3+0"], ReceivedCounts(second));
+        Assert.Empty(ReceivedCounts(old));
         Assert.Equal(5, hub.Gate.Counters.CountsPushed);
     }
 
@@ -47,24 +47,24 @@ public sealed class HomeCountsSpecs
         using VirtualHub hub = new();
         VirtualClient listener = hub.Join(HubClient.Name(1), "gaming", Counts);
         List<VirtualClient> crowd = [.. Enumerable.Range(2, 7).Select(i => hub.Join(HubClient.Name(i), "gaming"))];
-        Assert.Equal(8, Told(listener).Count);
+        Assert.Equal(8, ReceivedCounts(listener).Count);
         crowd.Add(hub.Join(HubClient.Name(9), "gaming"));
         crowd.Add(hub.Join(HubClient.Name(10), "gaming"));
-        Assert.Equal("8+0", Told(listener)[^1]);
+        Assert.Equal("8+0", ReceivedCounts(listener)[^1]);
         hub.Time.Advance(Interval);
-        Assert.Equal(["8+0", "10+0"], Told(listener).Skip(7));
+        Assert.Equal(["8+0", "10+0"], ReceivedCounts(listener).Skip(7));
 
         crowd[0].Break();
-        Assert.Equal("10+0", Told(listener)[^1]);
+        Assert.Equal("10+0", ReceivedCounts(listener)[^1]);
         hub.Time.Advance(Interval);
-        Assert.Equal("9+0", Told(listener)[^1]);
+        Assert.Equal("9+0", ReceivedCounts(listener)[^1]);
         Assert.Equal(3, hub.Gate.Counters.CountsCoalesced);
         hub.Time.Advance(TimeSpan.FromHours(1));
-        Assert.Equal(10, Told(listener).Count);
+        Assert.Equal(10, ReceivedCounts(listener).Count);
 
         crowd[1].Break();      // the interval since the last push is over, and eight are few
         crowd[2].Break();
-        Assert.Equal(["8+0", "7+0"], Told(listener).Skip(10));
+        Assert.Equal(["8+0", "7+0"], ReceivedCounts(listener).Skip(10));
     }
 
     [Fact]
@@ -74,9 +74,9 @@ public sealed class HomeCountsSpecs
         VirtualClient listener = hub.Join(HubClient.Name(1), "gaming", Counts);
         foreach (int other in Enumerable.Range(2, 10))
             hub.Join(HubClient.Name(other), "gaming");
-        int before = Told(listener).Count;
-        Assert.Equal(["12+0"], Told(hub.Join(HubClient.Name(50), "gaming", Counts)));
-        Assert.Equal(before, Told(listener).Count);
+        int before = ReceivedCounts(listener).Count;
+        Assert.Equal(["12+0"], ReceivedCounts(hub.Join(HubClient.Name(50), "gaming", Counts)));
+        Assert.Equal(before, ReceivedCounts(listener).Count);
     }
 
     [Fact]
@@ -88,8 +88,8 @@ public sealed class HomeCountsSpecs
         VirtualClient host = hub.Join(HubClient.Name(3), "global");
         mover.Announce("global", $"{Home("gaming")}{Counts}");
 
-        Assert.Equal(["2+0", "1+1"], Told(friend));      // never 1+0
-        Assert.Equal(["1+0", "2+0", "1+1"], Told(mover));
+        Assert.Equal(["2+0", "1+1"], ReceivedCounts(friend));      // never 1+0
+        Assert.Equal(["1+0", "2+0", "1+1"], ReceivedCounts(mover));
         Assert.Equal(mover.Id, (string?)Assert.Single(friend.Of("peer-disconnected"))["data"]!["peerId"]);
         JObject seen = Assert.Single(host.Of("peer-discovered"));
         Assert.Equal(mover.Id, (string?)seen["data"]!["peerId"]);
@@ -115,7 +115,7 @@ public sealed class HomeCountsSpecs
 
         Assert.Empty(mover.Of("error"));
         Assert.Equal(["gaming 1/1/0"], Listed(hub));
-        Assert.Equal(101, Told(mover).Count);
+        Assert.Equal(101, ReceivedCounts(mover).Count);
     }
 
     [Fact]
@@ -126,8 +126,8 @@ public sealed class HomeCountsSpecs
         VirtualClient away = hub.Join(HubClient.Name(2), "global", $"{Home("hidden")},\"unlisted\":true{Counts}");
         VirtualClient stranger = hub.Join(HubClient.Name(3), "global", Counts);
         VirtualClient guest = hub.Join(HubClient.Name(4), "hidden", $"{Home("global")}{Counts}");
-        Assert.Equal("2+1", Told(member)[^1]);
-        Assert.Equal("2+1", Told(away)[^1]);
+        Assert.Equal("2+1", ReceivedCounts(member)[^1]);
+        Assert.Equal("2+1", ReceivedCounts(away)[^1]);
         Assert.All((VirtualClient[])[stranger, guest], client =>
             Assert.All(client.Of("network-counts"), message => Assert.Equal("global", (string?)message["networkName"])));
         Assert.Equal(["global 2/2/1"], Listed(hub));
@@ -140,12 +140,12 @@ public sealed class HomeCountsSpecs
         using VirtualHub hub = new();
         VirtualClient liar = hub.Join(HubClient.Name(1), "global", Home("pigeonhub-mesh") + Counts);
         Assert.Equal("unproven_hub", (string?)Assert.Single(liar.Of("error"))["data"]!["reason"]);
-        Assert.Empty(Told(liar));
+        Assert.Empty(ReceivedCounts(liar));
     }
 
     private static string Home(string network) => $",\"homeNetwork\":\"{network}\"";
 
-    private static List<string> Told(VirtualClient client) =>
+    private static List<string> ReceivedCounts(VirtualClient client) =>
         [.. client.Of("network-counts").Select(message => $"{(int)message["data"]!["active"]!}+{(int)message["data"]!["away"]!}")];
 
     private static IEnumerable<string> Listed(VirtualHub hub) =>

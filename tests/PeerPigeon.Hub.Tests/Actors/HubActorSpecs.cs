@@ -16,7 +16,7 @@ public sealed class HubActorSpecs
         foreach (string id in Ids(300))
         {
             clients.Add(hub.Join(id, "gaming"));
-            hub.Time.Advance(IntroductionPost.Interval);
+            hub.Time.Advance(IntroductionBatcher.Interval);
             long after = clients.Sum(client => (long)client.Frames.Count);
             Assert.InRange(after - before, 1, 1 + (2 * 20));
             before = after;
@@ -41,7 +41,7 @@ public sealed class HubActorSpecs
         hub.Time.RunUntilIdle();
         Assert.Equal([rush[^1].Id], first.Of("peer-disconnected").Select(gone => (string?)gone["data"]!["peerId"]));
 
-        hub.Time.Advance(IntroductionPost.Interval);
+        hub.Time.Advance(IntroductionBatcher.Interval);
         string[] told = [.. first.Of("peer-discovered").Select(known => (string)known["data"]!["peerId"]!)];
         Assert.Equal(rush.Select(client => client.Id), told);
     }
@@ -57,7 +57,7 @@ public sealed class HubActorSpecs
         Assert.InRange(told, 1, 17);
 
         first.Announce("work");
-        hub.Time.Advance(IntroductionPost.Interval);
+        hub.Time.Advance(IntroductionBatcher.Interval);
 
         Assert.Equal(told, first.Of("peer-discovered").Count());
     }
@@ -224,7 +224,7 @@ public sealed class HubActorSpecs
         Task taken = Task.CompletedTask;
         var said = 0;
         for (; taken.IsCompleted; said++)
-            taken = client.Say("""{"type":"ping"}""");
+            taken = client.SendText("""{"type":"ping"}""");
         Assert.Equal(22, said);      // the burst, one in debt, and one that waits
         Assert.Equal(1, hub.Gate.Counters.Of(Refusal.MessagesPerSecond));
         hub.Time.Advance(TimeSpan.FromMilliseconds(250));

@@ -8,7 +8,7 @@ public sealed class HubSessionTests
     [Fact]
     public void Waiting_reader_is_woken_even_when_handling_races_with_the_wait()
     {
-        Postbox actor = new();
+        FakeActor actor = new();
         HubSession session = new(NoSocket.Instance, unhandledLimit: 1);
         session.Attach(actor);
         Task reading = Task.CompletedTask;
@@ -29,13 +29,13 @@ public sealed class HubSessionTests
     public void A_reader_that_waits_is_woken_by_the_end_of_a_pause(int unhandledLimit)
     {
         HubSession session = new(NoSocket.Instance, unhandledLimit);
-        session.Attach(new Postbox());
+        session.Attach(new FakeActor());
         session.Pause();
         Task reading = Task.CompletedTask;
         Race.Run(
             30_000,
             _ => reading = session.OnMessageAsync("{}"u8.ToArray(), isBinary: false).AsTask(),
-            _ => session.LetOn(),
+            _ => session.Resume(),
             _ =>
             {
                 session.Handled();
@@ -60,7 +60,7 @@ public sealed class HubSessionTests
             });
     }
 
-    private sealed class Postbox : MinimalActorRef
+    private sealed class FakeActor : MinimalActorRef
     {
         private int _count;
 

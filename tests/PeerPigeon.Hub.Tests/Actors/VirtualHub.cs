@@ -22,14 +22,14 @@ public sealed class VirtualHub : IDisposable
         _system = ActorSystem.Create("hub", config);
         Time = DeterministicRuntime.Of(_system)!;
         Gate = HubGate.Start(_system, HubSettings.From(config), new Random((int)seed));
-        Desk = admission is null ? null : Gate.MakeDesk(admission, NullLogger.Instance);
+        Desk = admission is null ? null : Gate.CreateAdmissionService(admission, NullLogger.Instance);
     }
 
     public DeterministicRuntime Time { get; }
 
     public HubGate Gate { get; }
 
-    internal AdmissionDesk? Desk { get; }
+    internal AdmissionService? Desk { get; }
 
     /// <summary>The token expiry for clients that connect from now on.</summary>
     public DateTimeOffset? AdmittedUntil { get; set; }
@@ -51,7 +51,7 @@ public sealed class VirtualHub : IDisposable
     }
 
     /// <summary>Connects this hub to a legacy hub through a connector.</summary>
-    public void Federate(Uri hub, ISignalingConnector connector) => _system.ActorOf(ForeignHubActor.Props(hub, Gate, connector, new Random(1)));
+    public void Federate(Uri hub, ISignalingConnector connector) => _system.ActorOf(LegacyHubActor.Props(hub, Gate, connector, new Random(1)));
 
     /// <summary>Makes the hub actor throw.</summary>
     public void Fail()
@@ -77,7 +77,7 @@ public sealed class VirtualClient : IHubSocket
         RemoteAddress = address;
         _hub = hub;
         Session = hub.Desk is { } desk
-            ? hub.Gate.Open(id, this, hub.Gate.Knock(address, id).Visit!, new(desk, new(PeerId.Parse(id), address), hub.AdmittedUntil))
+            ? hub.Gate.Open(id, this, hub.Gate.TryConnect(address, id).Lease!, new(desk, new(PeerId.Parse(id), address), hub.AdmittedUntil))
             : hub.Gate.Open(id, this);
     }
 
@@ -103,7 +103,7 @@ public sealed class VirtualClient : IHubSocket
 
     public IEnumerable<JObject> Of(string type) => Frames.Select(JObject.Parse).Where(frame => (string?)frame["type"] == type);
 
-    public Task Say(string text)
+    public Task SendText(string text)
     {
         Task taken = Session.OnMessageAsync(Encoding.UTF8.GetBytes(text), isBinary: false).AsTask();
         _hub.Time.RunUntilIdle();
@@ -111,10 +111,10 @@ public sealed class VirtualClient : IHubSocket
     }
 
     public void Announce(string network, string moreData = "") =>
-        _ = Say($$$"""{"type":"announce","data":{"peerId":"{{{Id}}}"{{{moreData}}}},"networkName":"{{{network}}}"}""");
+        _ = SendText($$$"""{"type":"announce","data":{"peerId":"{{{Id}}}"{{{moreData}}}},"networkName":"{{{network}}}"}""");
 
     public void Offer(VirtualClient target, string network) =>
-        _ = Say($$$"""{"type":"offer","data":{"type":"offer","sdp":"v=0"},"networkName":"{{{network}}}","targetPeerId":"{{{target.Id}}}"}""");
+        _ = SendText($$$"""{"type":"offer","data":{"type":"offer","sdp":"v=0"},"networkName":"{{{network}}}","targetPeerId":"{{{target.Id}}}"}""");
 
     /// <summary>The connection breaks.</summary>
     public void Break()

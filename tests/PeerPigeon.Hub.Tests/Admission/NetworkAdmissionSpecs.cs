@@ -14,13 +14,13 @@ public sealed class NetworkAdmissionSpecs
         using VirtualHub hub = new(admission: answers);
         VirtualClient other = hub.Connect(HubClient.Name(2));
         other.Announce("den");
-        answers.Say("den", HubVerdict.Admitted, hub);
+        answers.Reply("den", HubVerdict.Admitted, hub);
 
         VirtualClient client = hub.Connect(HubClient.Name(1));
         client.Announce("den");
         client.Offer(other, "den");
         Assert.Empty(other.Of("offer"));
-        answers.Say("den", HubVerdict.Admitted, hub);
+        answers.Reply("den", HubVerdict.Admitted, hub);
         Assert.Single(other.Of("offer"));
         Assert.Empty(client.Of("error"));
     }
@@ -32,8 +32,8 @@ public sealed class NetworkAdmissionSpecs
         using VirtualHub hub = new(admission: answers);
         VirtualClient client = hub.Connect(HubClient.Name(1));
         client.Announce("global", ",\"homeNetwork\":\"den\",\"capabilities\":[\"counts/1\"]");
-        answers.Say("global", HubVerdict.Admitted, hub);
-        answers.Say("den", HubVerdict.Forbidden("den is full of secrets"), hub);
+        answers.Reply("global", HubVerdict.Admitted, hub);
+        answers.Reply("den", HubVerdict.Forbidden("den is full of secrets"), hub);
         JObject error = Assert.Single(client.Of("error"));
         Assert.Equal(("network_not_admitted", "den is full of secrets"), ((string?)error["data"]!["reason"], (string?)error["error"]));
         Assert.Empty(client.Of("network-counts"));
@@ -47,10 +47,10 @@ public sealed class NetworkAdmissionSpecs
         using VirtualHub hub = new(admission: answers);
         VirtualClient client = hub.Connect(HubClient.Name(1));
         client.Announce("den");
-        answers.Say("den", HubVerdict.Admitted, hub);
+        answers.Reply("den", HubVerdict.Admitted, hub);
         client.Announce("den");
         client.Announce("global", ",\"homeNetwork\":\"den\"");
-        answers.Say("global", HubVerdict.Admitted, hub);
+        answers.Reply("global", HubVerdict.Admitted, hub);
         client.Announce("den");
         Assert.Equal(["den", "global"], answers.Asked);
         Assert.Equal(["den"], hub.Snapshot.Listed.Select(network => network.Name.Value));
@@ -69,7 +69,7 @@ public sealed class NetworkAdmissionSpecs
         Assert.Equal("network_not_admitted", (string?)Assert.Single(client.Of("error"))["data"]!["reason"]);
 
         client.Announce("den");      // and the session lives on
-        answers.Say("den", HubVerdict.Admitted, hub);
+        answers.Reply("den", HubVerdict.Admitted, hub);
         Assert.Equal(1, hub.Snapshot.Networks);
     }
 
@@ -104,7 +104,7 @@ public sealed class NetworkAdmissionSpecs
             return new((_waiting[network.Value] = new()).Task);
         }
 
-        public void Say(string network, HubVerdict verdict, VirtualHub hub)
+        public void Reply(string network, HubVerdict verdict, VirtualHub hub)
         {
             _waiting[network].SetResult(verdict);
             hub.Time.RunUntilIdle();

@@ -56,7 +56,7 @@ public sealed class IntroductionTests
         SortedIds ids = Fill(random, others);
         PeerId newcomer = Draw(random);
         ids.Add(newcomer);
-        List<PeerId> sample = new IntroductionPlan(ids, new SortedIds()).Sample(newcomer, isOurs: false, Rules, random);
+        List<PeerId> sample = new IntroductionPlan(ids, new SortedIds()).Sample(newcomer, isNative: false, Rules, random);
         Assert.Equal(others, sample.Distinct().Count());
         Assert.DoesNotContain(newcomer, sample);
     }
@@ -73,7 +73,7 @@ public sealed class IntroductionTests
         {
             PeerId newcomer = Draw(random);
             ids.Add(newcomer);
-            List<PeerId> sample = new IntroductionPlan(ids, new SortedIds()).Sample(newcomer, isOurs: true, Rules, random);
+            List<PeerId> sample = new IntroductionPlan(ids, new SortedIds()).Sample(newcomer, isNative: true, Rules, random);
             Assert.Equal(Rules.Sample, sample.Count);
             Assert.Equal(sample.Count, sample.Distinct().Count());
             Assert.DoesNotContain(newcomer, sample);
@@ -102,7 +102,7 @@ public sealed class IntroductionTests
             ours.Add(ids[rank]);
         PeerId newcomer = PeerId.Parse(new string('8', 40));
         ids.Add(newcomer);
-        List<PeerId> sample = new IntroductionPlan(ids, ours).Sample(newcomer, isOurs: false, Rules, random);
+        List<PeerId> sample = new IntroductionPlan(ids, ours).Sample(newcomer, isNative: false, Rules, random);
         List<PeerId> first = sample[..8];
         Assert.All(first, id => Assert.True(ours.RankOf(id) < ours.Count && ours[ours.RankOf(id)] == id));
         Assert.Contains(first, id => id > newcomer);

@@ -12,8 +12,8 @@ public sealed class UnlistedNamesTests
     public void Name_stays_unlisted_for_a_day_after_the_last_requester()
     {
         UnlistedNames names = new(Day, 10);
-        names.Ask(Hidden, Start);
-        names.Ask(Hidden, Start);
+        names.Request(Hidden, Start);
+        names.Request(Hidden, Start);
         names.Release(Hidden, Start.AddHours(1));
         names.Expire(Start.AddDays(10));
         Assert.True(names.Contains(Hidden));
@@ -29,9 +29,9 @@ public sealed class UnlistedNamesTests
     public void New_request_cancels_the_expiry()
     {
         UnlistedNames names = new(Day, 10);
-        names.Ask(Hidden, Start);
+        names.Request(Hidden, Start);
         names.Release(Hidden, Start);
-        names.Ask(Hidden, Start.AddHours(23));
+        names.Request(Hidden, Start.AddHours(23));
         names.Expire(Start.AddDays(5));
         Assert.True(names.Contains(Hidden));
     }
@@ -40,7 +40,7 @@ public sealed class UnlistedNamesTests
     public void Global_is_always_listed()
     {
         UnlistedNames names = new(Day, 10);
-        names.Ask(NetworkName.Global, Start);
+        names.Request(NetworkName.Global, Start);
         Assert.False(names.Contains(NetworkName.Global));
     }
 
@@ -48,10 +48,10 @@ public sealed class UnlistedNamesTests
     public void Full_table_evicts_the_earliest_expiry_but_no_requested_name()
     {
         UnlistedNames names = new(Day, 2);
-        names.Ask(NetworkName.Parse("one"), Start);
+        names.Request(NetworkName.Parse("one"), Start);
         names.Release(NetworkName.Parse("one"), Start);
-        names.Ask(NetworkName.Parse("two"), Start);
-        Assert.False(names.Ask(Hidden, Start.AddHours(1)));
+        names.Request(NetworkName.Parse("two"), Start);
+        Assert.False(names.Request(Hidden, Start.AddHours(1)));
         Assert.False(names.Contains(NetworkName.Parse("one")));
         Assert.True(names.Contains(NetworkName.Parse("two")));
         Assert.True(names.Contains(Hidden));

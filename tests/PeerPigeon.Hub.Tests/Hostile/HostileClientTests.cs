@@ -126,7 +126,7 @@ public sealed class HostileClientTests : IAsyncLifetime
     public async Task A_client_that_does_not_read_is_dropped()
     {
         await using HubClient mallory = await HubClient.JoinAsync(_hub, Mallory, "den");
-        await using DeafClient deaf = await DeafClient.ConnectAsync(_hub, Accomplice);
+        await using RawWebSocketClient deaf = await RawWebSocketClient.ConnectAsync(_hub, Accomplice);
         await deaf.SendTextAsync($$$"""{"type":"announce","data":{"peerId":"{{{Accomplice}}}"},"networkName":"den"}""");
         await mallory.ExpectAsync("peer-discovered");
         string large = new('x', 500_000);

@@ -66,13 +66,13 @@ public sealed class OddFrameTests
             Assert.Single(other.Of("challenge"));
             string[] frames = [odd.NextProof(), odd.Next(), odd.NextProof()];
             foreach (string frame in frames)
-                Assert.True(other.Say(frame).IsCompletedSuccessfully);
+                Assert.True(other.SendText(frame).IsCompletedSuccessfully);
             hub.Time.Advance(TimeSpan.FromSeconds(5));
             Assert.True(other.Closed == (1008, "Peer already connected"), $"round {i} ends with {other.Closed}: {string.Join('\n', frames)}");
         }
 
         Assert.Null(owner.Closed);
-        _ = owner.Say("""{"type":"ping"}""");
+        _ = owner.SendText("""{"type":"ping"}""");
         Assert.Single(owner.Of("pong"));
     }
 
@@ -81,7 +81,7 @@ public sealed class OddFrameTests
         HubCounters counters = hub.Gate.Counters;
         long outcomes = Outcomes(counters);
         int answers = client.Frames.Count, passedOn = friend.Frames.Count;
-        Assert.True(client.Say(frame).IsCompletedSuccessfully, "the hub does not read on");
+        Assert.True(client.SendText(frame).IsCompletedSuccessfully, "the hub does not read on");
         Assert.Null(client.Closed);
 
         HubLimits limits = hub.Gate.Settings.Limits;
@@ -99,7 +99,7 @@ public sealed class OddFrameTests
                 Assert.True(PeerDiscoveredData.TryRead(signal.Data, out _, out unreadable), unreadable.ToString());
         }
 
-        _ = client.Say("""{"type":"ping"}""");
+        _ = client.SendText("""{"type":"ping"}""");
         Assert.Contains("\"pong\"", client.Frames[^1], StringComparison.Ordinal);
     }
 

@@ -18,7 +18,7 @@ public sealed class BoundTests
     {
         await using HubServer hub = await TestHub.StartAsync();
         await using HubClient other = await HubClient.JoinAsync(hub, HubClient.Name(2), "den");
-        await using DeafClient client = await DeafClient.ConnectAsync(hub, HubClient.Name(1));
+        await using RawWebSocketClient client = await RawWebSocketClient.ConnectAsync(hub, HubClient.Name(1));
         await client.SendFrameAsync((byte)first, Convert.FromHexString(payload));
         Assert.Equal(code, await client.ReadCloseAsync());
 
@@ -32,7 +32,7 @@ public sealed class BoundTests
         await using HubServer hub = await TestHub.StartAsync();
         for (var i = 0; i < 50; i++)
         {
-            await using DeafClient client = await DeafClient.ConnectAsync(hub, HubClient.Name(1));
+            await using RawWebSocketClient client = await RawWebSocketClient.ConnectAsync(hub, HubClient.Name(1));
             await client.SendFrameAsync(0x88, [0x0F, 0xA0]);
             Assert.Equal(4000, await client.ReadCloseAsync());
             await client.ReadToEndAsync();

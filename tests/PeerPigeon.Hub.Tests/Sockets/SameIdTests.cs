@@ -27,7 +27,7 @@ public sealed class SameIdTests
     {
         await using HubServer hub = await TestHub.StartAsync("take-over-wait = 300ms\n proof-wait = 300ms");
         await using HubClient other = await HubClient.JoinAsync(hub, B, "gaming");
-        await using DeafClient dead = await DeafClient.ConnectAsync(hub, A);
+        await using RawWebSocketClient dead = await RawWebSocketClient.ConnectAsync(hub, A);
         await dead.SendTextAsync($$$"""{"type":"announce","data":{"peerId":"{{{A}}}"},"networkName":"gaming"}""");
         await other.ExpectAsync("peer-discovered");
 
@@ -115,7 +115,7 @@ public sealed class SameIdTests
     {
         await using HubServer hub = await TestHub.StartAsync("keep-alive = 1s\n keep-alive-misses = 3");
         await using HubClient alive = await HubClient.JoinAsync(hub, B, "gaming");
-        await using DeafClient dead = await DeafClient.ConnectAsync(hub, A);
+        await using RawWebSocketClient dead = await RawWebSocketClient.ConnectAsync(hub, A);
         await dead.SendTextAsync($$$"""{"type":"announce","data":{"peerId":"{{{A}}}"},"networkName":"gaming"}""");
         await alive.ExpectAsync("peer-discovered");
         JObject gone = await alive.ExpectAsync("peer-disconnected");

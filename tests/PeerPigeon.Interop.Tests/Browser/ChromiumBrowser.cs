@@ -21,14 +21,14 @@ public sealed class ChromiumBrowser : ITabBrowser, IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (BrowserNeeds.Missing is not null)
+        if (BrowserSetup.Missing is not null)
             return;      // every test is skipped
         await NpmPackage.InstallAsync();
         _page = await TabPage.StartAsync();
         _playwright = await Playwright.CreateAsync();
         _chromium = await _playwright.Chromium.LaunchAsync(new()
         {
-            ExecutablePath = BrowserNeeds.Chromium ?? throw new InvalidOperationException(BrowserNeeds.NoChromium),
+            ExecutablePath = BrowserSetup.Chromium ?? throw new InvalidOperationException(BrowserSetup.NoChromium),
             Args = Flags,
         });
         _context = await _chromium.NewContextAsync();

@@ -37,7 +37,7 @@ internal sealed class ChromiumPage : IBrowserPage
         debugger.Event("Debugger.paused").OnEvent += (_, _) => stopped.TrySetResult();
         await debugger.SendAsync("Debugger.enable");
         await debugger.SendAsync("Debugger.pause");
-        await stopped.Task.WaitAsync(MemberPatience.Event);
+        await stopped.Task.WaitAsync(BrowserTimeouts.Event);
         return new Frozen(debugger);
     }
 

@@ -13,26 +13,26 @@ public sealed class DirectMessagesToTabsTests(ChromiumBrowser chromium) : IClass
     [InlineData(true)]
     public async Task Direct_message_to_a_paused_tab_fails_with_not_acknowledged(bool fromAfar)
     {
-        await using Cast cast = await Cast.StartAsync(chromium, original: null);
-        Backend between = await cast.BackendAsync("gaming", "webrtc", "--no-fallback");
-        Tab tab = await cast.TabAsync("gaming");
-        Backend sender = between;
-        await cast.PhaseAsync("links", () => tab.LinkedAsync([between.PeerId], cast.LinkPatience));
+        await using Testbed testbed = await Testbed.StartAsync(chromium, original: null);
+        NativePeer between = await testbed.NativeAsync("gaming", "webrtc", "--no-fallback");
+        Tab tab = await testbed.TabAsync("gaming");
+        NativePeer sender = between;
+        await testbed.PhaseAsync("links", () => tab.LinkedAsync([between.PeerId], testbed.LinkTimeout));
         if (fromAfar)
         {
             // A process with only direct links cannot link with a tab.
-            sender = await cast.BackendAsync("gaming", "direct", "--no-fallback");
-            await cast.PhaseAsync("links", () => sender.LinkedAsync([between.PeerId], cast.LinkPatience));
+            sender = await testbed.NativeAsync("gaming", "direct", "--no-fallback");
+            await testbed.PhaseAsync("links", () => sender.LinkedAsync([between.PeerId], testbed.LinkTimeout));
         }
 
-        await cast.PhaseAsync("a message that arrives", async () =>
+        await testbed.PhaseAsync("a message that arrives", async () =>
         {
             JObject reply = await sender.Process.CommandAsync("dm", ("to", tab.PeerId), ("content", "to one awake"));
             Assert.True((bool)reply["ok"]!, reply.ToString());
             Assert.False((bool)reply["result"]!["acknowledged"]!);
-            await tab.HearsAsync(["to one awake"]);
+            await tab.ReceivesAsync(["to one awake"]);
         });
-        await cast.PhaseAsync("a message to a tab that stands still", async () =>
+        await testbed.PhaseAsync("a message to a tab that stands still", async () =>
         {
             await using (await tab.FreezeAsync())
             {
@@ -40,40 +40,40 @@ public sealed class DirectMessagesToTabsTests(ChromiumBrowser chromium) : IClass
                 Assert.Equal("not_acknowledged", (string?)reply["error"]?["code"]);
             }
         });
-        await cast.PhaseAsync("it wakes, and hears that one too, once", async () =>
+        await testbed.PhaseAsync("it wakes, and hears that one too, once", async () =>
         {
-            await tab.HearsAsync(["to one asleep"]);
+            await tab.ReceivesAsync(["to one asleep"]);
             await sender.DirectAsync(tab.PeerId, "to one awake again");
-            await tab.HearsAsync(["to one awake again"]);
-            Assert.Equal(["to one awake", "to one asleep", "to one awake again"], (await tab.HeardAsync()).Select(text => text.Content));
+            await tab.ReceivesAsync(["to one awake again"]);
+            Assert.Equal(["to one awake", "to one asleep", "to one awake again"], (await tab.ReceivedAsync()).Select(text => text.Content));
         });
     }
 
     [BrowserFact]
     public async Task A_tab_and_a_process_encrypt_for_each_other()
     {
-        await using Cast cast = await Cast.StartAsync(chromium, original: null);
-        Backend backend = await cast.BackendAsync("gaming", "webrtc", "--no-fallback");
-        Tab tab = await cast.TabAsync("gaming");
-        await cast.PhaseAsync("links", () => tab.LinkedAsync([backend.PeerId], cast.LinkPatience));
+        await using Testbed testbed = await Testbed.StartAsync(chromium, original: null);
+        NativePeer backend = await testbed.NativeAsync("gaming", "webrtc", "--no-fallback");
+        Tab tab = await testbed.TabAsync("gaming");
+        await testbed.PhaseAsync("links", () => tab.LinkedAsync([backend.PeerId], testbed.LinkTimeout));
 
-        await cast.PhaseAsync("from the tab", async () =>
+        await testbed.PhaseAsync("from the tab", async () =>
         {
             await tab.EncryptedAsync(backend.PeerId, "psst, process");
             JObject message = await backend.Process.EventAsync("message", line => (string?)line["content"] == "psst, process");
             Assert.Equal((true, true), ((bool)message["direct"]!, (bool)message["encrypted"]!));
         });
-        await cast.PhaseAsync("from the process", async () =>
+        await testbed.PhaseAsync("from the process", async () =>
         {
             JObject refused = await backend.Process.CommandAsync("dm", ("to", tab.PeerId), ("content", "psst"), ("requireEncryption", true));
             Assert.Equal("not_encrypted", (string?)refused["error"]?["code"]);
             JObject reply = await backend.Process.CommandAsync(
                 "dm", ("to", tab.PeerId), ("content", "psst, tab"), ("requireEncryption", true), ("allowLegacyEncryption", true));
             Assert.True((bool)reply["ok"]!, reply.ToString());
-            await tab.HearsAsync(["psst, tab"]);
-            Assert.Equal(["psst, tab"], await tab.HeardEncryptedAsync());
+            await tab.ReceivesAsync(["psst, tab"]);
+            Assert.Equal(["psst, tab"], await tab.ReceivedEncryptedAsync());
         });
-        await cast.PhaseAsync("in a group", async () =>
+        await testbed.PhaseAsync("in a group", async () =>
         {
             JObject joined = await backend.Process.CommandAsync("groupKey", ("key", JObject.Parse(await tab.GroupAsync("friends"))));
             Assert.Equal("friends", (string?)joined["result"]?["group"]);
@@ -81,8 +81,8 @@ public sealed class DirectMessagesToTabsTests(ChromiumBrowser chromium) : IClass
             JObject message = await backend.Process.EventAsync("message", line => (string?)line["content"] == "hello, friends");
             Assert.Equal((false, true), ((bool)message["direct"]!, (bool)message["encrypted"]!));
             Assert.True((bool)(await backend.Process.CommandAsync("send", ("content", "hello, tab"), ("group", "friends")))["ok"]!);
-            await tab.HearsAsync(["hello, tab"]);
-            Assert.Equal(["psst, tab", "hello, tab"], await tab.HeardEncryptedAsync());
+            await tab.ReceivesAsync(["hello, tab"]);
+            Assert.Equal(["psst, tab", "hello, tab"], await tab.ReceivedEncryptedAsync());
         });
     }
 }

@@ -16,46 +16,46 @@ public sealed class FallbackToTabsTests(ChromiumBrowser chromium) : IClassFixtur
     public async Task A_process_alone_in_gaming_chats_with_tabs_in_global_until_a_tab_comes_to_gaming()
     {
         await File.WriteAllTextAsync(_config, "peerpigeon.fallback { delay = 2s, return-dwell = 1s, flap-window = 0 }");
-        await using Cast cast = await Cast.StartAsync(chromium, original: null);
-        Tab[] strangers = await Task.WhenAll(cast.TabAsync("global"), cast.TabAsync("global"));
-        Backend gamer = await cast.BackendAsync("gaming", "webrtc", "--config", _config);
+        await using Testbed testbed = await Testbed.StartAsync(chromium, original: null);
+        Tab[] globalTabs = await Task.WhenAll(testbed.TabAsync("global"), testbed.TabAsync("global"));
+        NativePeer gamer = await testbed.NativeAsync("gaming", "webrtc", "--config", _config);
 
-        await cast.PhaseAsync("it falls back", async () =>
+        await testbed.PhaseAsync("it falls back", async () =>
         {
-            await gamer.Process.EventAsync("network", line => (string?)line["networkName"] == "global", MemberPatience.Mesh);
-            await Task.WhenAll(strangers.Select(tab => tab.LinkedAsync([gamer.PeerId], cast.LinkPatience)));
+            await gamer.Process.EventAsync("network", line => (string?)line["networkName"] == "global", BrowserTimeouts.Mesh);
+            await Task.WhenAll(globalTabs.Select(tab => tab.LinkedAsync([gamer.PeerId], testbed.LinkTimeout)));
         });
-        await cast.PhaseAsync("it chats with the tabs in global", async () =>
+        await testbed.PhaseAsync("it chats with the tabs in global", async () =>
         {
             await gamer.BroadcastAsync("anybody here?");
-            await strangers[0].BroadcastAsync("we two");
-            await Task.WhenAll(strangers.Select(tab => tab.HearsAsync(["anybody here?"])));
-            await Task.WhenAll(gamer.HearsAsync(["we two"]), strangers[1].HearsAsync(["we two"]));
+            await globalTabs[0].BroadcastAsync("we two");
+            await Task.WhenAll(globalTabs.Select(tab => tab.ReceivesAsync(["anybody here?"])));
+            await Task.WhenAll(gamer.ReceivesAsync(["we two"]), globalTabs[1].ReceivesAsync(["we two"]));
         });
-        Tab friend = await cast.TabAsync("gaming");
-        await cast.PhaseAsync("a tab comes to gaming, and it returns", async () =>
+        Tab friend = await testbed.TabAsync("gaming");
+        await testbed.PhaseAsync("a tab comes to gaming, and it returns", async () =>
         {
-            await gamer.Process.EventAsync("network", line => (string?)line["networkName"] == "gaming", MemberPatience.Mesh);
-            await friend.LinkedAsync([gamer.PeerId], cast.LinkPatience);
-            await Task.WhenAll(strangers.Select(tab => tab.PartedAsync(gamer.PeerId)));
+            await gamer.Process.EventAsync("network", line => (string?)line["networkName"] == "gaming", BrowserTimeouts.Mesh);
+            await friend.LinkedAsync([gamer.PeerId], testbed.LinkTimeout);
+            await Task.WhenAll(globalTabs.Select(tab => tab.UnlinkedAsync(gamer.PeerId)));
         });
-        await cast.PhaseAsync("what is said in gaming stays there", async () =>
+        await testbed.PhaseAsync("what is said in gaming stays there", async () =>
         {
             // Nothing waits for this one: the two tabs may have been connected only through the process.
-            await strangers[0].BroadcastAsync("is it gone?");
+            await globalTabs[0].BroadcastAsync("is it gone?");
             await gamer.BroadcastAsync("home again");
-            await friend.HearsAsync(["home again"]);
+            await friend.ReceivesAsync(["home again"]);
             await friend.BroadcastAsync("welcome");
-            await gamer.HearsAsync(["welcome"]);
+            await gamer.ReceivesAsync(["welcome"]);
         });
 
-        Assert.Equal(["home again"], Contents(await friend.HeardAsync()));
-        Assert.Equal(["anybody here?"], Contents(await strangers[0].HeardAsync()));
-        Assert.Equal(["anybody here?", "we two"], Contents(await strangers[1].HeardAsync()).Where(text => text != "is it gone?").Order());
-        Assert.Equal(["we two", "welcome"], Contents(await gamer.HeardAsync()));
+        Assert.Equal(["home again"], Contents(await friend.ReceivedAsync()));
+        Assert.Equal(["anybody here?"], Contents(await globalTabs[0].ReceivedAsync()));
+        Assert.Equal(["anybody here?", "we two"], Contents(await globalTabs[1].ReceivedAsync()).Where(text => text != "is it gone?").Order());
+        Assert.Equal(["we two", "welcome"], Contents(await gamer.ReceivedAsync()));
     }
 
     public void Dispose() => File.Delete(_config);
 
-    private static IEnumerable<string> Contents(IEnumerable<HeardText> heard) => heard.Select(text => text.Content);
+    private static IEnumerable<string> Contents(IEnumerable<ReceivedText> received) => received.Select(text => text.Content);
 }

@@ -11,21 +11,21 @@ public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture
     [BrowserFact]
     public async Task A_tab_and_a_process_two_hops_away_read_what_the_other_wrote()
     {
-        await using Cast cast = await Cast.StartAsync(chromium, original: null);
+        await using Testbed testbed = await Testbed.StartAsync(chromium, original: null);
         // A process with only direct links cannot link with a tab.
-        Backend far = await cast.BackendAsync("gaming", "direct", "--no-fallback");
-        Backend between = await cast.BackendAsync("gaming", "webrtc", "--no-fallback");
-        Tab tab = await cast.TabAsync("gaming");
-        await cast.PhaseAsync(
-            "links", () => Task.WhenAll(between.LinkedAsync([far.PeerId], cast.LinkPatience), tab.LinkedAsync([between.PeerId], cast.LinkPatience)));
+        NativePeer far = await testbed.NativeAsync("gaming", "direct", "--no-fallback");
+        NativePeer between = await testbed.NativeAsync("gaming", "webrtc", "--no-fallback");
+        Tab tab = await testbed.TabAsync("gaming");
+        await testbed.PhaseAsync(
+            "links", () => Task.WhenAll(between.LinkedAsync([far.PeerId], testbed.LinkTimeout), tab.LinkedAsync([between.PeerId], testbed.LinkTimeout)));
 
-        await cast.PhaseAsync("the tab reads what the process wrote", async () =>
+        await testbed.PhaseAsync("the tab reads what the process wrote", async () =>
         {
             JObject put = await far.Process.CommandAsync("dhtPut", ("key", "greeting"), ("value", new JObject { ["text"] = "hello tab" }));
             Assert.True((bool)put["ok"]!, put.ToString());
             Assert.Equal("hello tab", (await tab.ReadRecordAsync("greeting"))?["text"]);
         });
-        await cast.PhaseAsync("the process reads what the tab wrote", async () =>
+        await testbed.PhaseAsync("the process reads what the tab wrote", async () =>
         {
             await tab.WriteRecordAsync("answer", "hello process");
             string? value = null;
@@ -34,7 +34,7 @@ public sealed class RecordsInTabsTests(ChromiumBrowser chromium) : IClassFixture
                 value = (string?)(await far.Process.CommandAsync("dhtGet", ("key", "answer")))["result"]?.SelectToken("value");
             Assert.Equal("hello process", value);
         });
-        await cast.PhaseAsync("they are not linked, and a key that nobody wrote is answered in time", async () =>
+        await testbed.PhaseAsync("they are not linked, and a key that nobody wrote is answered in time", async () =>
         {
             Assert.DoesNotContain(far.PeerId, await tab.LinksAsync());
             Assert.Null(await tab.ReadRecordAsync("nobody-wrote-this"));

@@ -10,20 +10,20 @@ public sealed class TabsAtMembersTests(ChromiumBrowser chromium) : IClassFixture
     [BrowserFact]
     public async Task Two_tabs_join_through_a_member_and_all_peers_exchange_broadcasts()
     {
-        await using Cast cast = await Cast.StartAsync(chromium, original: null);
-        Backend member = await cast.BackendAsync("gaming", "webrtc", "--http", "0", "--newcomers"), other = await cast.BackendAsync("gaming", "webrtc");
-        await member.LinkedAsync([other.PeerId], cast.LinkPatience);
+        await using Testbed testbed = await Testbed.StartAsync(chromium, original: null);
+        NativePeer member = await testbed.NativeAsync("gaming", "webrtc", "--http", "0", "--newcomers"), other = await testbed.NativeAsync("gaming", "webrtc");
+        await member.LinkedAsync([other.PeerId], testbed.LinkTimeout);
         Uri address = new((string)member.Process.Events[0]["http"]!);
 
-        Tab[] tabs = await Task.WhenAll(cast.TabAsync("gaming", hub: address), cast.TabAsync("gaming", hub: address));
-        await cast.PhaseAsync("both have a link with the member", () => member.LinkedAsync([.. tabs.Select(tab => tab.PeerId)], cast.LinkPatience));
+        Tab[] tabs = await Task.WhenAll(testbed.TabAsync("gaming", hub: address), testbed.TabAsync("gaming", hub: address));
+        await testbed.PhaseAsync("both have a link with the member", () => member.LinkedAsync([.. tabs.Select(tab => tab.PeerId)], testbed.LinkTimeout));
         IMember[] all = [member, other, .. tabs];
-        await cast.PhaseAsync("each is heard by all others", async () =>
+        await testbed.PhaseAsync("each is heard by all others", async () =>
         {
             foreach (IMember speaker in all)
             {
                 await speaker.BroadcastAsync($"from {speaker.PeerId}");
-                await Task.WhenAll(all.Where(listener => listener != speaker).Select(listener => listener.HearsAsync([$"from {speaker.PeerId}"])));
+                await Task.WhenAll(all.Where(listener => listener != speaker).Select(listener => listener.ReceivesAsync([$"from {speaker.PeerId}"])));
             }
         });
     }

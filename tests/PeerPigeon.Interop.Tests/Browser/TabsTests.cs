@@ -14,16 +14,16 @@ public sealed class TabsTests(ChromiumBrowser chromium, OriginalHub original) : 
     [InlineData(true)]
     public async Task Three_tabs_in_gaming_exchange_messages_and_a_tab_in_work_receives_none(bool onOriginalHub)
     {
-        await using Cast cast = await Cast.StartAsync(chromium, onOriginalHub ? original : null);
-        Tab worker = await cast.TabAsync("work");
-        Tab[] gaming = await Task.WhenAll("3ae".Select(digit => cast.TabAsync("gaming", new string(digit, 40))));
-        GamingAndWork story = new(cast, gaming, worker);
-        await story.PlayAsync();
+        await using Testbed testbed = await Testbed.StartAsync(chromium, onOriginalHub ? original : null);
+        Tab worker = await testbed.TabAsync("work");
+        Tab[] gaming = await Task.WhenAll("3ae".Select(digit => testbed.TabAsync("gaming", new string(digit, 40))));
+        IsolationScenario scenario = new(testbed, gaming, worker);
+        await scenario.PlayAsync();
         Assert.True(
             await gaming[2].OffersAsync() >= 2,
             "the greatest id offers to both others, but the page did not see that: its waits for offers to end are in vain");
-        await story.StreamAsync(gaming[0], gaming[1]);
-        await story.CompareAsync();
-        await story.VanishAsync(gaming[2]);
+        await scenario.StreamAsync(gaming[0], gaming[1]);
+        await scenario.CompareAsync();
+        await scenario.KillAsync(gaming[2]);
     }
 }

@@ -52,7 +52,7 @@ internal sealed class BrowserConnection : IPeerConnectionObserver, IAsyncDisposa
         {
             Bind = IPAddress.Loopback,
             Dtls = DtlsProvider.Managed,
-            AroundSocket = LossyDatagramSocket.FivePercent,
+            WrapSocket = LossyDatagramSocket.FivePercent,
             ConnectTimeout = HangGuard,
             SilenceTimeout = HangGuard,
         });

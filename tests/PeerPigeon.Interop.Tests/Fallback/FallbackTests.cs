@@ -29,28 +29,28 @@ public sealed class FallbackTests(OriginalHub original, ITestOutputHelper output
     [InlineData("webrtc", true)]
     public async Task With_carry_over_nothing_is_lost_told_twice_or_told_in_the_wrong_network(string link, bool onOriginalHub)
     {
-        await using FallbackStory story = await FallbackStory.BeginAsync(onOriginalHub ? original.Address : null, link, carryOver: true);
-        await story.PlayAsync();
+        await using FallbackRun scenario = await FallbackRun.BeginAsync(onOriginalHub ? original.Address : null, link, carryOver: true);
+        await scenario.PlayAsync();
 
-        Assert.All(story.Spoken, line => Assert.Null(line.Error));
-        AssertTimes(story);
-        AssertRightNetworks(story);
-        Assert.All(story.A.Events.Where(line => (string?)line["event"] == "peer-connected"), line => Assert.Equal(link, (string?)line["link"]));
-        int lastBeforeTheKill = story.Spoken.FindLastIndex(line => FallbackStory.Heard(story.KilledB, line) > 0);
-        foreach ((int number, Chatter.Spoken line) in story.Spoken.Index())
+        Assert.All(scenario.SentLines, line => Assert.Null(line.Error));
+        AssertTimes(scenario);
+        AssertRightNetworks(scenario);
+        Assert.All(scenario.A.Events.Where(line => (string?)line["event"] == "peer-connected"), line => Assert.Equal(link, (string?)line["link"]));
+        int lastBeforeTheKill = scenario.SentLines.FindLastIndex(line => FallbackRun.TimesReceived(scenario.KilledB, line) > 0);
+        foreach ((int number, PeriodicSender.SentLine line) in scenario.SentLines.Index())
         {
             if (line.NetworkName == "global")
                 Assert.True(
-                    FallbackStory.Heard(story.C, line) == 1 && FallbackStory.Heard(story.D, line) == 1,
-                    $"{line}: C {FallbackStory.Heard(story.C, line)}, D {FallbackStory.Heard(story.D, line)}");
-            else if (line.SaidAt > story.InGlobalAt)
-                Assert.True(FallbackStory.Heard(story.B, line) == 1, $"{line}: B heard it {FallbackStory.Heard(story.B, line)} times");
+                    FallbackRun.TimesReceived(scenario.C, line) == 1 && FallbackRun.TimesReceived(scenario.D, line) == 1,
+                    $"{line}: C {FallbackRun.TimesReceived(scenario.C, line)}, D {FallbackRun.TimesReceived(scenario.D, line)}");
+            else if (line.SentAt > scenario.InGlobalAt)
+                Assert.True(FallbackRun.TimesReceived(scenario.B, line) == 1, $"{line}: B heard it {FallbackRun.TimesReceived(scenario.B, line)} times");
             else if (number <= lastBeforeTheKill)
                 Assert.True(
-                    FallbackStory.Heard(story.KilledB, line) == 1,
-                    $"{line}: B heard it {FallbackStory.Heard(story.KilledB, line)} times before it was killed");
+                    FallbackRun.TimesReceived(scenario.KilledB, line) == 1,
+                    $"{line}: B heard it {FallbackRun.TimesReceived(scenario.KilledB, line)} times before it was killed");
             else
-                Assert.True(line.SaidAt < story.KilledAt + LostWithTheKilled, $"{line} went to nobody; the kill was at {story.KilledAt}");
+                Assert.True(line.SentAt < scenario.KilledAt + LostWithTheKilled, $"{line} went to nobody; the kill was at {scenario.KilledAt}");
         }
     }
 
@@ -61,40 +61,40 @@ public sealed class FallbackTests(OriginalHub original, ITestOutputHelper output
     [InlineData("webrtc", true)]
     public async Task Without_carry_over_global_hears_nothing_that_was_said_in_gaming(string link, bool onOriginalHub)
     {
-        await using FallbackStory story = await FallbackStory.BeginAsync(onOriginalHub ? original.Address : null, link, carryOver: false);
-        await story.PlayAsync();
+        await using FallbackRun scenario = await FallbackRun.BeginAsync(onOriginalHub ? original.Address : null, link, carryOver: false);
+        await scenario.PlayAsync();
 
-        AssertTimes(story);
-        AssertRightNetworks(story);
-        Assert.All(story.A.Events.Where(line => (string?)line["event"] == "peer-connected"), line => Assert.Equal(link, (string?)line["link"]));
-        Chatter.Spoken[] early = [.. story.Spoken.Where(line => line.SaidAt < story.KilledAt + ShortestDelay)];
+        AssertTimes(scenario);
+        AssertRightNetworks(scenario);
+        Assert.All(scenario.A.Events.Where(line => (string?)line["event"] == "peer-connected"), line => Assert.Equal(link, (string?)line["link"]));
+        PeriodicSender.SentLine[] early = [.. scenario.SentLines.Where(line => line.SentAt < scenario.KilledAt + ShortestDelay)];
         Assert.NotEmpty(early);
-        Assert.All(early, line => Assert.Equal((0, 0), (FallbackStory.Heard(story.C, line), FallbackStory.Heard(story.D, line))));
+        Assert.All(early, line => Assert.Equal((0, 0), (FallbackRun.TimesReceived(scenario.C, line), FallbackRun.TimesReceived(scenario.D, line))));
         Assert.All(
-            story.Spoken.Where(line => line.NetworkName == "global"),
-            line => Assert.Equal((1, 1), (FallbackStory.Heard(story.C, line), FallbackStory.Heard(story.D, line))));
+            scenario.SentLines.Where(line => line.NetworkName == "global"),
+            line => Assert.Equal((1, 1), (FallbackRun.TimesReceived(scenario.C, line), FallbackRun.TimesReceived(scenario.D, line))));
     }
 
-    private void AssertTimes(FallbackStory story)
+    private void AssertTimes(FallbackRun scenario)
     {
-        output.WriteLine($"{story.InGlobalAt - story.KilledAt} ms to global, {story.HomeAgainAt - story.BackAt} ms home; "
-            + string.Join(", ", story.Spoken.GroupBy(line => line.NetworkName ?? line.Error).Select(lines => $"{lines.Count()} lines {lines.Key}")));
-        Assert.True(story.InGlobalAt - story.KilledAt < PromisedMilliseconds, $"{story.InGlobalAt - story.KilledAt} ms to global");
-        Assert.True(story.HomeAgainAt - story.BackAt < PromisedMilliseconds, $"{story.HomeAgainAt - story.BackAt} ms home");
+        output.WriteLine($"{scenario.InGlobalAt - scenario.KilledAt} ms to global, {scenario.HomeAgainAt - scenario.BackAt} ms home; "
+            + string.Join(", ", scenario.SentLines.GroupBy(line => line.NetworkName ?? line.Error).Select(lines => $"{lines.Count()} lines {lines.Key}")));
+        Assert.True(scenario.InGlobalAt - scenario.KilledAt < PromisedMilliseconds, $"{scenario.InGlobalAt - scenario.KilledAt} ms to global");
+        Assert.True(scenario.HomeAgainAt - scenario.BackAt < PromisedMilliseconds, $"{scenario.HomeAgainAt - scenario.BackAt} ms home");
     }
 
     // Nobody hears a line twice, in a network that is not its own, or one that was bound to another.
-    private static void AssertRightNetworks(FallbackStory story)
+    private static void AssertRightNetworks(FallbackRun scenario)
     {
-        Dictionary<string, Chatter.Spoken> lines = story.Spoken.ToDictionary(line => line.Content);
+        Dictionary<string, PeriodicSender.SentLine> lines = scenario.SentLines.ToDictionary(line => line.Content);
         foreach ((PigeonProcess peer, string home) in ((PigeonProcess, string)[])[
-            (story.KilledB, "gaming"), (story.B, "gaming"), (story.C, "global"), (story.D, "global")])
+            (scenario.KilledB, "gaming"), (scenario.B, "gaming"), (scenario.C, "global"), (scenario.D, "global")])
         {
-            JObject[] heard = [.. peer.Events.Where(line => (string?)line["event"] == "message" && lines.ContainsKey((string)line["content"]!))];
-            Assert.Equal(heard.Length, heard.Select(message => (string?)message["content"]).Distinct().Count());
-            Assert.All(heard, message => Assert.Equal((string?)message["networkName"], lines[(string)message["content"]!].NetworkName));
+            JObject[] received = [.. peer.Events.Where(line => (string?)line["event"] == "message" && lines.ContainsKey((string)line["content"]!))];
+            Assert.Equal(received.Length, received.Select(message => (string?)message["content"]).Distinct().Count());
+            Assert.All(received, message => Assert.Equal((string?)message["networkName"], lines[(string)message["content"]!].NetworkName));
             if (home == "global")
-                Assert.All(heard, message => Assert.Equal("global", (string?)message["networkName"]));
+                Assert.All(received, message => Assert.Equal("global", (string?)message["networkName"]));
         }
     }
 }

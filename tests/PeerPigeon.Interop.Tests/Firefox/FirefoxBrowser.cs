@@ -23,16 +23,16 @@ public sealed class FirefoxBrowser : ITabBrowser, IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (BrowserNeeds.MissingForFirefox is not null)
+        if (BrowserSetup.MissingForFirefox is not null)
             return;      // every test is skipped
-        string program = BrowserNeeds.Firefox ?? throw new InvalidOperationException(BrowserNeeds.NoFirefox);
+        string program = BrowserSetup.Firefox ?? throw new InvalidOperationException(BrowserSetup.NoFirefox);
         await NpmPackage.InstallAsync();
         _page = await TabPage.StartAsync();
         _home = Directory.CreateTempSubdirectory("pigeon-firefox-");
         _process = Start(program, _home);
         try
         {
-            await ConnectAsync(_process).WaitAsync(Patience.Start);
+            await ConnectAsync(_process).WaitAsync(TestTimeouts.Start);
         }
         catch (Exception failure) when (failure is TimeoutException or BrowserException)
         {
@@ -47,7 +47,7 @@ public sealed class FirefoxBrowser : ITabBrowser, IAsyncLifetime
         if (_process is not null)
         {
             _process.Kill(entireProcessTree: true);
-            await _process.WaitForExitAsync().WaitAsync(Patience.End);
+            await _process.WaitForExitAsync().WaitAsync(TestTimeouts.End);
             _process.Dispose();
         }
 
@@ -56,7 +56,7 @@ public sealed class FirefoxBrowser : ITabBrowser, IAsyncLifetime
             await _page.DisposeAsync();
     }
 
-    async Task<IBrowserPage> ITabBrowser.OpenPageAsync() => await FirefoxPage.OpenAsync(_bidi!, _page!.Address).WaitAsync(Patience.Start);
+    async Task<IBrowserPage> ITabBrowser.OpenPageAsync() => await FirefoxPage.OpenAsync(_bidi!, _page!.Address).WaitAsync(TestTimeouts.Start);
 
     private static void WritePreferences(string profile)
     {

@@ -34,6 +34,6 @@ internal sealed class FirefoxPage(BidiConnection bidi, string context) : IBrowse
     {
         IsClosed = true;
         if (bidi.IsOpen)
-            await bidi.SendAsync("browsingContext.close", new { context }).WaitAsync(MemberPatience.Event);
+            await bidi.SendAsync("browsingContext.close", new { context }).WaitAsync(BrowserTimeouts.Event);
     }
 }

@@ -15,17 +15,17 @@ public sealed class FirefoxTests(FirefoxBrowser firefox) : IClassFixture<Firefox
     {
         // The link is established from the offer of the peer with the greater id.
         string nativeId = new('7', 40), tabId = new(firefoxOffers ? 'b' : '3', 40);
-        await using Cast cast = await Cast.StartAsync(firefox, original: null);
-        Tab outsider = await cast.TabAsync("work");
+        await using Testbed testbed = await Testbed.StartAsync(firefox, original: null);
+        Tab outsider = await testbed.TabAsync("work");
 
         // Firefox gathers only loopback candidates (user.js), and a native peer accepts those when it is bound to loopback.
-        Backend native = await cast.BackendAsync("gaming", "webrtc", "--peer-id", nativeId, "--udp", "127.0.0.1:0", "--no-fallback");
-        Tab tab = await cast.TabAsync("gaming", tabId);
+        NativePeer native = await testbed.NativeAsync("gaming", "webrtc", "--peer-id", nativeId, "--udp", "127.0.0.1:0", "--no-fallback");
+        Tab tab = await testbed.TabAsync("gaming", tabId);
 
-        GamingAndWork scenario = new(cast, [tab, native], outsider);
+        IsolationScenario scenario = new(testbed, [tab, native], outsider);
         await scenario.PlayAsync();
         await scenario.StreamAsync(tab, native);
         await scenario.CompareAsync();
-        await cast.PhaseAsync("the expected side offered", async () => Assert.Equal(firefoxOffers, await tab.IsOffererAsync(nativeId)));
+        await testbed.PhaseAsync("the expected side offered", async () => Assert.Equal(firefoxOffers, await tab.IsOffererAsync(nativeId)));
     }
 }

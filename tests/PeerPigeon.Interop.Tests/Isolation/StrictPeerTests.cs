@@ -22,8 +22,8 @@ public sealed class StrictPeerTests(OriginalHub original) : IClassFixture<Origin
         try
         {
             await File.WriteAllTextAsync(config, "peerpigeon.fallback { delay = 1s, return-dwell = 1s, flap-window = 0, carry-over = on }");
-            await using PigeonProcess ours = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0");
-            Uri hub = onOriginalHub ? original.Address : new((string)ours.Events[0]["listen"]![0]!);
+            await using PigeonProcess native = await PigeonProcess.ReadyAsync("hub", "--listen", "http://127.0.0.1:0");
+            Uri hub = onOriginalHub ? original.Address : new((string)native.Events[0]["listen"]![0]!);
             await using RecordingProxy strictLine = await RecordingProxy.StartAsync(hub);
             await using RecordingProxy globalLine = await RecordingProxy.StartAsync(hub);
 
@@ -32,7 +32,7 @@ public sealed class StrictPeerTests(OriginalHub original) : IClassFixture<Origin
             await using PigeonProcess strict = await PigeonProcess.ReadyAsync(
                 "join", strictLine.Address.AbsoluteUri, "--network", "gaming", "--no-fallback", "--config", config);
             await first.LinkedAsync(1);
-            await strict.EventAsync("status", line => (bool)line["status"]!["connected"]!, Patience.Mesh);
+            await strict.EventAsync("status", line => (bool)line["status"]!["connected"]!, TestTimeouts.Mesh);
             _ = strict.CommandAsync("send", ("content", "is anybody home?"));      // it waits for a link at home, and then fails
             await Task.Delay(Alone);
 

@@ -18,34 +18,34 @@ internal interface IMember : IAsyncDisposable
     Task LinkedAsync(IReadOnlyCollection<string> peers, TimeSpan within);
 
     /// <summary>Waits until no link with a peer is left.</summary>
-    Task PartedAsync(string peer);
+    Task UnlinkedAsync(string peer);
 
     Task BroadcastAsync(string content);
 
     Task DirectAsync(string to, string content);
 
     /// <summary>All messages received so far.</summary>
-    Task<IReadOnlyList<HeardText>> HeardAsync();
+    Task<IReadOnlyList<ReceivedText>> ReceivedAsync();
 
     /// <summary>Waits until it has received all of these messages, from any sender.</summary>
-    Task HearsAsync(IReadOnlyCollection<string> contents);
+    Task ReceivesAsync(IReadOnlyCollection<string> contents);
 
     /// <summary>Sends <see cref="SeededBytes"/> to a neighbour as one binary message.</summary>
     /// <returns>Their SHA-256.</returns>
     Task<string> SendBinaryAsync(string to, int size, int seed);
 
     /// <summary>Waits for the first binary message of that size from that peer.</summary>
-    Task<HeardBinary> BinaryAsync(string from, int size);
+    Task<ReceivedBinary> BinaryAsync(string from, int size);
 
     /// <summary>Streams <see cref="SeededBytes"/> to a neighbour.</summary>
     /// <returns>Their SHA-256.</returns>
     Task<string> SendStreamAsync(string to, int size, int seed);
 
     /// <summary>Waits for the first stream from that peer to end.</summary>
-    Task<HeardStream> StreamAsync(string from);
+    Task<ReceivedStream> StreamAsync(string from);
 
     /// <summary>Stops without a graceful leave: the tab is closed, or the process is killed.</summary>
-    Task VanishAsync();
+    Task KillAsync();
 
     /// <summary>Its state and recent log lines, for a failure report.</summary>
     Task<string> DescribeAsync();

@@ -9,34 +9,34 @@ namespace PeerPigeon.Interop.Tests;
 /// </summary>
 [Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
-public sealed class FederationTests(FederationTests.OfFederation original) : IClassFixture<FederationTests.OfFederation>
+public sealed class FederationTests(FederationTests.FederatedHub original) : IClassFixture<FederationTests.FederatedHub>
 {
     /// <summary>The 1.1.3 server in federated hub mode.</summary>
-    public sealed class OfFederation : OriginalHub
+    public sealed class FederatedHub : OriginalHub
     {
         /// <inheritdoc />
         protected override string[] Arguments => ["--hub"];
     }
 
-    private static readonly TimeSpan Hang = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Clients_of_both_hubs_find_each_other_and_signals_pass_both_ways()
     {
         await using PigeonProcess hub = await StartHubAsync();
-        Uri ours = AddressOf(hub);
+        Uri native = AddressOf(hub);
         await using RawPeer there = await RawPeer.JoinAsync(original.Address, "team");
-        await using RawPeer here = await JoinWhereAsync(ours, "team", there.Id);
+        await using RawPeer here = await JoinWhereAsync(native, "team", there.Id);
 
         await there.ExpectAsync("peer-discovered", message => (string?)message["data"]!["peerId"] == here.Id);
         await here.OfferAsync(there.Id, "team", "from here");
         await there.OfferAsync(here.Id, "team", "from there");
-        Assert.Equal((here.Id, "from here"), Said(await there.ExpectAsync("offer")));
-        Assert.Equal((there.Id, "from there"), Said(await here.ExpectAsync("offer")));
+        Assert.Equal((here.Id, "from here"), SenderAndSdp(await there.ExpectAsync("offer")));
+        Assert.Equal((there.Id, "from there"), SenderAndSdp(await here.ExpectAsync("offer")));
 
-        await using RawPeer stranger = await RawPeer.JoinAsync(ours, "other team");
+        await using RawPeer stranger = await RawPeer.JoinAsync(native, "other team");
         await stranger.PingAsync();
-        Assert.False(stranger.Heard("peer-discovered", there.Id));
+        Assert.False(stranger.HasReceived("peer-discovered", there.Id));
 
         await there.CloseAsync();
         await here.ExpectAsync("peer-disconnected", message => (string?)message["data"]!["peerId"] == there.Id);
@@ -46,19 +46,19 @@ public sealed class FederationTests(FederationTests.OfFederation original) : ICl
     public async Task Client_of_the_native_hub_keeps_its_id_when_the_legacy_hub_announces_the_same_id()
     {
         await using PigeonProcess hub = await StartHubAsync();
-        Uri ours = AddressOf(hub);
-        await using RawPeer here = await RawPeer.JoinAsync(ours, "team");
+        Uri native = AddressOf(hub);
+        await using RawPeer here = await RawPeer.JoinAsync(native, "team");
         await using RawPeer rival = await RawPeer.ConnectAsync(original.Address, here.Id);
         await rival.AnnounceAsync("team");
         await using RawPeer witness = await RawPeer.JoinAsync(original.Address, "team");
-        await using RawPeer friend = await JoinWhereAsync(ours, "team", witness.Id);
+        await using RawPeer friend = await JoinWhereAsync(native, "team", witness.Id);
 
         await friend.OfferAsync(here.Id, "team", "for the one who was first");
 
-        Assert.Equal((friend.Id, "for the one who was first"), Said(await here.ExpectAsync("offer")));
+        Assert.Equal((friend.Id, "for the one who was first"), SenderAndSdp(await here.ExpectAsync("offer")));
     }
 
-    private static (string?, string?) Said(JObject offer) => ((string?)offer["fromPeerId"], (string?)offer["data"]!["sdp"]);
+    private static (string?, string?) SenderAndSdp(JObject offer) => ((string?)offer["fromPeerId"], (string?)offer["data"]!["sdp"]);
 
     private static Uri AddressOf(PigeonProcess hub) => new UriBuilder((string)hub.Events[0]["listen"]![0]!) { Scheme = "ws" }.Uri;
 
@@ -67,12 +67,12 @@ public sealed class FederationTests(FederationTests.OfFederation original) : ICl
         async () =>
         {
             RawPeer peer = await RawPeer.JoinAsync(hub, network);
-            if (peer.Heard("peer-discovered", other))
+            if (peer.HasReceived("peer-discovered", other))
                 return peer;
             await peer.DisposeAsync();
             return null;
         },
-        Hang, "client of the other hub");
+        HangGuard, "client of the other hub");
 
     private async Task<PigeonProcess> StartHubAsync()
     {

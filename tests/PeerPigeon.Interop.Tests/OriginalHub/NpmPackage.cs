@@ -6,7 +6,7 @@ namespace PeerPigeon.Interop.Tests;
 /// <summary>Installs the PeerPigeon 1.1.3 npm package next to the tests, as pinned by the lock file, and runs programs in its folder.</summary>
 internal static class NpmPackage
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan InstallTimeout = TimeSpan.FromMinutes(5);
 
     public static string Folder { get; } = Path.Combine(AppContext.BaseDirectory, "npm");
 
@@ -58,7 +58,7 @@ internal static class NpmPackage
         Task<string> output = process.StandardOutput.ReadToEndAsync(), errors = process.StandardError.ReadToEndAsync();
         try
         {
-            await process.WaitForExitAsync().WaitAsync(Patience);
+            await process.WaitForExitAsync().WaitAsync(InstallTimeout);
         }
         catch (TimeoutException)
         {

@@ -6,7 +6,7 @@ namespace PeerPigeon.Interop.Tests;
 /// <summary>The real signalling server of PeerPigeon 1.1.3, in a process of its own.</summary>
 public class OriginalHub : IAsyncLifetime
 {
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private Process? _node;
 
     /// <summary>Further arguments for the script that starts it.</summary>
@@ -20,7 +20,7 @@ public class OriginalHub : IAsyncLifetime
         await NpmPackage.InstallAsync();
         _node = NpmPackage.Start("node", ["serve.mjs", .. Arguments]);
         Task<string> errors = _node.StandardError.ReadToEndAsync();
-        while (await _node.StandardOutput.ReadLineAsync().WaitAsync(StartPatience) is { } line)
+        while (await _node.StandardOutput.ReadLineAsync().WaitAsync(StartTimeout) is { } line)
         {
             if (!line.StartsWith('{'))
                 continue;      // skip human-readable output

@@ -83,7 +83,7 @@ internal sealed class RawPeer : IAsyncDisposable
     }
 
     /// <summary>Whether a message of this type is among those that came and were not claimed.</summary>
-    public bool Heard(string type, string about) => _unclaimed.Exists(message =>
+    public bool HasReceived(string type, string about) => _unclaimed.Exists(message =>
         (string?)message["type"] == type && ((string?)message["data"]?["peerId"] == about || (string?)message["fromPeerId"] == about));
 
     /// <summary>Sends the close frame; a client that reads also takes the server's and ends the connection.</summary>

@@ -22,7 +22,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     [Fact]
     public async Task Goodbye_close_pause_and_reconnect_move_a_peer_to_another_network()
     {
-        await using RawPeer homely = await RawPeer.JoinAsync(hub.Address, _home);
+        await using RawPeer homePeer = await RawPeer.JoinAsync(hub.Address, _home);
         await using RawPeer before = await EnterAsync(_home);
         await before.GoodbyeAsync(_home);
         await before.CloseAsync();
@@ -31,11 +31,11 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await using RawPeer moved = await RawPeer.ConnectAsync(hub.Address, _id);
         await moved.AnnounceAsync(_global);
 
-        await homely.ExpectAsync("goodbye", message => (string?)message["fromPeerId"] == _id);
-        Assert.True(await IsHeardOfInAsync(_global));
-        await HearsAsync(moved, _global);
-        Assert.False(await IsHeardOfInAsync(_home));
-        await HearsNothingAsync(moved, _home);
+        await homePeer.ExpectAsync("goodbye", message => (string?)message["fromPeerId"] == _id);
+        Assert.True(await IsDiscoveredInAsync(_global));
+        await ReceivesAsync(moved, _global);
+        Assert.False(await IsDiscoveredInAsync(_home));
+        await ReceivesNothingAsync(moved, _home);
 
         // And back, any number of times.
         await moved.GoodbyeAsync(_global);
@@ -43,8 +43,8 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await moved.Closed;
         await Task.Delay(Settling);
         await using RawPeer back = await EnterAsync(_home);
-        await HearsAsync(back, _home);
-        Assert.False(await IsHeardOfInAsync(_global));
+        await ReceivesAsync(back, _home);
+        Assert.False(await IsDiscoveredInAsync(_global));
     }
 
     [Fact]
@@ -53,16 +53,16 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await using RawPeer peer = await EnterAsync(_home);
         await peer.AnnounceAsync(_global);
         await peer.PingAsync();
-        await HearsAsync(peer, _global);
-        Assert.True(await IsHeardOfInAsync(_home));
-        await HearsNothingAsync(peer, _home);
+        await ReceivesAsync(peer, _global);
+        Assert.True(await IsDiscoveredInAsync(_home));
+        await ReceivesNothingAsync(peer, _home);
 
         await peer.GoodbyeAsync(_global);
         await peer.CloseAsync();
         await peer.Closed;
         await Task.Delay(Settling);
         await using RawPeer again = await EnterAsync(_global);
-        Assert.True(await IsHeardOfInAsync(_home));      // the stale entry stays until the server restarts
+        Assert.True(await IsDiscoveredInAsync(_home));      // the stale entry stays until the server restarts
     }
 
     [Fact]
@@ -71,8 +71,8 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await using RawPeer peer = await EnterAsync(_home);
         await peer.GoodbyeAsync(_home);
         await peer.AnnounceAsync(_global);
-        Assert.False(await IsHeardOfInAsync(_global));
-        await HearsNothingAsync(peer, _global);
+        Assert.False(await IsDiscoveredInAsync(_global));
+        await ReceivesNothingAsync(peer, _global);
     }
 
     [Fact]
@@ -81,19 +81,19 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await using RawPeer first = await EnterAsync(_home);
         await using RawPeer second = await RawPeer.ConnectAsync(hub.Address, _id);
         Assert.Equal((1008, "Peer already connected"), await second.Closed);
-        await HearsAsync(first, _home);
+        await ReceivesAsync(first, _home);
     }
 
     [Fact]
     public async Task A_second_socket_after_goodbye_is_lost_when_the_first_one_closes()
     {
         await using RawPeer witness = await RawPeer.JoinAsync(hub.Address, _global);
-        await using RawPeer homely = await RawPeer.JoinAsync(hub.Address, _home);
+        await using RawPeer homePeer = await RawPeer.JoinAsync(hub.Address, _home);
         await using RawPeer first = await EnterAsync(_home);
         await first.GoodbyeAsync(_home);
-        await homely.ExpectAsync("peer-disconnected");
+        await homePeer.ExpectAsync("peer-disconnected");
         await using RawPeer second = await EnterAsync(_global);
-        await HearsAsync(second, _global);
+        await ReceivesAsync(second, _global);
 
         await first.CloseAsync();
         await LostAsync(witness, second);
@@ -109,7 +109,7 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
         await using RawPeer second = await AcceptedAsync();
         await second.AnnounceAsync(_global);
         await second.PingAsync();
-        await HearsAsync(second, _global);
+        await ReceivesAsync(second, _global);
 
         first.Abort();
         await LostAsync(witness, second);
@@ -118,12 +118,12 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     [Fact]
     public async Task Closing_without_goodbye_sends_the_old_network_only_peer_disconnected()
     {
-        await using RawPeer homely = await RawPeer.JoinAsync(hub.Address, _home);
+        await using RawPeer homePeer = await RawPeer.JoinAsync(hub.Address, _home);
         await using RawPeer peer = await EnterAsync(_home);
         await peer.CloseAsync();
-        await homely.ExpectAsync("peer-disconnected", message => (string?)message["data"]!["peerId"] == _id);
-        await homely.PingAsync();
-        Assert.False(homely.Heard("goodbye", _id));
+        await homePeer.ExpectAsync("peer-disconnected", message => (string?)message["data"]!["peerId"] == _id);
+        await homePeer.PingAsync();
+        Assert.False(homePeer.HasReceived("goodbye", _id));
     }
 
     [Fact]
@@ -168,23 +168,23 @@ public sealed class SwitchTests(OriginalHub hub) : IClassFixture<OriginalHub>
     {
         await witness.ExpectAsync(
             "peer-disconnected", message => ((string?)message["data"]!["peerId"], (string?)message["networkName"]) == (_id, _global));
-        await HearsNothingAsync(lost, _global);
-        Assert.False(await IsHeardOfInAsync(_global));
+        await ReceivesNothingAsync(lost, _global);
+        Assert.False(await IsDiscoveredInAsync(_global));
     }
 
-    private async Task<bool> IsHeardOfInAsync(string network)
+    private async Task<bool> IsDiscoveredInAsync(string network)
     {
         await using RawPeer newcomer = await RawPeer.JoinAsync(hub.Address, network);
-        return newcomer.Heard("peer-discovered", _id);
+        return newcomer.HasReceived("peer-discovered", _id);
     }
 
-    private async Task HearsAsync(RawPeer peer, string network)
+    private async Task ReceivesAsync(RawPeer peer, string network)
     {
         await using RawPeer caller = await CallAsync(network);
         await peer.ExpectAsync("offer", message => (string?)message["fromPeerId"] == caller.Id);
     }
 
-    private async Task HearsNothingAsync(RawPeer peer, string network)
+    private async Task ReceivesNothingAsync(RawPeer peer, string network)
     {
         await using RawPeer caller = await CallAsync(network);
         await Assert.ThrowsAsync<TimeoutException>(() => peer.ExpectAsync("offer", message => (string?)message["fromPeerId"] == caller.Id, Silence));

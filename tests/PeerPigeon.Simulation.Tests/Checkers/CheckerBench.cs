@@ -13,34 +13,34 @@ public abstract class CheckerBench : IDisposable
 
     private protected CheckerBench()
     {
-        Story = new(new(Nodes: 4, Seed: 1), _trace);
+        Context = new(new(Nodes: 4, Seed: 1), _trace);
     }
 
-    private protected Story Story { get; }
+    private protected ScenarioContext Context { get; }
 
-    protected SimulatedWorld World => Story.World;
+    protected SimulatedWorld World => Context.World;
 
     public void Dispose()
     {
-        Story.Dispose();
+        Context.Dispose();
         _trace.Dispose();
         GC.SuppressFinalize(this);
     }
 
     private protected IEnumerable<string> Found(string checker) =>
-        Story.Findings.All.Where(found => found.Violation.Checker == checker).Select(found => found.Violation.Detail);
+        Context.Findings.All.Where(found => found.Violation.Checker == checker).Select(found => found.Violation.Detail);
 
     private protected void AssertFound(string checker, string what)
     {
-        Story.World.Observers.Sample(World.Now);
+        Context.World.Observers.Sample(World.Now);
         Assert.Contains(Found(checker), detail => detail.Contains(what, StringComparison.Ordinal));
     }
 
-    private protected void AssertClean() => Assert.Empty(Story.Findings.All.Select(found => found.Violation));
+    private protected void AssertClean() => Assert.Empty(Context.Findings.All.Select(found => found.Violation));
 
-    private protected SimulatedPeer Peer(string network, bool strict = false) => Story.Peer(network, TimeSpan.Zero, strict: strict);
+    private protected SimulatedPeer Peer(string network, bool strict = false) => Context.AddPeer(network, TimeSpan.Zero, strict: strict);
 
-    private protected static NetworkName Network(string name) => NetworkName.Parse(Story.Name(name));
+    private protected static NetworkName Network(string name) => NetworkName.Parse(ScenarioContext.Name(name));
 
     private protected ReadOnlyMemory<byte> Frame(Participant sender, string network, string text = "hello") => GossipFrame.Create(
         FrameId.FromText($"frame {++_frames}"), Subtypes.Chat, RawJson.FromString(text), sender.Id, to: null, Network(network), timestamp: 0).Utf8;

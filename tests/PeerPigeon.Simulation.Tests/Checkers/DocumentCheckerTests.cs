@@ -13,10 +13,10 @@ public sealed class DocumentCheckerTests : CheckerBench
 
     public DocumentCheckerTests()
     {
-        _checks = new(Story);
+        _checks = new(Context);
         _one = Peer("gaming");
         _two = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         Store(_one, "plan", DocumentSpace.Frozen);
         Store(_one, "notes", DocumentSpace.Private);
         Delete(_two, "list");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         Store(_one, "list", DocumentSpace.Shared);
 
         CheckAll();
@@ -40,7 +40,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     public void A_document_that_a_member_lost_is_found()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
 
         _two.Disk.Plant(KeyOf(document).Stored, entry: null);
         _checks.Writes.Check([_one, _two]);
@@ -54,7 +54,7 @@ public sealed class DocumentCheckerTests : CheckerBench
         Document document = Store(_one, "list", DocumentSpace.Shared);
         DocumentEntry old = _one.Disk.VersionsOf(KeyOf(document).Stored)[0];
         Store(_one, "list", DocumentSpace.Shared);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
 
         Plant(_two, old);
         _checks.Writes.Check([_one, _two]);
@@ -102,7 +102,7 @@ public sealed class DocumentCheckerTests : CheckerBench
     public void A_deleted_document_that_is_back_is_found()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         DocumentEntry old = _one.Disk.VersionsOf(KeyOf(document).Stored)[0];
         Delete(_two, "list");
 
@@ -131,9 +131,9 @@ public sealed class DocumentCheckerTests : CheckerBench
         _two.AllowFallback(false);
         using (World.Partition([_one]))
         {
-            Story.Pass(TimeSpan.FromSeconds(30));
+            Context.Advance(TimeSpan.FromSeconds(30));
             Store(_one, "list", DocumentSpace.Shared);
-            _checks.Replicas.Expect(Story, [_two, _one], TimeSpan.FromMinutes(1));
+            _checks.Replicas.Expect(Context, [_two, _one], TimeSpan.FromMinutes(1));
         }
 
         AssertFound(nameof(ReplicasAgree), $"{_one.Id} has 1 changes that nobody is known to have");
@@ -143,10 +143,10 @@ public sealed class DocumentCheckerTests : CheckerBench
     public void Listing_that_differs_from_the_disk_is_found()
     {
         Document document = Store(_one, "list", DocumentSpace.Shared);
-        Story.Pass(TimeSpan.FromMinutes(2));
+        Context.Advance(TimeSpan.FromMinutes(2));
 
         _two.Disk.Plant(KeyOf(document).Stored, entry: null);
-        _checks.Replicas.Expect(Story, [_one, _two], TimeSpan.Zero);
+        _checks.Replicas.Expect(Context, [_one, _two], TimeSpan.Zero);
 
         AssertFound(nameof(ReplicasAgree), $"{_two.Id} lists another 'list' than is on its disk");
     }
@@ -210,10 +210,10 @@ public sealed class DocumentCheckerTests : CheckerBench
         using (World.Partition([_one]))
         {
             Document document = Store(_one, "list", DocumentSpace.Shared);
-            Story.Pass(TimeSpan.FromSeconds(10));
+            Context.Advance(TimeSpan.FromSeconds(10));
             AssertClean();
             Keep(_one, _one.Disk.VersionsOf(KeyOf(document).Stored)[0]);
-            Story.Pass(TimeSpan.FromSeconds(10));
+            Context.Advance(TimeSpan.FromSeconds(10));
         }
 
         AssertFound(nameof(PendingTruthful), $"{_one.Id} no longer counts 'sim.gaming:list' as pending");
@@ -244,7 +244,7 @@ public sealed class DocumentCheckerTests : CheckerBench
 
     private void CheckAll()
     {
-        _checks.Replicas.Expect(Story, [_one, _two], TimeSpan.FromMinutes(3));
+        _checks.Replicas.Expect(Context, [_one, _two], TimeSpan.FromMinutes(3));
         _checks.Writes.Check([_one, _two]);
         _checks.Deletions.Check([_one, _two]);
     }
@@ -276,6 +276,6 @@ public sealed class DocumentCheckerTests : CheckerBench
         peer.Disk.Plant(entry.Key.Stored, new(entry, new(ProofLevel.Verified, entry.Writer)));
 
     // As if the peer's actors had stored it.
-    private void Keep(SimulatedPeer peer, DocumentEntry entry) => World.Observers.DocumentKept(
+    private void Keep(SimulatedPeer peer, DocumentEntry entry) => World.Observers.DocumentStored(
         peer, peer.Home, new(entry.Slot, new(entry, new(ProofLevel.Verified, entry.Writer)), IsPending: false));
 }

@@ -9,7 +9,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     private SimulatedPeer Alone()
     {
         SimulatedPeer one = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(3));
+        Context.Advance(TimeSpan.FromSeconds(3));
         return one;
     }
 
@@ -28,9 +28,9 @@ public sealed class FallbackCheckerTests : CheckerBench
     {
         SimulatedPeer one = Alone();
         World.Hub.Crash();
-        Story.Pass(TimeSpan.FromSeconds(30));
+        Context.Advance(TimeSpan.FromSeconds(30));
         World.Hub.Start();
-        Assert.True(Story.PassUntil(() => one.AnnouncedSince is not null, TimeSpan.FromSeconds(30)));
+        Assert.True(Context.AdvanceUntil(() => one.AnnouncedSince is not null, TimeSpan.FromSeconds(30)));
         AssertClean();
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
@@ -43,7 +43,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     {
         SimulatedPeer one = Peer("gaming");
         Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
 
         Say(one, status => status with { NetworkName = NetworkName.Global, IsInFallbackMode = true });
 
@@ -54,14 +54,14 @@ public sealed class FallbackCheckerTests : CheckerBench
     public void Undamped_second_fallback_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         other.Leave();
-        Assert.True(Story.PassUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
+        Assert.True(Context.AdvanceUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
         other.Join();
-        Assert.True(Story.PassUntil(() => !one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Assert.True(Context.AdvanceUntil(() => !one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
+        Context.Advance(TimeSpan.FromSeconds(5));
         other.Leave();
-        Story.Pass(TimeSpan.FromSeconds(12));
+        Context.Advance(TimeSpan.FromSeconds(12));
         AssertClean();
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
@@ -74,7 +74,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     {
         SimulatedPeer one = Peer("gaming");
         Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
 
@@ -86,7 +86,7 @@ public sealed class FallbackCheckerTests : CheckerBench
     {
         SimulatedPeer one = Alone();
         World.Hub.Crash();
-        Story.Pass(TimeSpan.FromSeconds(60));
+        Context.Advance(TimeSpan.FromSeconds(60));
         AssertClean();
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
@@ -123,23 +123,23 @@ public sealed class FallbackCheckerTests : CheckerBench
     {
         // The peer's delay is a hundred times the one that the checker expects, so the peer stays.
         using var trace = new SimulationTrace();
-        using var story = new Story(
+        using var context = new ScenarioContext(
             new(Nodes: 1, Seed: 1), trace, HoconConfig.Parse("peerpigeon.fallback { delay = 10 minutes, max-delay = 11 minutes }"));
-        var law = new FallbackEntered(story.World, story.Findings, new FallbackRules());
-        story.World.Observers.Add(law);
-        story.Peer("gaming", TimeSpan.Zero);
-        story.Pass(TimeSpan.FromMinutes(4));
+        var law = new FallbackEntered(context.World, context.Findings, new FallbackRules());
+        context.World.Observers.Add(law);
+        context.AddPeer("gaming", TimeSpan.Zero);
+        context.Advance(TimeSpan.FromMinutes(4));
 
-        Assert.Contains(story.Findings.All, found => found.Violation.Detail.Contains("is not in the global network", StringComparison.Ordinal));
+        Assert.Contains(context.Findings.All, found => found.Violation.Detail.Contains("is not in the global network", StringComparison.Ordinal));
     }
 
     [Fact]
     public void Return_without_the_dwell_is_found()
     {
         SimulatedPeer one = Alone();
-        Assert.True(Story.PassUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
+        Assert.True(Context.AdvanceUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
         Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(2));
+        Context.Advance(TimeSpan.FromSeconds(2));
         Assert.Empty(Found(nameof(FallbackReturned)));
 
         Say(one, status => status with
@@ -154,13 +154,13 @@ public sealed class FallbackCheckerTests : CheckerBench
     public void Peer_that_never_returns_is_found()
     {
         using var trace = new SimulationTrace();
-        using var story = new Story(new(Nodes: 2, Seed: 1), trace, HoconConfig.Parse("peerpigeon.fallback { return-threshold = 5 }"));
-        SimulatedPeer one = story.Peer("gaming", TimeSpan.Zero);
-        Assert.True(story.PassUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(2)));
-        story.Peer("gaming", TimeSpan.Zero, strict: true);
-        story.Pass(TimeSpan.FromMinutes(3));
+        using var context = new ScenarioContext(new(Nodes: 2, Seed: 1), trace, HoconConfig.Parse("peerpigeon.fallback { return-threshold = 5 }"));
+        SimulatedPeer one = context.AddPeer("gaming", TimeSpan.Zero);
+        Assert.True(context.AdvanceUntil(() => one.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(2)));
+        context.AddPeer("gaming", TimeSpan.Zero, strict: true);
+        context.Advance(TimeSpan.FromMinutes(3));
 
-        Assert.Contains(story.Findings.All, found => found.Violation.Checker == nameof(FallbackReturned));
+        Assert.Contains(context.Findings.All, found => found.Violation.Checker == nameof(FallbackReturned));
     }
 
     // Until a keep-alive is missed, the hub counts it as away and introduces it to peers in the global network.
@@ -169,18 +169,18 @@ public sealed class FallbackCheckerTests : CheckerBench
     {
         SimulatedPeer stays = Peer("gaming"), vanishes = Peer("gaming");
         Peer("global");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         stays.Crash();
-        Assert.True(Story.PassUntil(() => vanishes.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
-        Story.Pass(TimeSpan.FromSeconds(30));
+        Assert.True(Context.AdvanceUntil(() => vanishes.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
+        Context.Advance(TimeSpan.FromSeconds(30));
         vanishes.Crash(noticed: false);
-        Story.Pass(TimeSpan.FromSeconds(36));
+        Context.Advance(TimeSpan.FromSeconds(36));
         stays.Join();
-        Assert.True(Story.PassUntil(() => stays.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
-        Assert.True(Story.PassUntil(() => !stays.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
+        Assert.True(Context.AdvanceUntil(() => stays.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
+        Assert.True(Context.AdvanceUntil(() => !stays.Mesh.IsUsingGlobalFallback, TimeSpan.FromMinutes(1)));
         vanishes.Join();
         Peer("global");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
 
         AssertClean();
         Assert.True(vanishes.HasLink(vanishes.Home));
@@ -191,12 +191,12 @@ public sealed class FallbackCheckerTests : CheckerBench
     private void LeaveSoonAfterTheHubIsBack(double together, Action<SimulatedPeer> goes, double hubIsDown)
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(together));
+        Context.Advance(TimeSpan.FromSeconds(together));
         World.Hub.Crash();
         goes(other);
-        Story.Pass(TimeSpan.FromSeconds(hubIsDown));
+        Context.Advance(TimeSpan.FromSeconds(hubIsDown));
         World.Hub.Start();
-        Story.Pass(TimeSpan.FromSeconds(20));
+        Context.Advance(TimeSpan.FromSeconds(20));
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
     }

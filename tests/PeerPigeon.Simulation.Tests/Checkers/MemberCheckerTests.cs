@@ -9,8 +9,8 @@ public sealed class MemberCheckerTests : CheckerBench
     {
         for (var i = 0; i < 5; i++)
             Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(30));
-        Story.Members.CheckViews(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(30));
+        Context.Members.CheckViews(TimeSpan.FromSeconds(10));
 
         AssertClean();
         Assert.All(World.Peers, peer => Assert.Equal((4, 5), (peer.Mesh.GetMembers().Members.Length, peer.Mesh.GetMembers().Estimate)));
@@ -20,10 +20,10 @@ public sealed class MemberCheckerTests : CheckerBench
     public void A_member_that_is_not_known_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(20));
+        Context.Advance(TimeSpan.FromSeconds(20));
 
         Plant(one, new(one.Home, [], Estimate: 1));
-        Story.Members.CheckViews(TimeSpan.FromSeconds(10));
+        Context.Members.CheckViews(TimeSpan.FromSeconds(10));
 
         AssertFound(nameof(MembersTruthful), $"{one.Id} does not know {other.Id}");
     }
@@ -32,11 +32,11 @@ public sealed class MemberCheckerTests : CheckerBench
     public void A_member_that_is_long_gone_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(20));
+        Context.Advance(TimeSpan.FromSeconds(20));
         Actors.MeshMembers before = one.Mesh.GetMembers();
 
         other.Crash();
-        Story.Pass(Story.Members.LongestMourning + TimeSpan.FromSeconds(10));
+        Context.Advance(Context.Members.MaxStaleLimit + TimeSpan.FromSeconds(10));
         AssertClean();
         Plant(one, before);
 
@@ -47,11 +47,11 @@ public sealed class MemberCheckerTests : CheckerBench
     public void Membership_shorter_than_a_second_is_recognized()
     {
         SimulatedPeer visitor = Peer("gaming"), host = Peer("global");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         Say(visitor, status => status with { NetworkName = NetworkName.Global, IsInFallbackMode = true });
         Plant(host, new(NetworkName.Global, [new(visitor.Id, NetworkName.Global, [], null, false, false)], Estimate: 2));
 
-        Story.World.Observers.Sample(World.Now);
+        Context.World.Observers.Sample(World.Now);
 
         Assert.Empty(Found(nameof(MembersTruthful)));
     }
@@ -61,11 +61,11 @@ public sealed class MemberCheckerTests : CheckerBench
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
         Plant(other, new(one.Home, [], Estimate: 1_000_000));
-        Story.Pass(TimeSpan.FromSeconds(20));
+        Context.Advance(TimeSpan.FromSeconds(20));
         Actors.MeshMembers before = one.Mesh.GetMembers();
 
         other.Crash();
-        Story.Pass(Story.Members.LongestMourning + TimeSpan.FromSeconds(10));
+        Context.Advance(Context.Members.MaxStaleLimit + TimeSpan.FromSeconds(10));
         Plant(one, before);
 
         AssertFound(nameof(MembersTruthful), $"{one.Id} calls {other.Id} a member");
@@ -75,7 +75,7 @@ public sealed class MemberCheckerTests : CheckerBench
     public void Member_of_another_network_and_self_in_the_member_list_are_found()
     {
         SimulatedPeer one = Peer("gaming"), stranger = Peer("work");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         Actors.MeshMember Member(SimulatedPeer peer) => new(peer.Id, one.Home, [], null, IsSuspected: false, Verified: true);
 
         Plant(one, new(one.Home, [Member(stranger), Member(one)], Estimate: 3));
@@ -91,7 +91,7 @@ public sealed class MemberCheckerTests : CheckerBench
     public void Native_only_frame_sent_to_a_legacy_peer_is_found(string frame)
     {
         SimulatedPeer one = Peer("gaming");
-        LegacyPeer tab = Story.Tab("gaming", TimeSpan.Zero);
+        LegacyPeer tab = Context.AddLegacyPeer("gaming", TimeSpan.Zero);
 
         Send(one, tab, "gaming", System.Text.Encoding.UTF8.GetBytes(frame));
 
@@ -102,7 +102,7 @@ public sealed class MemberCheckerTests : CheckerBench
     public void Legacy_compatible_frame_is_clean_whatever_its_content()
     {
         SimulatedPeer one = Peer("gaming");
-        LegacyPeer tab = Story.Tab("gaming", TimeSpan.Zero);
+        LegacyPeer tab = Context.AddLegacyPeer("gaming", TimeSpan.Zero);
 
         Send(one, tab, "gaming", Frame(one, "gaming", "a \"type\":\"pigeon\" flew by"));
 
@@ -110,5 +110,5 @@ public sealed class MemberCheckerTests : CheckerBench
     }
 
     private void Plant(SimulatedPeer liar, Actors.MeshMembers members) =>
-        Story.Members.Look = peer => peer == liar ? members : peer.Mesh.GetMembers();
+        Context.Members.GetMembers = peer => peer == liar ? members : peer.Mesh.GetMembers();
 }

@@ -10,9 +10,9 @@ public sealed class MessageCheckerTests : CheckerBench
     public void A_message_that_reaches_a_peer_twice_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
-        Utterance said = Story.Ledger.Say(one);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(10));
+        TrackedBroadcast said = Context.Ledger.Broadcast(one);
+        Context.Advance(TimeSpan.FromSeconds(5));
         AssertClean();
 
         World.Observers.Delivered(other, said.Text);
@@ -24,7 +24,7 @@ public sealed class MessageCheckerTests : CheckerBench
     public void Message_delivered_to_its_sender_is_found()
     {
         SimulatedPeer one = Peer("gaming");
-        Utterance said = Story.Ledger.Say(one);
+        TrackedBroadcast said = Context.Ledger.Broadcast(one);
 
         World.Observers.Delivered(one, said.Text);
 
@@ -35,9 +35,9 @@ public sealed class MessageCheckerTests : CheckerBench
     public void A_message_that_does_not_reach_its_audience_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         World.Loss = 1;
-        Story.Calm();
+        Context.CheckRecovery();
 
         AssertFound(nameof(DeliveredOnce), "never reached");
         Assert.True(one.HasLink(other.Home));
@@ -47,7 +47,7 @@ public sealed class MessageCheckerTests : CheckerBench
     public void A_message_in_both_networks_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Utterance said = Story.Ledger.Say(one, carry: true);
+        TrackedBroadcast said = Context.Ledger.Broadcast(one, carry: true);
 
         Send(one, other, "gaming", Frame(one, "gaming", said.Text));
         Send(one, other, "global", Frame(one, "global", said.Text));
@@ -59,7 +59,7 @@ public sealed class MessageCheckerTests : CheckerBench
     public void Message_in_another_network_than_it_was_sent_in_is_found_unless_it_may_be_carried()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Utterance carried = Story.Ledger.Say(one, carry: true), bound = Story.Ledger.Say(one);
+        TrackedBroadcast carried = Context.Ledger.Broadcast(one, carry: true), bound = Context.Ledger.Broadcast(one);
 
         Send(one, other, "global", Frame(one, "global", carried.Text));
         Assert.Empty(Found(nameof(NeverBothNetworks)));
@@ -82,7 +82,7 @@ public sealed class MessageCheckerTests : CheckerBench
     public void A_switch_before_the_first_link_is_found()
     {
         SimulatedPeer one = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(3));
+        Context.Advance(TimeSpan.FromSeconds(3));
 
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Fallback } });
         Say(one, status => status with
@@ -97,11 +97,11 @@ public sealed class MessageCheckerTests : CheckerBench
     public void A_message_without_an_answer_is_found()
     {
         SimulatedPeer one = Peer("gaming", strict: true);
-        Story.Pass(TimeSpan.FromSeconds(1));
-        Utterance said = Story.Ledger.Say(one);
+        Context.Advance(TimeSpan.FromSeconds(1));
+        TrackedBroadcast said = Context.Ledger.Broadcast(one);
 
         said.Answer = new TaskCompletionSource<SentMessage>().Task;
-        Story.Pass(TimeSpan.FromSeconds(75));
+        Context.Advance(TimeSpan.FromSeconds(75));
 
         AssertFound(nameof(NoLossWhileSwitching), "has no answer");
     }
@@ -110,11 +110,11 @@ public sealed class MessageCheckerTests : CheckerBench
     public void A_message_that_no_link_saw_although_it_was_sent_is_found()
     {
         SimulatedPeer one = Peer("gaming", strict: true);
-        Story.Pass(TimeSpan.FromSeconds(1));
-        Utterance said = Story.Ledger.Say(one);
+        Context.Advance(TimeSpan.FromSeconds(1));
+        TrackedBroadcast said = Context.Ledger.Broadcast(one);
 
         said.Answer = Task.FromResult(new SentMessage("nowhere", one.Home));
-        Story.Pass(TimeSpan.FromSeconds(75));
+        Context.Advance(TimeSpan.FromSeconds(75));
 
         AssertFound(nameof(NoLossWhileSwitching), "seen in 'none'");
     }

@@ -11,7 +11,7 @@ public sealed class NoCrossNetworkLeakTests : CheckerBench
         SimulatedPeer one = Peer("gaming"), other = Peer("work");
         Peer("gaming");
         Peer("work");
-        Story.Talk(TimeSpan.FromSeconds(20), [one, other]);
+        Context.AdvanceWithTraffic(TimeSpan.FromSeconds(20), [one, other]);
 
         AssertClean();
     }

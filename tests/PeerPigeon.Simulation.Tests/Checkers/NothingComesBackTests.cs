@@ -9,12 +9,12 @@ public sealed class NothingComesBackTests : CheckerBench
 
     public NothingComesBackTests()
     {
-        _records = new(World, Story.Findings);
+        _records = new(World, Context.Findings);
         _one = Peer("gaming");
         _two = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         _records.Write(_one, "a");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
     }
 
     [Theory]
@@ -23,8 +23,8 @@ public sealed class NothingComesBackTests : CheckerBench
     public void Ordered_writes_and_reads_cause_no_violation(bool deletes)
     {
         Change(deletes);
-        _records.IsTogether = true;
-        _records.ExpectAgreement(Story, [_one, _two], TimeSpan.FromMinutes(1));
+        _records.IsHealed = true;
+        _records.ExpectAgreement(Context, [_one, _two], TimeSpan.FromMinutes(1));
 
         Assert.Equal((2, 2), (_records.Writes, _records.Reads));
         AssertClean();
@@ -37,11 +37,11 @@ public sealed class NothingComesBackTests : CheckerBench
     {
         Change(deletes);
         _records.Read(_two, "a");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
 
         BringBack();
         _records.Read(_two, "a");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
 
         AssertFound(nameof(NothingComesBack), "reads write 1 of 2 (value-1) under a, and had read write 2 of 2");
     }
@@ -51,11 +51,11 @@ public sealed class NothingComesBackTests : CheckerBench
     {
         _one.AllowFallback(false);
         _two.AllowFallback(false);
-        _records.IsTogether = true;
+        _records.IsHealed = true;
         using (World.Partition([_one]))
         {
             Change(deletes: false);
-            _records.ExpectAgreement(Story, [_one, _two], TimeSpan.FromMinutes(1));
+            _records.ExpectAgreement(Context, [_one, _two], TimeSpan.FromMinutes(1));
         }
 
         AssertFound(nameof(NothingComesBack), "not all read the same under a");
@@ -73,13 +73,13 @@ public sealed class NothingComesBackTests : CheckerBench
             _one.AllowFallback(false);
             Change(deletes: true);
             _records.Read(_one, "a");
-            Story.Pass(TimeSpan.FromSeconds(20));
+            Context.Advance(TimeSpan.FromSeconds(20));
         }
 
-        Story.Pass(TimeSpan.FromSeconds(30));
+        Context.Advance(TimeSpan.FromSeconds(30));
         BringBack();
         _records.Read(_one, "a");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
 
         Assert.Equal(1, _records.Reads);
         Assert.Empty(Found(nameof(NothingComesBack)));
@@ -88,10 +88,10 @@ public sealed class NothingComesBackTests : CheckerBench
     // As if a peer renewed the first value and presented that as a new write.
     private void BringBack()
     {
-        _records.IsTogether = true;
+        _records.IsHealed = true;
         var old = DhtRecord.Create(DhtKey.Plain(_one.Home, "a"), RawJson.FromString("value-1"), _one.Id, World.Now.ToUnixTimeMilliseconds());
-        _one.Tell(_one.Home, new Actors.NetworkRouterProtocol.SendRouted(_two.Id, Subtypes.Dht, new RecordMessage.Store(1, [old.Encode()]).Encode()));
-        Story.Pass(TimeSpan.FromSeconds(5));
+        _one.TellRouter(_one.Home, new Actors.NetworkRouterProtocol.SendRouted(_two.Id, Subtypes.Dht, new RecordMessage.Store(1, [old.Encode()]).Encode()));
+        Context.Advance(TimeSpan.FromSeconds(5));
     }
 
     private void Change(bool deletes)
@@ -100,6 +100,6 @@ public sealed class NothingComesBackTests : CheckerBench
             _records.Delete(_two, "a");
         else
             _records.Write(_two, "a");
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
     }
 }

@@ -10,8 +10,8 @@ public sealed class PrivateCheckerTests : CheckerBench
     // An open network in place of a private one: everything that the checkers are to find is there.
     public PrivateCheckerTests()
     {
-        World.Observers.Add(_clear = new(World, Story.Findings, Network("family")));
-        World.Observers.Add(_readers = new(World, Story.Findings, Story.Ledger, Network("family")));
+        World.Observers.Add(_clear = new(World, Context.Findings, Network("family")));
+        World.Observers.Add(_readers = new(World, Context.Findings, Context.Ledger, Network("family")));
     }
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class PrivateCheckerTests : CheckerBench
         _readers.Admit(one);
         _readers.Admit(other);
 
-        Story.Talk(TimeSpan.FromSeconds(20), [one]);
+        Context.AdvanceWithTraffic(TimeSpan.FromSeconds(20), [one]);
 
         AssertFound(nameof(OnlyKeyHoldersRead), "are linked");
         AssertFound(nameof(OnlyKeyHoldersRead), $"{stranger.Id} has no key and hears message");

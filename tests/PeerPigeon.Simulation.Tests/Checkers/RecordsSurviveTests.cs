@@ -11,19 +11,19 @@ public sealed class RecordsSurviveTests : CheckerBench
     public RecordsSurviveTests()
     {
         _ledger = new(World);
-        _checker = new(World, Story.Findings, least: 0.999);
+        _checker = new(World, Context.Findings, least: 0.999);
         _checker.Watch(_ledger);
         _one = Peer("gaming");
         _two = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
     public void Record_that_another_member_reads_correctly_causes_no_violation()
     {
-        KeptRecord record = Written();
+        TrackedRecord record = Written();
         _ledger.Read(record, _two);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         _checker.CheckShare(_ledger);
 
         Assert.Equal((1, 1), (_ledger.Reads, _ledger.Found));
@@ -33,15 +33,15 @@ public sealed class RecordsSurviveTests : CheckerBench
     [Fact]
     public void A_record_that_is_lost_is_noticed()
     {
-        KeptRecord record = Written();
+        TrackedRecord record = Written();
         // Both lose their records at the same time.
         _one.Crash();
         _two.Crash();
         _one.Join();
         _two.Join();
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         _ledger.Read(record, _two);
-        Story.Pass(TimeSpan.FromSeconds(20));
+        Context.Advance(TimeSpan.FromSeconds(20));
         _checker.CheckShare(_ledger);
 
         AssertFound(nameof(RecordsSurvive), "1 of 1 reads did not find");
@@ -50,24 +50,24 @@ public sealed class RecordsSurviveTests : CheckerBench
     [Fact]
     public void Forged_record_that_is_read_is_noticed()
     {
-        KeptRecord record = Written();
+        TrackedRecord record = Written();
         DhtKey key = DhtKey.Plain(_one.Home, record.Key);
         DhtRecord planted = DhtRecord.Create(
             key, RawJson.FromString($"{RecordsSurvive.Planted}-1"), _one.Id, World.Now.ToUnixTimeMilliseconds() + 1000);
-        _one.Tell(
+        _one.TellRouter(
             _one.Home, new Actors.NetworkRouterProtocol.SendRouted(_two.Id, Subtypes.Dht, new RecordMessage.Store(1, [planted.Encode()]).Encode()));
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         _ledger.Read(record, _two);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
 
         AssertFound(nameof(RecordsSurvive), "which a liar had offered");
     }
 
-    private KeptRecord Written()
+    private TrackedRecord Written()
     {
-        KeptRecord record = _ledger.Add(_one);
+        TrackedRecord record = _ledger.Add(_one);
         _ledger.Write(record);
-        Story.Pass(TimeSpan.FromSeconds(5));
+        Context.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(1, record.Owners);
         return record;
     }

@@ -10,14 +10,14 @@ public sealed class TappedTransportTests : CheckerBench
     public void Link_that_opens_as_its_handshake_is_abandoned_is_not_counted()
     {
         SimulatedPeer one = Peer("gaming", strict: true), other = Peer("work", strict: true);
-        Story.Pass(TimeSpan.FromSeconds(1));
-        Deaf offerer = new(), answerer = new();
+        Context.Advance(TimeSpan.FromSeconds(1));
+        IgnoringObserver offerer = new(), answerer = new();
         ILinkAttempt offer = Tap(one).Offer(new(one.Id, other.Id, one.Home), offerer);
         World.Settle();
         ILinkAttempt answer = Tap(other).Answer(new(other.Id, one.Id, one.Home), offerer.Emitted, answerer);
         World.Settle();
         offer.OnSignal(SignalKind.Answer, answerer.Emitted);
-        Story.Pass(TimeSpan.FromSeconds(1));
+        Context.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal((1, 1), (one.Links.Count, other.Links.Count));
 
         offer.Dispose();
@@ -30,7 +30,7 @@ public sealed class TappedTransportTests : CheckerBench
     private TappedTransport Tap(SimulatedPeer peer) => new(World, peer, World.Links.CreateTransport(peer.Id));
 
     // As an actor that stops before it reads that its link has opened.
-    private sealed class Deaf : ILinkAttemptObserver
+    private sealed class IgnoringObserver : ILinkAttemptObserver
     {
         public RawJson Emitted { get; private set; }
 

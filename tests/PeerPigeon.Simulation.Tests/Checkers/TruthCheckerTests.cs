@@ -11,8 +11,8 @@ public sealed class TruthCheckerTests : CheckerBench
     {
         for (var i = 0; i < 6; i++)
             Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(5));
-        Story.Calm();
+        Context.Advance(TimeSpan.FromSeconds(5));
+        Context.CheckRecovery();
 
         AssertClean();
     }
@@ -21,7 +21,7 @@ public sealed class TruthCheckerTests : CheckerBench
     public void A_status_that_contradicts_itself_is_found()
     {
         SimulatedPeer one = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(1));
+        Context.Advance(TimeSpan.FromSeconds(1));
 
         Say(one, status => status with { IsInFallbackMode = true });
         Say(one, status => status with { Fallback = status.Fallback with { State = FallbackPhase.Returning } });
@@ -36,12 +36,12 @@ public sealed class TruthCheckerTests : CheckerBench
     public void A_link_that_the_status_leaves_out_is_found()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         AssertClean();
 
         TappedLink link = one.Links[0];
         one.LinkClosed(link);
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
 
         AssertFound(nameof(StatusTruthful), $"shows a link with {other.Id}");
     }
@@ -50,10 +50,10 @@ public sealed class TruthCheckerTests : CheckerBench
     public void A_session_that_the_status_denies_is_found()
     {
         SimulatedPeer one = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(3));
+        Context.Advance(TimeSpan.FromSeconds(3));
 
         one.SessionEnded();
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
 
         AssertFound(nameof(StatusTruthful), "says connected True");
     }
@@ -63,10 +63,10 @@ public sealed class TruthCheckerTests : CheckerBench
     {
         // It stays at home, so that nothing else changes the counts.
         SimulatedPeer one = Peer("gaming", strict: true);
-        Story.Pass(TimeSpan.FromSeconds(3));
+        Context.Advance(TimeSpan.FromSeconds(3));
 
         Tell(one, SignalMessage.Create(SignalKind.NetworkCounts, new NetworkCountsData(2, 0).ToJson(), fromSystem: true, network: one.Home));
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
 
         AssertFound(nameof(CountsTruthful), "was told 2 active and 0 away");
     }
@@ -75,8 +75,8 @@ public sealed class TruthCheckerTests : CheckerBench
     public void A_wrong_listing_is_found()
     {
         SimulatedPeer strict = Peer("vault", strict: true);
-        Story.Pass(TimeSpan.FromSeconds(3));
-        var checker = new CountsTruthful(World, Story.Findings);
+        Context.Advance(TimeSpan.FromSeconds(3));
+        var checker = new CountsTruthful(World, Context.Findings);
 
         checker.CheckListing(World.Hub, new HubSnapshot(1, 1, [], [new NetworkListing(strict.Home, 2, 2, 0)]));
 
@@ -88,12 +88,12 @@ public sealed class TruthCheckerTests : CheckerBench
     public void Peers_without_links_are_found_as_isolated_and_disconnected()
     {
         SimulatedPeer one = Peer("gaming"), other = Peer("gaming");
-        Story.Pass(TimeSpan.FromSeconds(10));
+        Context.Advance(TimeSpan.FromSeconds(10));
         one.LinkClosed(one.Links[0]);
         other.LinkClosed(other.Links[0]);
 
-        Company.CheckNobodyIsolated(World, Story.Findings);
-        Company.CheckOneComponent(World, Story.Findings);
+        Connectivity.CheckNobodyIsolated(World, Context.Findings);
+        Connectivity.CheckOneComponent(World, Context.Findings);
 
         AssertFound("NobodyIsolated", $"{one.Id} has no link");
         AssertFound("OneComponent", $"{other.Id} among them");
@@ -102,7 +102,7 @@ public sealed class TruthCheckerTests : CheckerBench
     [Fact]
     public void Scenario_without_fallbacks_and_returns_is_found() 
     {
-        Story.ExpectTravel(1);
+        Context.ExpectRoundTrips(1);
 
         AssertFound("Totals", "0 completed fallbacks");
     }
@@ -111,7 +111,7 @@ public sealed class TruthCheckerTests : CheckerBench
     public void Unexpected_actor_exception_is_found_and_an_injected_one_is_not()
     {
         Peer("gaming").Fail("/signaling");
-        Story.Pass(TimeSpan.FromSeconds(2));
+        Context.Advance(TimeSpan.FromSeconds(2));
         Assert.Empty(Found(nameof(NoFaults)));
 
         World.System.EventStream.Publish(
@@ -124,9 +124,9 @@ public sealed class TruthCheckerTests : CheckerBench
     public void A_call_without_an_answer_is_found()
     {
         Peer("gaming").Host.Begin(() => new TaskCompletionSource().Task);
-        Story.Pass(CallsAnswered.Longest - TimeSpan.FromSeconds(1));
+        Context.Advance(CallsAnswered.Longest - TimeSpan.FromSeconds(1));
         Assert.Empty(Found(nameof(CallsAnswered)));
-        Story.Pass(TimeSpan.FromSeconds(2));
+        Context.Advance(TimeSpan.FromSeconds(2));
 
         AssertFound(nameof(CallsAnswered), "1 calls");
     }

@@ -233,7 +233,7 @@ public sealed class DocumentCallTests : DocumentBench
         NetworkKey key = NetworkKey.Create(new Random(1));
         SimulatedPeer peer = Members(1, key)[0];
         Add(peer, 5);
-        peer.GiveKey(key.Rotate(World.Now, new Random(2)).WithoutOld(World.Now));
+        peer.SetNetworkKey(key.Rotate(World.Now, new Random(2)).WithoutOld(World.Now));
         Restart(peer);
 
         Assert.Equal(MeshErrors.NotReadable, Refused(() => Add(peer, 1)));

@@ -60,7 +60,7 @@ public sealed class HostileEntryTests : DocumentBench
     private void Flood(SimulatedPeer liar, params DocumentEntry[] entries)
     {
         DocumentMessage message = new(DocumentStep.Entries, [], [], [.. entries.Select(entry => entry.Encode())]);
-        liar.Tell(liar.Home, new NetworkRouterProtocol.Flood(Subtypes.Document, message.Encode()));
+        liar.TellRouter(liar.Home, new NetworkRouterProtocol.Flood(Subtypes.Document, message.Encode()));
         World.Advance(Minute);
     }
 }

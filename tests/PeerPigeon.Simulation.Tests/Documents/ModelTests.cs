@@ -11,7 +11,7 @@ public sealed class ModelTests
         {
             using var trace = new SimulationTrace();
             ScenarioResult result = DocumentHistory.Run(new(Nodes: 4, seed), trace);
-            Promises.AssertKept(result, "storage", nodes: 4, seed);
+            ScenarioAssert.NoViolations(result, "storage", nodes: 4, seed);
             played.UnionWith(result.Measures.Select(measure => measure.Name));
         }
 

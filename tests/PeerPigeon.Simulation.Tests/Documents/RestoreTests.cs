@@ -67,7 +67,7 @@ public sealed class RestoreTests : DocumentBench
         World.Advance(Minute);
 
         RawJson replay = new DocumentMessage(DocumentStep.Entries, [], [], [entry.With(entry.Signature, causality: null).Encode()]).Encode();
-        peers[1].Tell(peers[1].Home, new NetworkRouterProtocol.Flood(Subtypes.Document, replay));
+        peers[1].TellRouter(peers[1].Home, new NetworkRouterProtocol.Flood(Subtypes.Document, replay));
         World.Advance(Minute);
 
         Assert.All(peers, peer => Assert.Empty(Names(peer)));
@@ -173,7 +173,7 @@ public sealed class RestoreTests : DocumentBench
     private void Give(SimulatedPeer[] peers, NetworkKey key)
     {
         foreach (SimulatedPeer peer in peers)
-            peer.GiveKey(key);
+            peer.SetNetworkKey(key);
         Restart(peers);
         World.Advance(Minute);
     }

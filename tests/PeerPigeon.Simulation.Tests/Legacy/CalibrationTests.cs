@@ -40,7 +40,7 @@ public sealed class CalibrationTests
     {
         using var trace = new SimulationTrace();
         using var world = new SimulatedWorld(1, trace);
-        var tape = new Tape();
+        var tape = new SignalRecorder();
         world.Observers.Add(tape);
         (LegacyPeer a, _) = Join(world);
         world.Advance(TimeSpan.FromSeconds(18));
@@ -69,15 +69,15 @@ public sealed class CalibrationTests
             ? $"{tab} {direction} {type}"
             : $"{tab} {direction} {type} from {from ?? "-"} to {target ?? "-"} in {network ?? "-"}";
 
-    private sealed class Tape : WorldObserver
+    private sealed class SignalRecorder : WorldObserver
     {
         public List<string> Lines { get; } = [];
 
-        public override void HubMessage(in HubPassage passage)
+        public override void HubMessage(in ObservedSignal observed)
         {
-            JObject message = JObject.Parse(System.Text.Encoding.UTF8.GetString(passage.Payload.Span));
+            JObject message = JObject.Parse(System.Text.Encoding.UTF8.GetString(observed.Payload.Span));
             Lines.Add(Describe(
-                passage.Peer.Id == A ? "A" : "B", passage.IsUpward ? "send" : "recv", (string)message["type"]!, (string?)message["fromPeerId"],
+                observed.Peer.Id == A ? "A" : "B", observed.IsUpward ? "send" : "recv", (string)message["type"]!, (string?)message["fromPeerId"],
                 (string?)message["targetPeerId"],
                 (string?)message["networkName"]));
         }

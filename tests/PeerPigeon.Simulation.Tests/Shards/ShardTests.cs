@@ -31,7 +31,7 @@ public sealed class ShardTests
         using var world = new SimulatedWorld(1, trace, shards: 2, threads: 2);
         SimulatedPeer peer = world.Add(new MeshOptions { NetworkName = "gaming" }, TimeSpan.Zero);
 
-        ((Shard)peer.Host).Enter(() => throw new InvalidOperationException("planted"));
+        ((Shard)peer.Host).PostToShard(() => throw new InvalidOperationException("planted"));
 
         Assert.Equal("planted", Assert.Throws<InvalidOperationException>(() => world.Advance(TimeSpan.FromSeconds(1))).Message);
     }

@@ -163,21 +163,21 @@ public sealed class ShutdownTests
     }
 }
 
-public sealed class RestlessTests() : KitTest("akka.actor.deterministic.steps-at-once = 1000")
+public sealed class LivelockTests() : KitTest("akka.actor.deterministic.steps-at-once = 1000")
 {
     [Fact]
     public void Endless_message_exchange_between_actors_fails_the_test()
     {
-        var one = Sys.ActorOf(Props.Create(() => new Polite()), "one");
-        one.Tell("after you", Sys.ActorOf(Props.Create(() => new Polite()), "other"));
+        var one = Sys.ActorOf(Props.Create(() => new AlwaysReplies()), "one");
+        one.Tell("after you", Sys.ActorOf(Props.Create(() => new AlwaysReplies()), "other"));
         Says(
             Assert.Throws<InvalidOperationException>(() => ExpectNoMsg(TimeSpan.FromMilliseconds(10))).Message, "1,000 items", "/user/",
             "steps-at-once");
         one.Tell(PoisonPill.Instance);
     }
 
-    private sealed class Polite : ReceiveActor
+    private sealed class AlwaysReplies : ReceiveActor
     {
-        public Polite() => ReceiveAny(message => Sender.Tell(message));
+        public AlwaysReplies() => ReceiveAny(message => Sender.Tell(message));
     }
 }

@@ -31,7 +31,7 @@ internal sealed class FakeRtc : IRtcStack
     }
 
     public static FakeRtcConnection? Find(string sdp) =>
-        SdpFacts.Read(sdp).Ufrags is [var ufrag] && ByUfrag.TryGetValue(ufrag, out FakeRtcConnection? found) ? found : null;
+        SdpIdentity.Read(sdp).Ufrags is [var ufrag] && ByUfrag.TryGetValue(ufrag, out FakeRtcConnection? found) ? found : null;
 
     public ValueTask DisposeAsync()
     {

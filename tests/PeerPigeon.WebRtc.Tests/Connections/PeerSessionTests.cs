@@ -57,8 +57,8 @@ public sealed class PeerSessionTests
             return offer.Replace("a=max-message-size:262144", "a=max-message-size:1000", StringComparison.Ordinal);
         });
         (VirtualWire.End a, VirtualWire.End b) = Open(wire);
-        Assert.True(b.Negotiation.TryAnswer(offered, out _, out RemoteTerms? remote, out string? fault), fault);
-        b.Session.Accept(wire.Now, remote);
+        Assert.True(b.Negotiation.TryAnswer(offered, out _, out RemoteParameters? remote, out string? fault), fault);
+        b.Session.SetRemoteDescription(wire.Now, remote);
         var later = new DataChannel(null!, "later", "");
         b.Session.Open(wire.Now, later);
         wire.Until(() => later.IsOpen, Second);

@@ -4,14 +4,14 @@ namespace PeerPigeon.WebRtc.Tests;
 /// <remarks>The first byte is the DTLS content type (22 handshake, 23 data, 21 close), so that demultiplexing works unchanged.</remarks>
 internal sealed class PlaintextRecordLayer : IRecordLayer
 {
-    private const byte Goodbye = 21;
+    private const byte CloseNotify = 21;
     private const byte Hello = 22;
     private const byte Data = 23;
     private const long RetryMicros = 100_000;
 
     private bool _isClient;
-    private bool _owesHello;
-    private bool _owesGoodbye;
+    private bool _isHelloPending;
+    private bool _isClosePending;
 
     public int Overhead => 1;
 
@@ -25,7 +25,7 @@ internal sealed class PlaintextRecordLayer : IRecordLayer
     {
         _isClient = isClient;
         if (isClient)
-            Greet(now);
+            QueueHello(now);
     }
 
     public void Receive(long now, ReadOnlySpan<byte> datagram, IRecordSink sink)
@@ -35,13 +35,13 @@ internal sealed class PlaintextRecordLayer : IRecordLayer
         switch (datagram[0])
         {
             case Hello:
-                _owesHello |= !_isClient;
+                _isHelloPending |= !_isClient;
                 Establish();
                 break;
             case Data when State == RecordState.Established:
                 sink.OnPacket(datagram[1..]);
                 break;
-            case Goodbye:
+            case CloseNotify:
                 State = RecordState.Closed;
                 Deadline = WebRtc.Deadline.None;
                 break;
@@ -51,22 +51,22 @@ internal sealed class PlaintextRecordLayer : IRecordLayer
     public void OnDeadline(long now)
     {
         if (Deadline <= now)
-            Greet(now);
+            QueueHello(now);
     }
 
     public int Poll(Span<byte> datagram)
     {
-        if (_owesHello)
+        if (_isHelloPending)
         {
-            _owesHello = false;
+            _isHelloPending = false;
             datagram[0] = Hello;
             return 1;
         }
 
-        if (!_owesGoodbye)
+        if (!_isClosePending)
             return 0;
-        _owesGoodbye = false;
-        datagram[0] = Goodbye;
+        _isClosePending = false;
+        datagram[0] = CloseNotify;
         return 1;
     }
 
@@ -79,7 +79,7 @@ internal sealed class PlaintextRecordLayer : IRecordLayer
 
     public void Close()
     {
-        _owesGoodbye = State == RecordState.Established;
+        _isClosePending = State == RecordState.Established;
         State = RecordState.Closed;
         Deadline = WebRtc.Deadline.None;
     }
@@ -88,9 +88,9 @@ internal sealed class PlaintextRecordLayer : IRecordLayer
     {
     }
 
-    private void Greet(long now)
+    private void QueueHello(long now)
     {
-        _owesHello = true;
+        _isHelloPending = true;
         Deadline = now + RetryMicros;
     }
 

@@ -26,8 +26,8 @@ internal sealed class RoamingWire
         _random = new(seed);
         (A, B) = (new(this, 1, roams: true), new(this, 2, answererRoams));
         Assert.True(A.Negotiation.TryOffer(out string? offer, out _));
-        Assert.True(B.Negotiation.TryAnswer(offer, out string? answer, out RemoteTerms? seenByB, out string? fault), fault);
-        Assert.True(A.Negotiation.TryAccept(answer, out RemoteTerms? seenByA, out fault), fault);
+        Assert.True(B.Negotiation.TryAnswer(offer, out string? answer, out RemoteParameters? seenByB, out string? fault), fault);
+        Assert.True(A.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
         A.Begin(isControlling: true, seenByA);
         B.Begin(isControlling: false, seenByB);
         A.Session.Ice.AddRemote(0, B.Candidate);
@@ -122,12 +122,12 @@ internal sealed class RoamingWire
 
         private End Other => this == wire.A ? wire.B : wire.A;
 
-        public void Begin(bool isControlling, RemoteTerms remote)
+        public void Begin(bool isControlling, RemoteParameters remote)
         {
             Session = new(
                 Options, new(new(), Negotiation.Local, isControlling, wire._random.Fill), _ => new PlaintextRecordLayer(), wire._random.Fill, this);
             Session.Ice.AddLocal(0, Candidate);
-            Session.Accept(0, remote, hasPacketRelay: true);
+            Session.SetRemoteDescription(0, remote, hasPacketRelay: true);
         }
 
         /// <summary>Sends the next numbered message.</summary>

@@ -22,11 +22,11 @@ public class SendBudgetTests
         engine.Start();
         try
         {
-            Task last = budget.RoomAsync();
+            Task last = budget.WaitForSpaceAsync();
             for (var turn = 0; turn < turns; turn++)
             {
                 bool wasDone = last.IsCompleted;
-                Task next = budget.RoomAsync();
+                Task next = budget.WaitForSpaceAsync();
                 // Its waiter would spin, and on the engine thread nothing could free space any more.
                 Assert.False(wasDone && ReferenceEquals(last, next), $"turn {turn}: the task of an earlier turn was done, and is waited for again");
                 last = next;

@@ -25,8 +25,8 @@ internal sealed class VirtualWire
         (End a, End b) = (Ends[0], Ends[1]);
         Assert.True(a.Negotiation.TryOffer(out string? offer, out _));
         Assert.True(
-            b.Negotiation.TryAnswer(rewriteOffer?.Invoke(offer) ?? offer, out string? answer, out RemoteTerms? seenByB, out string? fault), fault);
-        Assert.True(a.Negotiation.TryAccept(answer, out RemoteTerms? seenByA, out fault), fault);
+            b.Negotiation.TryAnswer(rewriteOffer?.Invoke(offer) ?? offer, out string? answer, out RemoteParameters? seenByB, out string? fault), fault);
+        Assert.True(a.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
         a.Begin(isControlling: true, seenByA);
         b.Begin(isControlling: false, seenByB);
         a.Session.AddCandidate(0, b.Candidate, null);
@@ -127,12 +127,12 @@ internal sealed class VirtualWire
 
         private IceCandidate Local => new("1", 1, IceCandidate.PriorityOf(IceCandidateType.Host, 65_535), Address, IceCandidateType.Host);
 
-        public void Begin(bool isControlling, RemoteTerms remote)
+        public void Begin(bool isControlling, RemoteParameters remote)
         {
             Session = new(
                 Options, new(new(), Negotiation.Local, isControlling, wire._random.Fill), _ => new PlaintextRecordLayer(), wire._random.Fill, this);
             Session.Ice.AddLocal(0, Local);
-            Session.Accept(0, remote);
+            Session.SetRemoteDescription(0, remote);
         }
 
         public void Drain()

@@ -12,7 +12,7 @@ public sealed class PlainDatagramSocketTests() : DatagramSocketTests(DatagramSoc
         using var socket = (PlainDatagramSocket)DatagramSockets.Bind(new(IPAddress.Loopback, 0), DatagramSocketKind.Plain);
         var nobody = new NoSink();
         socket.Wake();
-        Assert.Equal(1, await socket.Bell.ReceiveAsync(new byte[1]).WaitAsync(Side.Patience));
+        Assert.Equal(1, await socket.WakeSocket.ReceiveAsync(new byte[1]).WaitAsync(Side.Patience));
         Assert.Equal(0, socket.Receive(nobody, 1_000));
 
         Task<int> waiting = Task.Run(() => socket.Receive(nobody, -1));
@@ -162,7 +162,7 @@ public abstract class DatagramSocketTests
         using IDatagramSocket socket = Bind();
         for (int i = 0; i < 20; i++)
         {
-            Task<int> waiting = Task.Run(() => socket.Receive(new Taken(), -1));
+            Task<int> waiting = Task.Run(() => socket.Receive(new RecordingSink(), -1));
             socket.Wake();
             Assert.Equal(0, await waiting.WaitAsync(HangGuard));
         }
@@ -174,9 +174,9 @@ public abstract class DatagramSocketTests
         using IDatagramSocket socket = Bind(), other = Bind();
         for (int i = 0; i < 1_000; i++)
             socket.Wake();
-        Assert.Equal(0, await Task.Run(() => socket.Receive(new Taken(), -1)).WaitAsync(HangGuard));
+        Assert.Equal(0, await Task.Run(() => socket.Receive(new RecordingSink(), -1)).WaitAsync(HangGuard));
 
-        Task<int> next = Task.Run(() => socket.Receive(new Taken(), -1));
+        Task<int> next = Task.Run(() => socket.Receive(new RecordingSink(), -1));
         other.Send(socket.Local, [1], 1);
 
         Assert.Equal(1, await next.WaitAsync(HangGuard));
@@ -199,7 +199,7 @@ public abstract class DatagramSocketTests
 
         await Task.Run(() =>
         {
-            var sink = new Taken();
+            var sink = new RecordingSink();
             while (Volatile.Read(ref produced) < 3 * PerThread)
                 socket.Receive(sink, -1);
         }).WaitAsync(HangGuard);
@@ -210,8 +210,8 @@ public abstract class DatagramSocketTests
     public void Receive_with_zero_timeout_returns_nothing_when_idle()
     {
         using IDatagramSocket socket = Bind();
-        Assert.Equal(0, socket.Receive(new Taken(), 0));
-        Assert.Equal(0, socket.Receive(new Taken(), 1_000));
+        Assert.Equal(0, socket.Receive(new RecordingSink(), 0));
+        Assert.Equal(0, socket.Receive(new RecordingSink(), 1_000));
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public abstract class DatagramSocketTests
         for (int i = 0; i < 5; i++)
             here.Send(gone, new byte[2_500], 1_000);
 
-        Assert.Equal(0, here.Receive(new Taken(), 0));
+        Assert.Equal(0, here.Receive(new RecordingSink(), 0));
     }
 
     [Fact]
@@ -246,7 +246,7 @@ public abstract class DatagramSocketTests
         for (int i = 0; i < 200; i++)
             here.Send(there.Local, [7], 1);
 
-        int first = there.Receive(new Taken(), -1);
+        int first = there.Receive(new RecordingSink(), -1);
 
         Assert.InRange(first, 1, 64);
         Assert.Equal(200 - first, Take(there, 200 - first).Count);
@@ -320,7 +320,7 @@ public abstract class DatagramSocketTests
 
     private protected static List<(UdpAddress From, byte[] Bytes)> Take(IDatagramSocket socket, int count)
     {
-        var taken = new Taken();
+        var taken = new RecordingSink();
         using var guard = new CancellationTokenSource(HangGuard);
         while (taken.Count < count)
         {
@@ -331,7 +331,7 @@ public abstract class DatagramSocketTests
         return taken;
     }
 
-    private sealed class Taken : List<(UdpAddress From, byte[] Bytes)>, IDatagramSink
+    private sealed class RecordingSink : List<(UdpAddress From, byte[] Bytes)>, IDatagramSink
     {
         public void OnDatagram(UdpAddress from, Span<byte> datagram) => Add((from, datagram.ToArray()));
     }

@@ -161,7 +161,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
     {
         using DtlsPair pair = new DtlsPair(client, server).Connect();
         byte[] packet = new byte[1_188], datagram = new byte[1_300];
-        var sink = new Nobody();
+        var sink = new NoSink();
         Exchange(pair, packet, datagram, sink, 100);
 
         long before = GC.GetAllocatedBytesForCurrentThread();
@@ -171,7 +171,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
         Assert.Equal(1_100 * 1_188L, sink.Bytes);
     }
 
-    private static void Exchange(DtlsPair pair, byte[] packet, byte[] datagram, Nobody sink, int count)
+    private static void Exchange(DtlsPair pair, byte[] packet, byte[] datagram, NoSink sink, int count)
     {
         for (int i = 0; i < count; i++)
             pair.Server.Receive(1, datagram.AsSpan(0, pair.Client.Seal(packet, datagram)), sink);
@@ -185,7 +185,7 @@ public abstract class DtlsRecordTests(DtlsProvider client, DtlsProvider server)
 
     public sealed class ManagedServer() : DtlsRecordTests(DtlsProvider.Auto, DtlsProvider.Managed);
 
-    private sealed class Nobody : IRecordSink
+    private sealed class NoSink : IRecordSink
     {
         public long Bytes { get; private set; }
 

@@ -11,7 +11,7 @@ public sealed class FaultySystemTests
     [Fact]
     public async Task An_endpoint_whose_wake_ups_are_lost_still_answers_and_ends()
     {
-        var deaf = new RtcEndpoint(Loopback with { AroundSocket = static socket => new DeafSocket(socket) });
+        var deaf = new RtcEndpoint(Loopback with { WrapSocket = static socket => new NoWakeUpSocket(socket) });
         await using var other = new RtcEndpoint(Loopback);
 
         (DataChannel channel, _) = await Side.ConnectAsync(new(other), new(deaf));
@@ -23,7 +23,7 @@ public sealed class FaultySystemTests
     [Fact]
     public async Task Endpoint_continues_after_a_socket_wait_fails()
     {
-        await using var tired = new RtcEndpoint(Loopback with { AroundSocket = static socket => new DeafSocket(socket) { Failures = 3 } });
+        await using var tired = new RtcEndpoint(Loopback with { WrapSocket = static socket => new NoWakeUpSocket(socket) { Failures = 3 } });
         await using var other = new RtcEndpoint(Loopback);
 
         (DataChannel channel, _) = await Side.ConnectAsync(new(other), new(tired));
@@ -87,7 +87,7 @@ public sealed class FaultySystemTests
     }
 
     /// <summary>A real socket whose wake-ups are lost, all of them.</summary>
-    private sealed class DeafSocket(IDatagramSocket socket) : IDatagramSocket
+    private sealed class NoWakeUpSocket(IDatagramSocket socket) : IDatagramSocket
     {
         /// <summary>The number of waits that fail before one succeeds.</summary>
         public int Failures { get; set; }

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace PeerPigeon.WebRtc.Tests;
 
 /// <summary>How TURN allocations recover when the server or the path to it is lost, in virtual time.</summary>
-public sealed partial class IceServersTests : IServerPort, IDisposable
+public sealed partial class IceServersTests : IIceServerHost, IDisposable
 {
     private const long Second = 1_000_000;
 
@@ -269,7 +269,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
             _servers.Dispose();
 
             var stream = new TurnStream();
-            for (int count; (count = await client.ReceiveAsync(stream.Free()).AsTask().WaitAsync(Side.Patience)) > 0;)
+            for (int count; (count = await client.ReceiveAsync(stream.GetReadBuffer()).AsTask().WaitAsync(Side.Patience)) > 0;)
             {
                 stream.Advance(count);
                 while (stream.TryTake(out var message))
@@ -278,7 +278,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
 
             Assert.Equal(["Refresh 0"], _turn.Log);
             client.Close();
-            await _servers.LastWordsAsync().WaitAsync(Side.Patience);
+            await _servers.WaitForCloseAsync().WaitAsync(Side.Patience);
             Take();
         }
     }
@@ -303,16 +303,16 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
         Assert.Contains($"TURN server 127.0.0.1:{port}: no TCP connection", _trouble[1], StringComparison.Ordinal);
     }
 
-    void IServerPort.Post(Action<long> action) => _posted.Add(action);
+    void IIceServerHost.Post(Action<long> action) => _posted.Add(action);
 
-    void IServerPort.Trouble(string what) => _trouble.Add(what);
+    void IIceServerHost.Warn(string what) => _trouble.Add(what);
 
-    Task IServerPort.Delay(TimeSpan time) => throw new InvalidOperationException("addresses need no second look");
+    Task IIceServerHost.Delay(TimeSpan time) => throw new InvalidOperationException("addresses need no second look");
 
-    Task<IPAddress[]> IServerPort.ResolveAsync(string host) =>
+    Task<IPAddress[]> IIceServerHost.ResolveAsync(string host) =>
         Task.FromResult(_names.TryGetValue(host, out IPAddress[]? known) ? known : [IPAddress.Parse(host)]);
 
-    void IServerPort.Send(UdpAddress to, ReadOnlySpan<byte> datagram)
+    void IIceServerHost.Send(UdpAddress to, ReadOnlySpan<byte> datagram)
     {
         _asked.Add(_now);
         bool isBinding = StunReader.TryParse(datagram, out StunReader request) && request.Method == StunMethod.Binding;
@@ -321,12 +321,12 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
             _posted.Add(now => _servers!.Receive(now, to, answer));
     }
 
-    void IServerPort.Relayed(IcePath path, Span<byte> datagram)
+    void IIceServerHost.OnRelayedDatagram(IcePath path, Span<byte> datagram)
     {
         // These tests relay no data.
     }
 
-    void IServerPort.Announce(long now) => _announced++;
+    void IIceServerHost.Announce(long now) => _announced++;
 
     private static byte[] See(ReadOnlySpan<byte> request)
     {
@@ -390,7 +390,7 @@ public sealed partial class IceServersTests : IServerPort, IDisposable
         client.ReceiveTimeout = (int)Side.Patience.TotalMilliseconds;
         while (!until())
         {
-            stream.Advance(client.Receive(stream.Free().Span));
+            stream.Advance(client.Receive(stream.GetReadBuffer().Span));
             while (stream.TryTake(out var message))
                 client.Send(_turn.Take(message)!);
             Assert.True(_posted.TryTake(out var action, Side.Patience), "no answer was taken");

@@ -6,12 +6,12 @@ public sealed class TimerQueueTests
     public void Deadlines_fire_in_order_after_rescheduling()
     {
         var chance = new SplitMix(3);
-        var queue = new TimerQueue<Thing>();
-        Thing[] things = [.. Enumerable.Range(0, 50).Select(_ => new Thing())];
+        var queue = new TimerQueue<TimedItem>();
+        TimedItem[] things = [.. Enumerable.Range(0, 50).Select(_ => new TimedItem())];
         long now = 0;
         for (var round = 0; round < 5_000; round++)
         {
-            Thing thing = things[chance.Next(things.Length)];
+            TimedItem thing = things[chance.Next(things.Length)];
             if (chance.Next(10) == 0)
             {
                 thing.Due = Deadline.None;
@@ -20,14 +20,14 @@ public sealed class TimerQueueTests
             else
             {
                 thing.Due = now + 1 + chance.Next(1_000);
-                queue.Note(thing);
+                queue.Schedule(thing);
             }
 
             Assert.True(queue.Count <= things.Length, "one entry a thing");
             Assert.True(queue.Next <= things.Min(one => one.Due));
             now += chance.Next(20);
             var due = things.Where(one => one.Due <= now).ToHashSet();
-            while (queue.TryTake(now, out Thing? up))
+            while (queue.TryTake(now, out TimedItem? up))
             {
                 Assert.True(due.Remove(up));
                 up.Due = Deadline.None;
@@ -37,12 +37,12 @@ public sealed class TimerQueueTests
         }
     }
 
-    private sealed class Thing : ITimed
+    private sealed class TimedItem : ITimed
     {
         public long Due { get; set; } = Deadline.None;
 
-        public long NotedDue { get; set; } = Deadline.None;
+        public long ScheduledDue { get; set; } = Deadline.None;
 
-        public int Place { get; set; }
+        public int HeapPosition { get; set; }
     }
 }

@@ -208,7 +208,7 @@ public sealed class IceAgentTests
     [Fact]
     public void Aggressive_nomination_is_accepted()
     {
-        var (world, a, _) = Connected(options: new() { NominationPatience = TimeSpan.Zero });
+        var (world, a, _) = Connected(options: new() { NominationDelay = TimeSpan.Zero });
         Assert.True(a.Agent.IsNominated);
         Assert.Equal(IceState.Connected, world.Nodes[1].Agent.State);
     }

@@ -27,7 +27,7 @@ public sealed class IceCheckListTests
         Assert.Null(Next(Pacing));
 
         first.State = IcePairState.Succeeded;
-        _pairs.Thaw(first.Foundation);
+        _pairs.Unfreeze(first.Foundation);
 
         Assert.Equal(second, Next(Pacing));
     }

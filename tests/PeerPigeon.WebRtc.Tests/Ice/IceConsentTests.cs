@@ -9,7 +9,7 @@ public sealed class IceConsentTests
     public IceConsentTests()
     {
         _consent.Renew(0);
-        _consent.Hear(0);
+        _consent.OnReceived(0);
     }
 
     [Fact]

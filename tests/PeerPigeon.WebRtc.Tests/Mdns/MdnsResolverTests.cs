@@ -4,7 +4,7 @@ using PeerPigeon.Cli.Tests.Fakes;
 
 namespace PeerPigeon.WebRtc.Tests;
 
-public sealed class MdnsResolverTests : IMdnsWire
+public sealed class MdnsResolverTests : IMdnsTransport
 {
     private static readonly IPEndPoint Responder = new(IPAddress.Parse("10.0.0.7"), 5353);
 
@@ -98,7 +98,7 @@ public sealed class MdnsResolverTests : IMdnsWire
         Assert.Equal(5, _resolver.Refused);
         Assert.Equal(2 * MdnsResolver.MaxQueries, _queries.Count);
         await Pass(Task.WhenAll(asked));
-        for (int i = 0; i < 2 * MdnsResolver.MaxRemembered; i++)
+        for (int i = 0; i < 2 * MdnsResolver.MaxCacheEntries; i++)
             await Pass(_resolver.ResolveAsync($"m{i}.local", default));
 
         _time.Advance(TimeSpan.FromSeconds(6));
@@ -145,18 +145,18 @@ public sealed class MdnsResolverTests : IMdnsWire
     [Fact]
     public async Task Unknown_name_resolves_to_nothing_on_real_sockets_even_without_a_network()
     {
-        using var resolver = new MdnsResolver(new MdnsWire(), TimeProvider.System, System.Security.Cryptography.RandomNumberGenerator.Fill);
+        using var resolver = new MdnsResolver(new MdnsTransport(), TimeProvider.System, System.Security.Cryptography.RandomNumberGenerator.Fill);
 
         Assert.Empty(await resolver.ResolveAsync($"{Guid.NewGuid()}.local", default).WaitAsync(Side.Patience));
     }
 
-    void IMdnsWire.Send(ReadOnlySpan<byte> query, Action<IPEndPoint, ReadOnlyMemory<byte>> taken)
+    void IMdnsTransport.Send(ReadOnlySpan<byte> query, Action<IPEndPoint, ReadOnlyMemory<byte>> onResponse)
     {
         byte[] copy = query.ToArray();
         _queries.Add(copy);
-        _take = taken;
+        _take = onResponse;
         if (_answer(copy) is { } answer)
-            taken(Responder, answer);
+            onResponse(Responder, answer);
     }
 
     void IDisposable.Dispose() => _isDisposed = true;

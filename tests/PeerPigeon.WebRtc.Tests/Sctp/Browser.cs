@@ -15,9 +15,9 @@ internal sealed class Browser
 
     private readonly SctpWire _wire;
 
-    /// <param name="heedsTheFlag">Whether it honours the I bit by acknowledging immediately.</param>
+    /// <param name="honoursImmediateBit">Whether it honours the I bit by acknowledging immediately.</param>
     /// <param name="window">Its receive window in bytes.</param>
-    public Browser(bool heedsTheFlag, int window = 5 << 20)
+    public Browser(bool honoursImmediateBit, int window = 5 << 20)
     {
         _wire = SctpWire.Connected(31, new(Delay), right: new()
         {
@@ -27,7 +27,7 @@ internal sealed class Browser
         {
             if (from != _wire.Left || packet[12] != ChunkType.Data)
                 return false;
-            if (!heedsTheFlag)
+            if (!honoursImmediateBit)
             {
                 packet[FlagsOfFirstChunk] &= 0xFF ^ ChunkFlags.AckNow;
                 BinaryPrimitives.WriteUInt32LittleEndian(packet.AsSpan(8), Crc32C.OfPacket(packet));

@@ -18,7 +18,7 @@ public sealed class IncomingResetsTests
         _observer = new(_options, new Random(1).NextBytes);
         _control = new(_options, statistics);
         _received = new(_options);
-        var life = new AssociationLife(_options, _control, _ => { });
+        var life = new AssociationContext(_options, _control, _ => { });
         _resets = new(life, _control, _received, new(_options, life, new(_options), statistics, _observer));
         _received.Begin(FirstTsn);
         _resets.Begin(FirstTsn);

@@ -49,7 +49,7 @@ public sealed class SctpTransferTests
         var rules = new SctpOptions();
         int native = Burst(wantsChecksums: false), browser = Burst(wantsChecksums: true);
 
-        Assert.Equal(rules.BrowserPackets + (2 * rules.BrowserPacketsPerMillisecond), browser);
+        Assert.Equal(rules.MaxPacketsInFlightToBrowser + (2 * rules.BrowserPacketsPerMillisecond), browser);
         Assert.True(native > 3 * browser, $"{native} packets to a native peer, {browser} to a browser");
     }
 
@@ -87,7 +87,7 @@ public sealed class SctpTransferTests
     [Fact]
     public void A_lone_message_that_a_browser_did_not_get_is_sent_again_soon()
     {
-        var browser = new Browser(heedsTheFlag: true);
+        var browser = new Browser(honoursImmediateBit: true);
         for (var i = 0; i < 50; i++)
             browser.Send();
 
@@ -99,7 +99,7 @@ public sealed class SctpTransferTests
     [Fact]
     public void Browser_with_a_one_packet_window_causes_no_delayed_ack_wait()
     {
-        var browser = new Browser(heedsTheFlag: true, window: 2_000);
+        var browser = new Browser(honoursImmediateBit: true, window: 2_000);
 
         Assert.InRange(browser.Send(bytes: 1_000, count: 20), 30 * Browser.Delay, 60 * Browser.Delay);
     }

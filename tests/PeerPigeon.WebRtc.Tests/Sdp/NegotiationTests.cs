@@ -10,8 +10,8 @@ public sealed class NegotiationTests
         (Negotiation offerer, Negotiation answerer) = (Side(1), Side(2));
 
         Assert.True(offerer.TryOffer(out string? offer, out _));
-        Assert.True(answerer.TryAnswer(offer, out string? answer, out RemoteTerms? seenByAnswerer, out string? fault), fault);
-        Assert.True(offerer.TryAccept(answer, out RemoteTerms? seenByOfferer, out fault), fault);
+        Assert.True(answerer.TryAnswer(offer, out string? answer, out RemoteParameters? seenByAnswerer, out string? fault), fault);
+        Assert.True(offerer.TryAccept(answer, out RemoteParameters? seenByOfferer, out fault), fault);
 
         Assert.True(seenByAnswerer.Ice.SameAs(offerer.Local));
         Assert.True(seenByOfferer.Ice.SameAs(answerer.Local));
@@ -25,7 +25,7 @@ public sealed class NegotiationTests
     {
         string offer = Samples.Offer.Replace("a=setup:actpass", "a=setup:active", StringComparison.Ordinal);
 
-        Assert.True(Side(1).TryAnswer(offer, out string? answer, out RemoteTerms? remote, out _));
+        Assert.True(Side(1).TryAnswer(offer, out string? answer, out RemoteParameters? remote, out _));
 
         Assert.False(remote.WeAreClient);
         Assert.Equal(SdpSetup.Passive, Samples.Parse(answer).Transport!.Setup);
@@ -49,10 +49,10 @@ public sealed class NegotiationTests
         Negotiation side = Side(1);
         // The browser answered once (active), and now sends its own offer with media. We were the first offerer.
         side.TryOffer(out _, out _);
-        Assert.True(side.TryAccept(Samples.Answer, out RemoteTerms? first, out string? fault), fault);
+        Assert.True(side.TryAccept(Samples.Answer, out RemoteParameters? first, out string? fault), fault);
         IceCredentials ours = side.Local;
 
-        Assert.True(side.TryAnswer(Samples.MediaOffer, out string? answer, out RemoteTerms? again, out fault), fault);
+        Assert.True(side.TryAnswer(Samples.MediaOffer, out string? answer, out RemoteParameters? again, out fault), fault);
 
         Assert.False(again.IsRestart);
         Assert.False(first.WeAreClient);
@@ -71,8 +71,8 @@ public sealed class NegotiationTests
         IceCredentials before = answerer.Local;
 
         Assert.True(offerer.TryOffer(out string? second, out _));
-        Assert.True(answerer.TryAnswer(second, out string? reply, out RemoteTerms? seen, out _));
-        Assert.True(offerer.TryAccept(reply, out RemoteTerms? back, out _));
+        Assert.True(answerer.TryAnswer(second, out string? reply, out RemoteParameters? seen, out _));
+        Assert.True(offerer.TryAccept(reply, out RemoteParameters? back, out _));
 
         Assert.True(seen.IsRestart);
         Assert.True(back.IsRestart);

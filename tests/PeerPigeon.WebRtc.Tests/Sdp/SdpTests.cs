@@ -4,7 +4,7 @@ namespace PeerPigeon.WebRtc.Tests;
 
 public sealed class SdpTests
 {
-    private static readonly SdpTerms Terms = new(
+    private static readonly LocalParameters Terms = new(
         42, 1, IceCredentials.TryCreate("ufrg", "a-password-of-24-letters")!, DtlsFingerprint.Sha256Of([1]), SdpSetup.ActPass, 262_144);
 
     [Fact]
@@ -12,7 +12,7 @@ public sealed class SdpTests
     {
         SdpSession offer = Samples.Parse(Samples.Offer);
 
-        Assert.Null(offer.Usable());
+        Assert.Null(offer.Validate());
         Assert.Equal("4050114457114047238", offer.Id);
         Assert.Equal("0 1 2", string.Join(' ', offer.Bundle));
         Assert.Equal(["audio", "video", "application"], offer.Media.Select(media => media.Kind));
@@ -51,7 +51,7 @@ public sealed class SdpTests
     {
         SdpSession offer = Samples.Parse(SdpWriter.Offer(Terms));
 
-        Assert.Null(offer.Usable());
+        Assert.Null(offer.Validate());
         Assert.Single(offer.Media);
         Assert.True(offer.Transport!.Ice!.SameAs(Terms.Ice));
         Assert.Equal(262_144, offer.DataChannel!.MaxMessageSize);
@@ -75,7 +75,7 @@ public sealed class SdpTests
         string offer = Samples.Offer.Replace("m=application 9 ", "m=application 0 ", StringComparison.Ordinal).Replace(
             "a=mid:2", "a=mid:2\r\na=bundle-only", StringComparison.Ordinal);
 
-        Assert.Null(Samples.Parse(offer).Usable());
+        Assert.Null(Samples.Parse(offer).Validate());
     }
 
     [Theory]
@@ -84,7 +84,7 @@ public sealed class SdpTests
     [InlineData("a=ice-pwd:RXB7Ry3WMxXVrxr6v+iluTPB\r\n", "", "a=ice-pwd is missing")]
     [InlineData("a=fingerprint:sha-256", "a=fingerprint:sha-1", "a=fingerprint (sha-256, sha-384 or sha-512) is missing")]
     public void Unusable_offer_is_reported_with_the_reason(string part, string by, string reason) =>
-        Assert.Contains(reason, Samples.Parse(Samples.Offer.Replace(part, by, StringComparison.Ordinal)).Usable(), StringComparison.Ordinal);
+        Assert.Contains(reason, Samples.Parse(Samples.Offer.Replace(part, by, StringComparison.Ordinal)).Validate(), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("v=1\r\n", "line 1 must be v=0")]
@@ -139,7 +139,7 @@ public sealed class SdpTests
                 text[random.Next(text.Length)] = (char)random.Next(i % 2 == 0 ? 128 : 0x1_0000);
             string damaged = new string(text)[..random.Next(text.Length)];
 
-            if (SdpSession.TryParse(damaged, out SdpSession? session, out _) && session.Usable() is null)
+            if (SdpSession.TryParse(damaged, out SdpSession? session, out _) && session.Validate() is null)
                 Assert.NotEmpty(SdpWriter.Answer(Terms, session));
         }
     }

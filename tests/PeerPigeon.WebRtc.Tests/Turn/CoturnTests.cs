@@ -119,7 +119,7 @@ public sealed class CoturnTests : IDisposable
                 continue;
             }
 
-            _stream.Advance(_socket.Receive(_stream.Free().Span));
+            _stream.Advance(_socket.Receive(_stream.GetReadBuffer().Span));
             while (_stream.TryTake(out var message))
                 Take(client, message);
         }

@@ -168,10 +168,10 @@ public sealed class TurnClientTests
 
     [Theory]
     [InlineData(437, TurnRemedy.AnotherPort)]
-    [InlineData(486, TurnRemedy.Room)]
-    [InlineData(508, TurnRemedy.Room)]
+    [InlineData(486, TurnRemedy.WaitForCapacity)]
+    [InlineData(508, TurnRemedy.WaitForCapacity)]
     [InlineData(300, TurnRemedy.AnotherServer)]
-    [InlineData(500, TurnRemedy.Patience)]
+    [InlineData(500, TurnRemedy.RetryWithBackoff)]
     public void Refusal_sets_the_matching_remedy(int error, object remedy)
     {
         var world = new TurnWorld();

@@ -55,12 +55,12 @@ public sealed class TurnConnectionTests : IDisposable
         while (released < messages)
         {
             // The limit of unprocessed messages is reached; no more are read until one is processed.
-            await Side.Settle(() => Volatile.Read(ref taken) == Math.Min(messages, released + TurnConnection.MaxUntaken));
+            await Side.Settle(() => Volatile.Read(ref taken) == Math.Min(messages, released + TurnConnection.MaxUnprocessed));
             Interlocked.Increment(ref released);
-            connection.Taken();
+            connection.OnProcessed();
         }
 
-        Assert.Equal(TurnConnection.MaxUntaken, most);
+        Assert.Equal(TurnConnection.MaxUnprocessed, most);
         server.Close();
         await running.WaitAsync(Side.Patience);
     }

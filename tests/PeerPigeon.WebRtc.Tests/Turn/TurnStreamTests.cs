@@ -90,7 +90,7 @@ public sealed class TurnStreamTests
                         random.NextBytes(bytes.AsSpan(0, Math.Min(bytes.Length, random.Next(6))));
                     for (ReadOnlySpan<byte> rest = bytes; !rest.IsEmpty;)
                     {
-                        var free = stream.Free();
+                        var free = stream.GetReadBuffer();
                         Assert.False(free.IsEmpty);
                         int count = Math.Min(rest.Length, free.Length);
                         Put(stream, rest[..count]);
@@ -109,7 +109,7 @@ public sealed class TurnStreamTests
 
     private static void Put(TurnStream stream, ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(stream.Free().Span);
+        bytes.CopyTo(stream.GetReadBuffer().Span);
         stream.Advance(bytes.Length);
     }
 

@@ -8,18 +8,18 @@ namespace PeerPigeon.Actors;
 internal sealed class BlockedOwners
 {
     private const string Label = "blocked";
-    private const int Most = 1024;
+    private const int MaxOwners = 1024;
 
     private readonly MeshContext _mesh;
-    private readonly DocumentBook _book;
+    private readonly DocumentTable _table;
     private readonly Writers _writers;
     private readonly SortedDictionary<PeerIdentity, EntryHead> _notes = [];
 
-    public BlockedOwners(MeshContext mesh, DocumentBook book, Writers writers)
+    public BlockedOwners(MeshContext mesh, DocumentTable table, Writers writers)
     {
-        (_mesh, _book, _writers) = (mesh, book, writers);
-        book.Replica.Added += head => Update(head, isBlocked: true);
-        book.Replica.Dropped += head => Update(head, isBlocked: false);
+        (_mesh, _table, _writers) = (mesh, table, writers);
+        table.Replica.Added += head => Update(head, isBlocked: true);
+        table.Replica.Dropped += head => Update(head, isBlocked: false);
     }
 
     /// <inheritdoc cref="IComparisonHost.Blocked" />
@@ -37,7 +37,7 @@ internal sealed class BlockedOwners
     {
         bool isBlocked = _notes.TryGetValue(block.Owner, out EntryHead? note);
         if (note is not null && !block.IsBlocked)
-            _book.Replica.Drop(note);
+            _table.Replica.Drop(note);
         if (isBlocked || !block.IsBlocked)
         {
             end(new Total(0));
@@ -46,12 +46,12 @@ internal sealed class BlockedOwners
 
         if (_mesh.Ports.Key?.Id.SameBytes(block.Owner) == true)
             throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is this one; delete its documents instead");
-        if (_notes.Count >= Most)
-            throw new MeshException(MeshErrors.StoreFull, $"{Most} owners are blocked, which is the most; unblock those that no member keeps any more");
+        if (_notes.Count >= MaxOwners)
+            throw new MeshException(MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the most; unblock those that no member keeps any more");
         // Drop first, because the note may not fit otherwise.
         int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
         note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
-            DhtKey.Plain(_book.Network, Label), RawJson.From(1), _mesh.Self, time: 0, kind: DocumentKind.Note, item: block.Name));
+            DhtKey.Plain(_table.Network, Label), RawJson.From(1), _mesh.Self, time: 0, kind: DocumentKind.Note, item: block.Name));
         _writers.Entries.Write(Label, [note], deleted: [], refused => end(refused ?? (object)new Total(dropped + Drop(Blocks))));
     }
 
@@ -60,10 +60,10 @@ internal sealed class BlockedOwners
 
     private int Drop(Func<EntryHead, bool> isBlocked)
     {
-        _book.Abandon(isBlocked);
-        EntryHead[] heads = [.. _book.Table.All.Where(isBlocked)];
+        _table.Abandon(isBlocked);
+        EntryHead[] heads = [.. _table.Entries.All.Where(isBlocked)];
         foreach (EntryHead head in heads)
-            _book.Replica.Drop(head);
+            _table.Replica.Drop(head);
         return heads.Count(head => head is { Kind: DocumentKind.Document, IsDeleted: false });
     }
 

@@ -9,43 +9,43 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 internal sealed class DocumentExpiry
 {
-    private const long KeptMilliseconds = 24 * 60 * 60 * 1000, LongestPause = 60_000;
+    private const long KeptMilliseconds = 24 * 60 * 60 * 1000, MaxDelay = 60_000;
 
     private readonly MeshContext _mesh;
-    private readonly DocumentBook _book;
+    private readonly DocumentTable _table;
     private readonly Writers _writers;
     private readonly IActorClock _clock;
     private readonly SortedSet<(long Due, ulong Place, ulong Id)> _due = [];
-    private bool _isOver;
+    private bool _isStopped;
 
-    public DocumentExpiry(MeshContext mesh, DocumentBook book, Writers writers, IActorClock clock)
+    public DocumentExpiry(MeshContext mesh, DocumentTable table, Writers writers, IActorClock clock)
     {
-        (_mesh, _book, _writers, _clock) = (mesh, book, writers, clock);
-        book.Replica.Added += OnAdded;
-        book.Replica.Dropped += OnDropped;
+        (_mesh, _table, _writers, _clock) = (mesh, table, writers, clock);
+        table.Replica.Added += OnAdded;
+        table.Replica.Dropped += OnDropped;
     }
 
     /// <summary>Whether this peer has purged an entry because of its age, or would. Other members may purge it later and still offer it.</summary>
     public bool IsOutdated(EntryHead head) => head.Causality is { Expires: > 0 and var expires }
         ? _writers.Run.Now >= expires + KeptMilliseconds
-        : IsForgettable(head) && _book.Table.At(head.Place).Count == 0;
+        : IsPurgeable(head) && _table.Entries.At(head.Place).Count == 0;
 
     /// <summary>Purges old tombstones if the store is more than half full.</summary>
     /// <remarks>
     /// A member of version 0.2.0 that was offline for longer then restores the deleted documents. That is better than losing live ones.
     /// </remarks>
-    public void ForgetTombstones(PendingEntries pending)
+    public void PurgeTombstones(PendingEntries pending)
     {
-        if (!_book.Replica.IsHalfFull)
+        if (!_table.Replica.IsHalfFull)
             return;
-        foreach (EntryHead old in _book.Table.All.Where(head => IsForgettable(head) && !pending.Contains(head)).ToArray())
-            _book.Replica.Drop(old);
+        foreach (EntryHead old in _table.Entries.All.Where(head => IsPurgeable(head) && !pending.Contains(head)).ToArray())
+            _table.Replica.Drop(old);
     }
 
-    public void End() => _isOver = true;
+    public void End() => _isStopped = true;
 
     // The first value of a frozen document wins, so only its tombstone prevents reuse of the name.
-    private bool IsForgettable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } && _book.Replica.IsHalfFull
+    private bool IsPurgeable(EntryHead head) => head is { IsDeleted: true, IsFrozen: false } && _table.Replica.IsHalfFull
         && head.Time < (_clock.Now - _mesh.Settings.Documents.DeletionsKept).ToUnixTimeMilliseconds();
 
     private void OnAdded(EntryHead head)
@@ -67,27 +67,27 @@ internal sealed class DocumentExpiry
     }
 
     // The delay is capped, because the wall clock may be adjusted meanwhile.
-    private void Schedule() => _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(_due.Min.Due - _writers.Run.Now, 0, LongestPause)), ExpireAll);
+    private void Schedule() => _clock.Once(this, TimeSpan.FromMilliseconds(Math.Clamp(_due.Min.Due - _writers.Run.Now, 0, MaxDelay)), ExpireAll);
 
     private void ExpireAll()
     {
-        while (!_isOver && _due.Count > 0 && _due.Min is var next && next.Due <= _writers.Run.Now)
+        while (!_isStopped && _due.Count > 0 && _due.Min is var next && next.Due <= _writers.Run.Now)
         {
             _due.Remove(next);
-            EntryHead head = _book.Table.At(next.Place).First(held => held.Id == next.Id);
+            EntryHead head = _table.Entries.At(next.Place).First(held => held.Id == next.Id);
             if (next.Due > head.Causality!.Expires)
             {
-                _book.Replica.Drop(head);
+                _table.Replica.Drop(head);
                 continue;
             }
 
             _due.Add(next with { Due = next.Due + KeptMilliseconds });
-            _book.Expire(head);
-            if (head.Writer.SameBytes(_mesh.Self) && _book.Replica.Visible(head.Place).Count == 0)
+            _table.Expire(head);
+            if (head.Writer.SameBytes(_mesh.Self) && _table.Replica.Visible(head.Place).Count == 0)
                 TryDelete(head);
         }
 
-        if (!_isOver && _due.Count > 0)
+        if (!_isStopped && _due.Count > 0)
             Schedule();
     }
 
@@ -95,7 +95,7 @@ internal sealed class DocumentExpiry
     {
         try
         {
-            _writers.Removals.Delete(head.Name, _book.Cache.Load(head).Entry.Key, _book.Table.At(head.Place), with: [], static _ => { });
+            _writers.Removals.Delete(head.Name, _table.Cache.Load(head).Entry.Key, _table.Entries.At(head.Place), with: [], static _ => { });
         }
         catch (MeshException)
         {

@@ -6,9 +6,9 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Loads the rows stored by an earlier run into the document table.</summary>
 /// <param name="mesh">Has the storage, and checks signatures.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="index">Decodes entry heads.</param>
-internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryIndex index)
+internal sealed class DocumentLoader(MeshContext mesh, DocumentTable table, EntryIndex index)
 {
     /// <param name="rows">Each an <see cref="IndexedRow"/> or a <see cref="StoredEntry"/>.</param>
     /// <param name="onPending">Called for each version that no other member is known to have.</param>
@@ -22,15 +22,15 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryI
         foreach (Row row in read.OrderBy(row => row.Head.Kind != DocumentKind.Part))
         {
             if (row is { IsIndexed: false, Head.Parts: > 0 })
-                book.Describe(row.Head);
-            if (row.IsForged || !book.Restore(row.Head))
+                table.Describe(row.Head);
+            if (row.IsForged || !table.Restore(row.Head))
                 commits.OnDropped(row.Head);
             else if (!row.IsIndexed && mesh.Ports.Documents is IIndexedDocumentStorage)
                 commits.Rewrite(row.Head);
         }
 
         // Parts may be left by a process that was killed while a large document arrived.
-        book.EndRestore(read.Where(row => row.Head.Kind == DocumentKind.Part).Select(row => row.Head.Name).Distinct(StringComparer.Ordinal));
+        table.EndRestore(read.Where(row => row.Head.Kind == DocumentKind.Part).Select(row => row.Head.Name).Distinct(StringComparer.Ordinal));
         foreach (Row row in read.Where(row => row.IsPending && row.Head.IsHeld))
             onPending(row.Head);
         return read.Count(row => row.IsForged);
@@ -44,12 +44,12 @@ internal sealed class DocumentLoader(MeshContext mesh, DocumentBook book, EntryI
             return new(known, indexed.IsPending, IsIndexed: true, IsForged: false);
         }
 
-        StoredEntry? stored = row as StoredEntry ?? ((IIndexedDocumentStorage)mesh.Ports.Documents).Read(book.Network, ((IndexedRow)row).Number);
+        StoredEntry? stored = row as StoredEntry ?? ((IIndexedDocumentStorage)mesh.Ports.Documents).Read(table.Network, ((IndexedRow)row).Number);
         if (stored?.Entry is not { } entry)
             return null;
         EntryHead head = EntryHead.Of(entry);
-        book.Describe(head);
-        book.Cache.OnDisk(head);
+        table.Describe(head);
+        table.Cache.OnDisk(head);
         // Layout 1 had no checksums, so only the signature reveals corruption.
         bool isForged = row is IndexedRow { Index.Length: 0 } && mesh.Ports.Verifier.Prove(entry.Entry).Level == ProofLevel.Forged;
         return new(head, stored.IsPending, IsIndexed: false, isForged || !DocumentReplica.IsWellFormed(head, entry.Entry.Key));

@@ -85,7 +85,7 @@ internal sealed class EntryHead
     public PeerId? Owner => Traits.HasFlag(EntryTraits.Owned) ? PeerId.Parse(Name.Substring(1, PeerId.TextLength)) : null;
 
     /// <summary>The full display name; null if it cannot be decrypted here.</summary>
-    public string? ShownName => Description.Label is not { } label ? null
+    public string? DisplayName => Description.Label is not { } label ? null
         : Traits.HasFlag(EntryTraits.Owned) ? string.Concat(Name.AsSpan(0, PeerId.TextLength + 2), label)
         : label;
 

@@ -6,15 +6,15 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Encodes and decodes the binary form of an entry head, which is stored beside the entry so that startup reads no values.</summary>
 /// <remarks>It is derived data: an index in another format, or created with other keys, is rebuilt from the entry.</remarks>
-/// <param name="secrecy">Encrypts names and amounts in a private network.</param>
-internal sealed class EntryIndex(DocumentSecrecy secrecy)
+/// <param name="encryption">Encrypts names and amounts in a private network.</param>
+internal sealed class EntryIndex(DocumentEncryption encryption)
 {
     private const byte Format = 1;
 
     public byte[] Encode(EntryHead head) => Write(output =>
     {
         output.Write(Format);
-        output.Write(secrecy.KeysId);
+        output.Write(encryption.KeysId);
         output.Write(head.Name);
         output.Write((byte)head.Kind);
         output.Write(head.Item);
@@ -29,7 +29,7 @@ internal sealed class EntryIndex(DocumentSecrecy secrecy)
         output.Write((byte)head.Traits);
         Write(output, head.Causality);
         Write(output, [.. (head.Ended?.Ranges ?? []).Select(range => new Dot((ulong)range.From, range.To))]);
-        byte[] description = secrecy.SealIndex(Write(inner =>
+        byte[] description = encryption.SealIndex(Write(inner =>
         {
             inner.Write(head.Description.Label ?? "");
             inner.Write7BitEncodedInt64(head.Description.Number);
@@ -43,7 +43,7 @@ internal sealed class EntryIndex(DocumentSecrecy secrecy)
     public EntryHead? Decode(byte[] index)
     {
         using BinaryReader input = new(new MemoryStream(index), Encoding.UTF8);
-        if (index.Length == 0 || input.ReadByte() != Format || input.ReadUInt64() != secrecy.KeysId)
+        if (index.Length == 0 || input.ReadByte() != Format || input.ReadUInt64() != encryption.KeysId)
             return null;
         EntryHead head = new()
         {
@@ -56,7 +56,7 @@ internal sealed class EntryIndex(DocumentSecrecy secrecy)
                 ? new(ranges.Select(range => new NumberRange((long)range.Replica, range.Number)))
                 : null,
         };
-        if (secrecy.OpenIndex(index[(int)input.BaseStream.Position..]) is not { } description)
+        if (encryption.OpenIndex(index[(int)input.BaseStream.Position..]) is not { } description)
             return null;
         using BinaryReader inner = new(new MemoryStream(description), Encoding.UTF8);
         string label = inner.ReadString();

@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActorClock clock)
 {
     // Limits the output when this peer's own clock is wrong and every member differs.
-    private const int MostPerHour = 16;
+    private const int MaxPerHour = 16;
 
     private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(2), Every = TimeSpan.FromHours(1);
 
@@ -31,7 +31,7 @@ internal sealed class ClockWarnings(MeshContext mesh, ILoggingAdapter log, IActo
             _warned.Clear();
         }
 
-        if (_warned.Count < MostPerHour && _warned.Add(member))
+        if (_warned.Count < MaxPerHour && _warned.Add(member))
             MeshLog.ClockDiffers.To(log, member, Math.Abs(seconds).ToString("0", CultureInfo.InvariantCulture), seconds > 0 ? "ahead of" : "behind");
     }
 }

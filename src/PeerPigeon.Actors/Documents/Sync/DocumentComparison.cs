@@ -9,16 +9,16 @@ namespace PeerPigeon.Actors;
 /// The initiator drives the exchange step by step (<see cref="DocumentMessage"/>) and repeats it until nothing differs. The responder keeps no state
 /// except which peers it requested entries from. So a lost message causes only a delay, and unsolicited entries are ignored.
 /// </remarks>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="views">Provides the hash trees to compare.</param>
 /// <param name="pending">Is notified of the versions that the other member has.</param>
 /// <param name="host">Sends messages and stores received entries.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="random">Selects the starting position in the tree.</param>
 internal sealed class DocumentComparison(
-    DocumentBook book, DocumentViews views, PendingEntries pending, IComparisonHost host, IActorClock clock, Random random)
+    DocumentTable table, DocumentViews views, PendingEntries pending, IComparisonHost host, IActorClock clock, Random random)
 {
-    private const int Width = HashTree.Width, MostBranches = 8, MostVersions = 512, MostOfLeaf = DocumentMessage.MaxNumbers / 4, MostAsked = 256;
+    private const int Width = HashTree.Width, MaxBranches = 8, MaxVersions = 512, MaxPerLeaf = DocumentMessage.MaxNumbers / 4, MaxAskedPeers = 256;
     private const int MaxIdleRounds = 16;
 
     // The timeout doubles when an answer arrives late, as on a slow line, and halves with each completed comparison.
@@ -30,10 +30,10 @@ internal sealed class DocumentComparison(
     private int _request;
 
     /// <summary>Whether a comparison that we began is under way.</summary>
-    public bool IsUnderWay => _round is not null && clock.Now < _round.Until;
+    public bool IsInProgress => _round is not null && clock.Now < _round.Until;
 
     /// <summary>Starts a comparison at a random position in the tree, so that entries one side rejects do not hide later ones.</summary>
-    public void Begin(PeerId other, bool isCausal) => GoOn(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
+    public void Begin(PeerId other, bool isCausal) => StartRound(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
 
     /// <summary>Handles a comparison message from another member.</summary>
     public void On(PeerId from, DocumentMessage message)
@@ -53,22 +53,22 @@ internal sealed class DocumentComparison(
         }
     }
 
-    private void GoOn(Round round)
+    private void StartRound(Round round)
     {
         if (round != _round)
             return;
         DocumentView view = views.For(round.IsCausal, round.Without);
         (round.Until, round.LastWrite) = (clock.Now + _timeout, pending.LastWrite);
         _request = (_request + 1) % int.MaxValue;
-        Say(round.Other, view, _request, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
+        Send(round.Other, view, _request, new(DocumentStep.Branches, [round.Start % Width], [.. view.Tree.Branches()], []));
     }
 
     private void AnswerBranches(PeerId from, DocumentMessage message)
     {
         DocumentView view = ViewFor(message);
-        IReadOnlyList<ulong> ours = view.Tree.Branches();
-        ImmutableArray<int> differing = [.. From(message.Places.FirstOrDefault()).Where(branch => ours[branch] != message.Numbers[branch])];
-        Say(from, view, message.Request, new(DocumentStep.Leaves, differing, [.. differing.Take(MostBranches).SelectMany(view.Tree.LeavesOf)], [])
+        IReadOnlyList<ulong> local = view.Tree.Branches();
+        ImmutableArray<int> differing = [.. From(message.Places.FirstOrDefault()).Where(branch => local[branch] != message.Numbers[branch])];
+        Send(from, view, message.Request, new(DocumentStep.Leaves, differing, [.. differing.Take(MaxBranches).SelectMany(view.Tree.LeavesOf)], [])
         {
             IsSettled = message.IsCausal && host.HasCompared,
         });
@@ -80,7 +80,7 @@ internal sealed class DocumentComparison(
         if (!view.Without.SequenceEqual(round.Without) && round.Restarts++ == 0)
         {
             round.Without = view.Without;      // the other member blocks more owners, so the hashes we sent are not comparable
-            GoOn(round);
+            StartRound(round);
             return;
         }
 
@@ -91,15 +91,15 @@ internal sealed class DocumentComparison(
         var versions = ImmutableArray.CreateBuilder<ulong>();
         for (var i = 0; i < message.Places.Length && (i + 1) * Width <= message.Numbers.Length && message.Places[i] < Width; i++)
         {
-            IReadOnlyList<ulong> ours = view.Tree.LeavesOf(message.Places[i]);
-            foreach (int leaf in From(round.Start / Width).TakeWhile(_ => versions.Count < MostVersions))
+            IReadOnlyList<ulong> local = view.Tree.LeavesOf(message.Places[i]);
+            foreach (int leaf in From(round.Start / Width).TakeWhile(_ => versions.Count < MaxVersions))
             {
                 int place = (message.Places[i] * Width) + leaf;
-                if (ours[leaf] == message.Numbers[(i * Width) + leaf])
+                if (local[leaf] == message.Numbers[(i * Width) + leaf])
                     continue;
                 leaves.Add(place);
                 IReadOnlyList<(ulong, ulong)> held = view.InLeaf(place);
-                foreach ((ulong number, ulong version) in held.Skip(round.Start % Math.Max(1, held.Count - MostOfLeaf + 1)).Take(MostOfLeaf))
+                foreach ((ulong number, ulong version) in held.Skip(round.Start % Math.Max(1, held.Count - MaxPerLeaf + 1)).Take(MaxPerLeaf))
                     versions.AddRange(number, version);
             }
         }
@@ -111,7 +111,7 @@ internal sealed class DocumentComparison(
         }
 
         Ask(round.Other);
-        Say(round.Other, view, _request, new(DocumentStep.Versions, leaves.ToImmutable(), versions.ToImmutable(), []));
+        Send(round.Other, view, _request, new(DocumentStep.Versions, leaves.ToImmutable(), versions.ToImmutable(), []));
     }
 
     private void AnswerVersions(PeerId from, DocumentMessage message)
@@ -120,12 +120,12 @@ internal sealed class DocumentComparison(
         var theirs = new Dictionary<ulong, ulong>();
         for (var i = 0; i + 1 < message.Numbers.Length; i += 2)
             theirs[message.Numbers[i]] = message.Numbers[i + 1];
-        HashSet<ulong> ours = [];
+        HashSet<ulong> local = [];
         List<ulong> lacking = [];
         var wanted = ImmutableArray.CreateBuilder<ulong>();
         foreach ((ulong number, ulong version) in message.Places.Where(leaf => leaf < HashTree.Leaves).SelectMany(view.InLeaf))
         {
-            ours.Add(number);
+            local.Add(number);
             if (theirs.TryGetValue(number, out ulong other))
             {
                 if (other == version)
@@ -136,10 +136,10 @@ internal sealed class DocumentComparison(
             lacking.Add(number);
         }
 
-        wanted.AddRange(theirs.Keys.Where(number => !ours.Contains(number) && book.Wants(number)));
+        wanted.AddRange(theirs.Keys.Where(number => !local.Contains(number) && table.Wants(number)));
         if (wanted.Count > 0)
             Ask(from);
-        Say(from, view, message.Request, new(DocumentStep.Entries, [], [.. wanted.Take(DocumentMessage.MaxEntries)], Pack(view, lacking)));
+        Send(from, view, message.Request, new(DocumentStep.Entries, [], [.. wanted.Take(DocumentMessage.MaxEntries)], Pack(view, lacking)));
     }
 
     private void OnEntries(PeerId from, Round? round, DocumentMessage message)
@@ -153,15 +153,15 @@ internal sealed class DocumentComparison(
         DocumentView view = views.For(round.IsCausal, round.Without);
         ImmutableArray<RawJson> entries = Pack(view, message.Numbers);
         if (!entries.IsEmpty)
-            Say(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
+            Send(from, view, request: null, new(DocumentStep.Entries, [], [], entries));
         // Without this check, entries that one side rejects for lack of space would be exchanged forever.
-        bool isNews = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
+        bool madeProgress = taken > 0 || (!entries.IsEmpty && !message.Numbers.SequenceEqual(round.LastWanted));
         round.LastWanted = message.Numbers;
         // A round also brings nothing if another member has sent the same meanwhile, so catching up needs several such rounds.
-        round.IdleRounds = isNews ? 0 : round.IdleRounds + 1;
-        round.Start = isNews ? round.Start : random.Next();
+        round.IdleRounds = madeProgress ? 0 : round.IdleRounds + 1;
+        round.Start = madeProgress ? round.Start : random.Next();
         if (round.IdleRounds < (host.HasCompared ? 1 : MaxIdleRounds))
-            clock.Once("compare-on", TimeSpan.Zero, () => GoOn(round));
+            clock.Once("compare-on", TimeSpan.Zero, () => StartRound(round));
         else
             End(round);
     }
@@ -176,7 +176,7 @@ internal sealed class DocumentComparison(
     private DocumentView ViewFor(DocumentMessage message) =>
         views.For(message.IsCausal, message.IsCausal ? [.. message.Without.Union(host.Blocked).Order().Take(DocumentMessage.MaxNumbers)] : []);
 
-    private void Say(PeerId to, DocumentView view, int? request, DocumentMessage message) => host.Say(to, message with
+    private void Send(PeerId to, DocumentView view, int? request, DocumentMessage message) => host.Send(to, message with
     {
         IsCausal = view.IsCausal, Request = view.IsCausal ? request : null, Without = message.Step == DocumentStep.Entries ? [] : view.Without,
     });
@@ -187,17 +187,17 @@ internal sealed class DocumentComparison(
     private ImmutableArray<RawJson> Pack(DocumentView view, IEnumerable<ulong> numbers)
     {
         EntryHead[] heads = [.. view.Find(numbers).OrderBy(head => head.Kind == DocumentKind.Part).ThenBy(_ => random.Next())];
-        HashSet<EntryHead> told = [];
-        return DocumentBatches.Of(heads.SelectMany(WithDocument).Select(book.Cache.Find).OfType<ProvenEntry>()
+        HashSet<EntryHead> included = [];
+        return DocumentBatches.Of(heads.SelectMany(WithDocument).Select(table.Cache.Find).OfType<ProvenEntry>()
             .Select(found => view.IsCausal ? found.Entry : found.Entry.With(found.Entry.Signature, causality: null))).FirstOrDefault([]);
 
         IEnumerable<EntryHead> WithDocument(EntryHead head) =>
-            book.ArrivingWith(head) is { } document && told.Add(document) ? [document, head] : [head];
+            table.ArrivingWith(head) is { } document && included.Add(document) ? [document, head] : [head];
     }
 
     private void Ask(PeerId peer)
     {
-        if (_asked.Count >= MostAsked)
+        if (_asked.Count >= MaxAskedPeers)
             _asked.Clear();
         _asked[peer] = clock.Now + MaxTimeout;
     }
@@ -238,7 +238,7 @@ internal interface IComparisonHost
     /// <inheritdoc cref="CatchUp.HasCompared" />
     bool HasCompared { get; }
 
-    void Say(PeerId to, DocumentMessage message);
+    void Send(PeerId to, DocumentMessage message);
 
     /// <returns>The number of entries in the message that were new.</returns>
     int Take(PeerId from, DocumentMessage message);

@@ -7,22 +7,22 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Validates and stores entries received from other members.</summary>
 /// <param name="mesh">Checks signatures, and counts.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="pending">Is notified of the versions that other members have.</param>
 /// <param name="isUnwanted">Whether this peer would drop an entry anyway.</param>
 /// <param name="clocks">Is notified of entries with future timestamps.</param>
 /// <param name="log">Gets a warning, at most once an hour, when the store is full.</param>
 /// <param name="clock">The clock.</param>
 internal sealed class DocumentIntake(
-    MeshContext mesh, DocumentBook book, PendingEntries pending, Func<EntryHead, bool> isUnwanted, ClockWarnings clocks, ILoggingAdapter log,
+    MeshContext mesh, DocumentTable table, PendingEntries pending, Func<EntryHead, bool> isUnwanted, ClockWarnings clocks, ILoggingAdapter log,
     IActorClock clock)
 {
-    private static readonly TimeSpan SayFullEvery = TimeSpan.FromHours(1);
+    private static readonly TimeSpan FullWarningInterval = TimeSpan.FromHours(1);
 
-    private DateTimeOffset _saidFull = DateTimeOffset.MinValue;
+    private DateTimeOffset _lastFullWarning = DateTimeOffset.MinValue;
 
     /// <summary>The rules that validate entries.</summary>
-    public DocumentRules Rules { get; } = new(book.Network) { MaxValueBytes = (int)mesh.Settings.Documents.ValueBytes };
+    public DocumentRules Rules { get; } = new(table.Network) { MaxValueBytes = (int)mesh.Settings.Documents.ValueBytes };
 
     /// <summary>Stores the new entries of a message.</summary>
     /// <returns>The number of entries stored.</returns>
@@ -36,20 +36,20 @@ internal sealed class DocumentIntake(
             if (!DocumentEntry.TryRead(json, out DocumentEntry? entry, out _)
                 || (EntryHead.Of(new(entry, RecordProof.Unsigned)) is var head && !DocumentReplica.IsWellFormed(head, entry.Key)))
                 mesh.Counters.Drop(DropReason.DhtMalformed);
-            else if (IsNews(head) && Take(head, entry, rules))
+            else if (IsNew(head) && Take(head, entry, rules))
                 taken++;
         }
 
         if (taken > 0)
-            book.Abandon(static _ => false);
+            table.Abandon(static _ => false);
         return taken;
     }
 
     // Avoids verifying the signature of an entry that is already stored or would lose.
-    private bool IsNews(EntryHead head)
+    private bool IsNew(EntryHead head)
     {
-        pending.OnShared(book.Table.At(head.Place).Where(held => held.Id == head.Id));
-        return !isUnwanted(head) && book.Replica.Replaces(head) is not null && book.Wants(head);
+        pending.OnShared(table.Entries.At(head.Place).Where(held => held.Id == head.Id));
+        return !isUnwanted(head) && table.Replica.Replaces(head) is not null && table.Wants(head);
     }
 
     private bool Take(EntryHead head, DocumentEntry entry, DocumentRules rules)
@@ -57,14 +57,14 @@ internal sealed class DocumentIntake(
         head.Entry = new(entry, mesh.Ports.Verifier.Prove(entry));
         RecordVerdict verdict = rules.Judge(head.Entry, held: null, clock.Now);
         if (verdict == RecordVerdict.Accept)
-            verdict = book.Take(head, clock.Now);
+            verdict = table.Take(head, clock.Now);
         if (verdict != RecordVerdict.Accept)
             mesh.Counters.Documents.Refuse(verdict);
         if (verdict == RecordVerdict.TooFarAhead)
             clocks.Compare(head.Writer, head.Time);
-        if (verdict == RecordVerdict.Full && clock.Now - _saidFull >= SayFullEvery)
+        if (verdict == RecordVerdict.Full && clock.Now - _lastFullWarning >= FullWarningInterval)
         {
-            _saidFull = clock.Now;
+            _lastFullWarning = clock.Now;
             MeshLog.DocumentsFull.To(log);
         }
 

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 internal sealed class DocumentSync : IComparisonHost
 {
     private readonly StorageContext _context;
-    private readonly DocumentBook _book;
+    private readonly DocumentTable _table;
     private readonly PendingEntries _pending;
     private readonly Writers _writers;
     private readonly BlockedOwners _blocked;
@@ -18,34 +18,34 @@ internal sealed class DocumentSync : IComparisonHost
     private readonly DocumentViews _views;
     private readonly DocumentIntake _intake;
     private readonly DocumentComparison _comparison;
-    private readonly DocumentNews _news;
+    private readonly DocumentPublisher _publisher;
     private readonly ClockWarnings _clocks;
     private readonly LegacyMembers _legacy;
     private readonly ReaderRepair _readers;
-    private bool _isOver;
+    private bool _isStopped;
 
     public DocumentSync(
-        StorageContext context, DocumentBook book, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
+        StorageContext context, DocumentTable table, PendingEntries pending, Writers writers, DocumentWrites writes, CatchUp catchUp,
         BlockedOwners blocked, Func<EntryHead, bool> isUnwanted, Func<bool> isDiskBehind, Action<IWrite, Action<object>> enqueue)
     {
-        (_context, _book, _pending, _writers, CatchUp, _blocked, _isDiskBehind) = (context, book, pending, writers, catchUp, blocked, isDiskBehind);
+        (_context, _table, _pending, _writers, CatchUp, _blocked, _isDiskBehind) = (context, table, pending, writers, catchUp, blocked, isDiskBehind);
         (MeshContext mesh, IActorClock clock) = (context.Mesh, context.Clock);
-        (_views, _clocks) = (new(book), new(mesh, context.Log, clock));
-        _intake = new(mesh, book, pending, isUnwanted, _clocks, context.Log, clock);
-        _comparison = new(book, _views, pending, this, clock, context.Random);
-        Turns = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents.CompareAfter, clock, context.Random);
-        Copies = new(book, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Say, Turns.SoonWith, clock, context.Random);
-        _news = new(book.Network, context.Networks, clock, Turns.Soon);
-        _legacy = new(mesh, book, context.Memory, _views.IsOffered, _news.Add, clock);
-        _readers = new(book, _views, writes, enqueue, OnReleased);
-        book.Replica.Changed += (_, after) => OnChanged(after);
+        (_views, _clocks) = (new(table), new(mesh, context.Log, clock));
+        _intake = new(mesh, table, pending, isUnwanted, _clocks, context.Log, clock);
+        _comparison = new(table, _views, pending, this, clock, context.Random);
+        Scheduler = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents.CompareAfter, clock, context.Random);
+        Confirmations = new(table, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Send, Scheduler.ScheduleWith, clock, context.Random);
+        _publisher = new(table.Network, context.Networks, clock, Scheduler.Schedule);
+        _legacy = new(mesh, table, context.Memory, _views.IsOffered, _publisher.Add, clock);
+        _readers = new(table, _views, writes, enqueue, OnReleased);
+        table.Replica.Changed += (_, after) => OnChanged(after);
     }
 
     public CatchUp CatchUp { get; }
 
-    public ComparisonTurns Turns { get; }
+    public ComparisonScheduler Scheduler { get; }
 
-    public CopyWaits Copies { get; }
+    public WriteConfirmations Confirmations { get; }
 
     /// <inheritdoc cref="DocumentIntake.Rules" />
     public DocumentRules Rules => _intake.Rules;
@@ -64,7 +64,7 @@ internal sealed class DocumentSync : IComparisonHost
             OnPending(head);
         // Members fetch parts at their own pace.
         foreach (EntryHead head in heads.Where(head => head.Kind != DocumentKind.Part && _views.IsOffered(head)))
-            _news.Add(head.Entry!.Entry);
+            _publisher.Add(head.Entry!.Entry);
     }
 
     /// <summary>No other member is known to have a version.</summary>
@@ -80,58 +80,58 @@ internal sealed class DocumentSync : IComparisonHost
     {
         _legacy.Review(_writers);
         if (isAnyNew)
-            Turns.Soon();
+            Scheduler.Schedule();
     }
 
     /// <summary>An entry was lost from the disk.</summary>
     public void OnLost()
     {
         CatchUp.OnLost();
-        Turns.Soon();
+        Scheduler.Schedule();
     }
 
     /// <summary>Handles flooded entries. Each is signed by its writer, so the frame's signature is not checked.</summary>
-    public void OnHeard(NetworkRouterProtocol.Heard heard, RequestShares shares)
+    public void OnReceived(NetworkRouterProtocol.Heard received, RequestRateLimiter rateLimiter)
     {
-        if (!DocumentMessage.TryRead(heard.Frame.Content, out DocumentMessage? message, out _))
+        if (!DocumentMessage.TryRead(received.Frame.Content, out DocumentMessage? message, out _))
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
-        else if (shares.TryTake(heard.Via, message.Entries.Length + message.More.Length, out _))
+        else if (rateLimiter.TryTake(received.Via, message.Entries.Length + message.More.Length, out _))
             _intake.Take(message);
         else
             _context.Mesh.Counters.Drop(DropReason.DhtBusy);
     }
 
     /// <summary>Handles a message that a member sent directly to this peer.</summary>
-    public void OnSaid(Said said)
+    public void OnMessage(DocumentMessageReceived received)
     {
-        if (!DocumentMessage.TryRead(said.Content, out DocumentMessage? message, out _))
+        if (!DocumentMessage.TryRead(received.Content, out DocumentMessage? message, out _))
         {
             _context.Mesh.Counters.Drop(DropReason.DhtMalformed);
             return;
         }
 
         if (message.Now is { } now)
-            _clocks.Compare(said.From, now);
+            _clocks.Compare(received.From, now);
         if (message.Step is DocumentStep.Confirm or DocumentStep.Confirmed)
-            Copies.On(said.From, message);
+            Confirmations.On(received.From, message);
         else
-            _comparison.On(said.From, message);
+            _comparison.On(received.From, message);
     }
 
     public void End(MeshProtocol.Refused refused)
     {
-        _isOver = true;
-        Turns.End();
+        _isStopped = true;
+        Scheduler.End();
         CatchUp.End(refused);
-        Copies.End(refused);
+        Confirmations.End(refused);
     }
 
-    public void Say(PeerId to, DocumentMessage message)
+    public void Send(PeerId to, DocumentMessage message)
     {
         long? now = message is { IsCausal: true, Step: DocumentStep.Branches or DocumentStep.Leaves } ? _writers.Run.Now : null;
         RawJson content = new RecordMessage.Documents((message with { Now = now }).Encode()).Encode();
         _context.Networks.Tell(
-            new NetworkProtocol.ToRouter(_book.Network, new NetworkRouterProtocol.SendRouted(to, Subtypes.Dht, content)), ActorRefs.NoSender);
+            new NetworkProtocol.ToRouter(_table.Network, new NetworkRouterProtocol.SendRouted(to, Subtypes.Dht, content)), ActorRefs.NoSender);
     }
 
     int IComparisonHost.Take(PeerId from, DocumentMessage message)
@@ -139,7 +139,7 @@ internal sealed class DocumentSync : IComparisonHost
         int taken = _intake.Take(message);
         if (taken > 0)
         {
-            Turns.OnTaken(from);
+            Scheduler.OnTaken(from);
             CatchUp.OnProgress();
         }
 
@@ -154,14 +154,14 @@ internal sealed class DocumentSync : IComparisonHost
         if (CatchUp.HasCompared)
             _readers.RepairAll();
         else if (!_isDiskBehind())
-            Turns.Soon();
+            Scheduler.Schedule();
     }
 
     // Treat it as a new write, because a running comparison has not offered it.
     private void OnReleased(EntryHead head)
     {
         _pending.Add(head);
-        Turns.Soon();
+        Scheduler.Schedule();
     }
 
     // Deferred, because both actions write and the table is in the middle of a change.
@@ -172,7 +172,7 @@ internal sealed class DocumentSync : IComparisonHost
         if (versions is [{ Owner: { } owner } first, _, ..] && versions.Any(head => head.IsPrivate)
             && _context.Mesh.Ports.Key?.Id.SameBytes(owner) == true)
         {
-            _readers.Note(first.Place);
+            _readers.MarkForCheck(first.Place);
             if (CatchUp.HasCompared)
                 Later(_readers.RepairAll);
         }
@@ -180,7 +180,7 @@ internal sealed class DocumentSync : IComparisonHost
 
     private void Later(Action then) => _context.Clock.Next(() =>
     {
-        if (!_isOver)
+        if (!_isStopped)
             then();
     });
 }

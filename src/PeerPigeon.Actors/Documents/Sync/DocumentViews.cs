@@ -9,17 +9,17 @@ namespace PeerPigeon.Actors;
 internal sealed class DocumentViews
 {
     // Members that block different owners need a view each; one that was dropped is computed again.
-    private const int MostViews = 32;
+    private const int MaxViews = 32;
 
-    private readonly DocumentBook _book;
+    private readonly DocumentTable _table;
     private readonly List<DocumentView> _views = [];
     private readonly HashSet<EntryHead> _withheld = [];
 
-    public DocumentViews(DocumentBook book)
+    public DocumentViews(DocumentTable table)
     {
-        _book = book;
-        book.Replica.Added += Invalidate;
-        book.Replica.Dropped += head =>
+        _table = table;
+        table.Replica.Added += Invalidate;
+        table.Replica.Dropped += head =>
         {
             _withheld.Remove(head);
             Invalidate(head);
@@ -39,9 +39,9 @@ internal sealed class DocumentViews
     public DocumentView For(bool isCausal, ImmutableArray<ulong> without)
     {
         DocumentView view = _views.Find(known => known.IsCausal == isCausal && known.Without.SequenceEqual(without))
-            ?? new(_book, isCausal, without, IsOffered);
+            ?? new(_table, isCausal, without, IsOffered);
         _views.Remove(view);
-        if (_views.Count == MostViews)
+        if (_views.Count == MaxViews)
             _views.RemoveAt(0);
         _views.Add(view);
         return view;
@@ -71,7 +71,7 @@ internal sealed class DocumentViews
 }
 
 /// <summary>The entries that are compared with one kind of member. Valid while one message is handled.</summary>
-internal sealed class DocumentView(DocumentBook book, bool isCausal, ImmutableArray<ulong> without, Func<EntryHead, bool> isOffered)
+internal sealed class DocumentView(DocumentTable table, bool isCausal, ImmutableArray<ulong> without, Func<EntryHead, bool> isOffered)
 {
     public bool IsCausal => isCausal;
 
@@ -94,13 +94,13 @@ internal sealed class DocumentView(DocumentBook book, bool isCausal, ImmutableAr
 
     private IEnumerable<EntryHead> HeadsIn(int leaf)
     {
-        IEnumerable<EntryHead> heads = book.Table.InLeaf(leaf).Where(Includes);
+        IEnumerable<EntryHead> heads = table.Entries.InLeaf(leaf).Where(Includes);
         if (isCausal)
             return heads;
         EntryHead[] winners =
             [.. heads.Where(head => head.IsLegacyKind).GroupBy(head => head.Place).Select(place => VersionRules.LegacyWinner(place)!)];
         ILookup<string, EntryHead> documents = winners.Where(head => head.Parts > 0).ToLookup(head => head.Name, StringComparer.Ordinal);
-        return winners.Where(head => head.Kind != DocumentKind.Part || book.ArrivingWith(head) is not null
+        return winners.Where(head => head.Kind != DocumentKind.Part || table.ArrivingWith(head) is not null
             || documents[head.Name].Any(document => DocumentParts.Belongs(head, document)));
     }
 }

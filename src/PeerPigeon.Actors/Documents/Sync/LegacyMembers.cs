@@ -8,27 +8,27 @@ namespace PeerPigeon.Actors;
 /// copy. A replicated note records when such a member was last seen, so that members that never meet it also write tombstones.
 /// </remarks>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="memory">Knows the members.</param>
 /// <param name="isOffered">Whether others may have a version.</param>
 /// <param name="publish">Publishes an entry to the other members.</param>
 /// <param name="clock">The time.</param>
 internal sealed class LegacyMembers(
-    MeshContext mesh, DocumentBook book, StorageMemory memory, Func<EntryHead, bool> isOffered, Action<DocumentEntry> publish, IActorClock clock)
+    MeshContext mesh, DocumentTable table, StorageMemory memory, Func<EntryHead, bool> isOffered, Action<DocumentEntry> publish, IActorClock clock)
 {
     private const string Label = "legacy-members";
 
     private static readonly TimeSpan NoteEvery = TimeSpan.FromDays(30);
 
-    private readonly DhtKey _key = DhtKey.Plain(book.Network, Label);
-    private readonly ulong _place = EntryHead.PlaceOf(DhtKey.Plain(book.Network, Label), DocumentKind.Note);
+    private readonly DhtKey _key = DhtKey.Plain(table.Network, Label);
+    private readonly ulong _place = EntryHead.PlaceOf(DhtKey.Plain(table.Network, Label), DocumentKind.Note);
     private readonly SortedSet<ulong> _changed = [];
     private bool _wereAny, _isNoting;
 
     /// <summary>Whether such a member is here, or was within <c>storage.deletions-kept</c>.</summary>
     public bool AreAny => memory.HasLegacyHolder || NoteAge < mesh.Settings.Documents.DeletionsKept.TotalMilliseconds;
 
-    private double NoteAge => book.Table.At(_place) is [var note] ? (double)mesh.Stamp(clock.Now) - note.Time : double.MaxValue;
+    private double NoteAge => table.Entries.At(_place) is [var note] ? (double)mesh.Stamp(clock.Now) - note.Time : double.MaxValue;
 
     public static bool IsNote(EntryHead head) => head is { Kind: DocumentKind.Note, Name: Label, Item: "" };
 
@@ -40,7 +40,7 @@ internal sealed class LegacyMembers(
         bool wereAny = _wereAny;
         _wereAny = AreAny;
         if (_wereAny && !wereAny)
-            _changed.UnionWith(book.Table.All.Where(head => head.Causality is not null).Select(head => head.Place));
+            _changed.UnionWith(table.Entries.All.Where(head => head.Causality is not null).Select(head => head.Place));
         for (; _changed.Count > 0; _changed.Remove(_changed.Min))
             Repair(_changed.Min, writers);
     }
@@ -68,7 +68,7 @@ internal sealed class LegacyMembers(
 
     private void Repair(ulong place, Writers writers)
     {
-        EntryHead[] held = [.. book.Table.At(place).Where(isOffered)];
+        EntryHead[] held = [.. table.Entries.At(place).Where(isOffered)];
         if (held is [{ Kind: DocumentKind.Cleared } mark])
             DeleteSum(mark);
         else if (held.Length > 1 && held[0].IsLegacyKind && VersionRules.Visible(held) is [var winner, ..]
@@ -78,13 +78,13 @@ internal sealed class LegacyMembers(
 
     private void Copy(EntryHead winner, long life, Writers writers)
     {
-        bool isOurs = mesh.Ports.Key?.Id.SameBytes(winner.Owner ?? winner.Writer) == true;
-        if ((winner.Owner is not null && !isOurs) || book.Cache.Find(winner)?.Entry is not { } entry
+        bool isOwn = mesh.Ports.Key?.Id.SameBytes(winner.Owner ?? winner.Writer) == true;
+        if ((winner.Owner is not null && !isOwn) || table.Cache.Find(winner)?.Entry is not { } entry
             || entry.Value.Utf8.Length > mesh.Settings.Documents.ValueBytes)
             return;
         DocumentEntry copy = DocumentEntry.Create(
             entry.Key, entry.Value, entry.Writer, entry.Time, life, entry.IsPrivate, entry.Kind, entry.Item, entry.Parts, entry.Past);
-        EntryHead head = isOurs ? writers.Entries.Make(winner.Name, causality: null, () => copy) : EntryHead.Of(new(copy, RecordProof.Unsigned));
+        EntryHead head = isOwn ? writers.Entries.Make(winner.Name, causality: null, () => copy) : EntryHead.Of(new(copy, RecordProof.Unsigned));
         head.Description = winner.Description;
         Add(head);
     }
@@ -92,8 +92,8 @@ internal sealed class LegacyMembers(
     // Version 0.2.0 has no cleared markers. A sum that has grown since it was cleared cannot be corrected for it.
     private void DeleteSum(EntryHead mark)
     {
-        DhtKey key = DhtKey.Plain(book.Network, mark.Name);
-        if (book.Table.At(EntryHead.PlaceOf(key, DocumentKind.Counter, mark.Item)) is [{ IsDeleted: false } sum]
+        DhtKey key = DhtKey.Plain(table.Network, mark.Name);
+        if (table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Counter, mark.Item)) is [{ IsDeleted: false } sum]
             && CounterWrites.IsCleared(sum, mark))
             Add(EntryHead.Of(new(
                 DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item),
@@ -103,7 +103,7 @@ internal sealed class LegacyMembers(
     private void Add(EntryHead head)
     {
         DocumentEntry entry = head.Entry!.Entry;
-        if (book.Replica.Add(head))
+        if (table.Replica.Add(head))
             publish(entry);
     }
 }

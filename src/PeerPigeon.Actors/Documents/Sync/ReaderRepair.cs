@@ -7,39 +7,39 @@ namespace PeerPigeon.Actors;
 /// Local writes for other readers are withheld until this peer has compared with a member. If the comparison brings concurrent versions with
 /// different readers, the versions are rewritten for the merged reader list before they are released.
 /// </remarks>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="views">Withholds and releases versions.</param>
 /// <param name="writes">Finds versions with wrong readers.</param>
 /// <param name="enqueue">Queues a write.</param>
 /// <param name="onReleased">Called for each version that is released to other members.</param>
 internal sealed class ReaderRepair(
-    DocumentBook book, DocumentViews views, DocumentWrites writes, Action<IWrite, Action<object>> enqueue, Action<EntryHead> onReleased)
+    DocumentTable table, DocumentViews views, DocumentWrites writes, Action<IWrite, Action<object>> enqueue, Action<EntryHead> onReleased)
 {
-    private readonly SortedSet<ulong> _doubtful = [], _underWay = [];
+    private readonly SortedSet<ulong> _unchecked = [], _inFlight = [];
 
     /// <summary>Withholds a version with other readers, and its parts.</summary>
     public void Withhold(EntryHead head)
     {
         if (!head.Description.HasOtherReaders)
             return;
-        Note(head.Place);
-        foreach (EntryHead withheld in book.PartsOf(head).Append(head))
+        MarkForCheck(head.Place);
+        foreach (EntryHead withheld in table.PartsOf(head).Append(head))
             views.Withhold(withheld);
     }
 
     /// <summary>Marks a private document of this peer as needing a check of its readers.</summary>
-    public void Note(ulong place) => _doubtful.Add(place);
+    public void MarkForCheck(ulong place) => _unchecked.Add(place);
 
     /// <summary>Reconciles the readers of concurrent versions and releases withheld ones. Call it only after this peer has compared.</summary>
     public void RepairAll()
     {
-        foreach (ulong place in _doubtful.ToArray())
+        foreach (ulong place in _unchecked.ToArray())
             Repair(place);
     }
 
     private void Repair(ulong place)
     {
-        if (_underWay.Contains(place))
+        if (_inFlight.Contains(place))
             return;
         EntryHead? wrong;
         try
@@ -53,18 +53,18 @@ internal sealed class ReaderRepair(
 
         if (wrong is not null)
         {
-            _underWay.Add(place);
+            _inFlight.Add(place);
             enqueue(new Rewrite(wrong.Description.Label ?? wrong.Name, place, wrong.Id), answer =>
             {
-                _underWay.Remove(place);
+                _inFlight.Remove(place);
                 if (answer is not MeshProtocol.Refused)
                     Repair(place);
             });
             return;
         }
 
-        _doubtful.Remove(place);
-        foreach (EntryHead head in book.Table.At(place).SelectMany(head => book.PartsOf(head).Append(head)).Where(head => !views.IsOffered(head)))
+        _unchecked.Remove(place);
+        foreach (EntryHead head in table.Entries.At(place).SelectMany(head => table.PartsOf(head).Append(head)).Where(head => !views.IsOffered(head)))
         {
             views.Release(head);
             onReleased(head);

@@ -9,17 +9,17 @@ namespace PeerPigeon.Actors;
 /// </summary>
 /// <remarks>A run never continues an earlier sum: its state directory may be a backup that lacks the last additions.</remarks>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="hasLegacyMembers">Whether members of version 0.2.0 may be present. They do not support markers, so sums are deleted instead.</param>
-internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers)
+internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers, Func<bool> hasLegacyMembers)
 {
     // An addition advances a sum's time by two and a re-encryption by one, so re-encrypting a stale copy cannot outrank an addition.
     private const int AdditionStep = 2;
 
     /// <summary>Whether a cleared marker covers the current version of the sum.</summary>
-    public static bool IsCleared(EntryHead sum, EntryHead? mark) => mark?.Time >= sum.Time;
+    public static bool IsCleared(EntryHead sum, EntryHead? marker) => marker?.Time >= sum.Time;
 
     /// <summary>Returns the counter's value.</summary>
     /// <exception cref="MeshException">The name is invalid, or a sum cannot be read.</exception>
@@ -40,10 +40,10 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
                 MeshErrors.NotOwner, "this peer's id was given to it and is proven by no key, so it cannot count; leave the id out, or use a map");
         long total = Get(count.Name).Value;      // before the write, so that a counter that cannot be read is not changed
         DhtKey key = names.CollectionKey(count.Name);
-        writers.Run.Evade([], book.Replica.Origins.EndedOf(owner: null, writers.Run.Replica), isOwned: false);
-        (EntryHead? sum, EntryHead? mark) = SumsOf(key).FirstOrDefault(one => IsOwn(one.Sum));
+        writers.Run.RotateReplicaIfForged([], table.Replica.Origins.EndedOf(owner: null, writers.Run.Replica), isOwned: false);
+        (EntryHead? sum, EntryHead? marker) = SumsOf(key).FirstOrDefault(one => IsOwn(one.Sum));
         // Only its writer knows that a sum will not grow any more, so it is the one that removes a sum that has been cleared.
-        EntryHead[] spent = sum is not null && IsCleared(sum, mark) ? [sum] : [];
+        EntryHead[] spent = sum is not null && IsCleared(sum, marker) ? [sum] : [];
         sum = spent.Length > 0 ? null : sum;
         if (Math.Abs((decimal)(sum?.Description.Number ?? 0) + count.Amount) > JsonNumber.MaxSafeInteger)
             throw new MeshException(MeshErrors.BadContent, $"counter '{count.Name}' cannot go beyond 2^53 - 1; clear it, or use another");
@@ -60,30 +60,30 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
     public void Clear(string name, Action<object> end)
     {
         DhtKey key = names.CollectionKey(name);
-        List<EntryHead> deleted = [], marks = [];
-        foreach ((EntryHead sum, EntryHead? mark) in SumsOf(key))
+        List<EntryHead> deleted = [], markers = [];
+        foreach ((EntryHead sum, EntryHead? marker) in SumsOf(key))
         {
             if (IsOwn(sum) || hasLegacyMembers() || !sum.Description.IsReadable)
                 deleted.Add(sum);
-            else if (!IsCleared(sum, mark))
-                marks.Add(Make(
+            else if (!IsCleared(sum, marker))
+                markers.Add(Make(
                     key, new(name, sum.Item, RawJson.From(sum.Description.Number)), DocumentKind.Cleared, (sum.Time, 1),
                     new(writers.Run.NextWrite(), writers.Run.After([])) { Origins = sum.Causality?.Origins ?? [] }));
         }
 
-        if (deleted.Count + marks.Count == 0)
-            end(new Changed(WasThere: false));
+        if (deleted.Count + markers.Count == 0)
+            end(new Changed(Existed: false));
         else
-            writers.Removals.Delete(name, key, deleted, marks, refused => end(refused ?? (object)new Changed(WasThere: true)));
+            writers.Removals.Delete(name, key, deleted, markers, refused => end(refused ?? (object)new Changed(Existed: true)));
     }
 
     /// <summary>Rewrites one of this peer's sums, or any cleared marker, under the current network key.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
     public void Rewrite(EntryHead head, Action<object> end)
     {
-        OpenedEntry opened = book.Open(head) ?? throw SharedWrites.Unreadable(head.Name);
+        OpenedEntry opened = table.Open(head) ?? throw SharedWrites.Unreadable(head.Name);
         EntryHead again = Make(
-            book.Cache.Load(head).Entry.Key, opened with { Item = head.Item }, head.Kind,
+            table.Cache.Load(head).Entry.Key, opened with { Item = head.Item }, head.Kind,
             (head.Kind == DocumentKind.Counter ? head.Time + 1 : head.Time, head.Life),
             head.Causality is { } causality ? causality with { Dot = writers.Run.NextWrite(), Clock = causality.Clock + 1 } : null);
         writers.Entries.Write(opened.Label, [again], deleted: [], refused => end(refused ?? (object)new Done()));
@@ -110,16 +110,16 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentBook book, Documen
 
     private IEnumerable<(EntryHead Sum, EntryHead? Mark)> SumsOf(DhtKey key)
     {
-        Dictionary<string, EntryHead> marks = book.Table.PlacesOf(key.Name, DocumentKind.Cleared).SelectMany(book.Table.At)
-            .ToDictionary(mark => mark.Item, StringComparer.Ordinal);
-        return book.Table.PlacesOf(key.Name, DocumentKind.Counter).SelectMany(book.Table.At).Select(sum => (sum, marks.GetValueOrDefault(sum.Item)));
+        Dictionary<string, EntryHead> markers = table.Entries.PlacesOf(key.Name, DocumentKind.Cleared).SelectMany(table.Entries.At)
+            .ToDictionary(marker => marker.Item, StringComparer.Ordinal);
+        return table.Entries.PlacesOf(key.Name, DocumentKind.Counter).SelectMany(table.Entries.At).Select(sum => (sum, markers.GetValueOrDefault(sum.Item)));
     }
 
     private EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)
     {
         EntryHead head = writers.Entries.Make(amount.Label, causality, () => DocumentEntry.Create(
-            key, book.Secrecy.Seal(key, amount), mesh.Self, rank.Time, rank.Life, kind: kind, item: amount.Item));
-        book.Describe(head);
+            key, table.Encryption.Seal(key, amount), mesh.Self, rank.Time, rank.Life, kind: kind, item: amount.Item));
+        table.Describe(head);
         return head;
     }
 }

@@ -5,14 +5,14 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Resolves the names used by the application to document keys.</summary>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="clock">The time.</param>
-internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorClock clock)
+internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActorClock clock)
 {
     private readonly IPeerKey? _key = mesh.Ports.Key;
 
-    /// <inheritdoc cref="DocumentBook.Current" />
-    public EntryHead? Held(DhtKey key) => book.Current(key, clock.Now);
+    /// <inheritdoc cref="DocumentTable.Current" />
+    public EntryHead? Held(DhtKey key) => table.Current(key, clock.Now);
 
     /// <summary>
     /// Finds an existing document: by its full name, else the given owner's, else this peer's or the shared one. Returns null if there is none.
@@ -24,16 +24,16 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
         (PeerId? Owner, bool IsFrozen)[] places = spelled.Owner is { } of ? [(of, spelled.IsFrozen)]
             : space == DocumentSpace.Shared ? [(null, false)]
             : owner is { } given ? [(given, false), (given, true)]
-            : _key is { Id: var own } && name.Length <= DocumentBook.MaxOwnedLabel ? [(own, false), (own, true), (null, false)]
+            : _key is { Id: var own } && name.Length <= DocumentTable.MaxOwnedLabel ? [(own, false), (own, true), (null, false)]
             : [(null, false)];
-        return places.Select(place => book.KeyOf(spelled.Label, place.Owner, place.IsFrozen))
-            .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentFacts.SpaceOf(held) == space));
+        return places.Select(place => table.KeyOf(spelled.Label, place.Owner, place.IsFrozen))
+            .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentMapper.SpaceOf(held) == space));
     }
 
     /// <summary>Parses a name given by the application.</summary>
     /// <exception cref="MeshException">The name is invalid.</exception>
     public DhtKey Parse(string name) =>
-        DhtKey.TryName(book.Network, name, out DhtKey? key, out string? error)
+        DhtKey.TryName(table.Network, name, out DhtKey? key, out string? error)
             ? key
             : throw new MeshException(MeshErrors.BadKey, error.Replace("key ", "name ", StringComparison.Ordinal));
 
@@ -41,7 +41,7 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
     /// <exception cref="MeshException">The name is invalid or has an owner prefix.</exception>
     public DhtKey CollectionKey(string name) => Parse(name).IsOwned
         ? throw new MeshException(MeshErrors.BadKey, $"'{name}' is spelled as a document of an owner; what merges has none")
-        : book.KeyOf(name, owner: null, isFrozen: false);
+        : table.KeyOf(name, owner: null, isFrozen: false);
 
     public bool MayWrite(PeerId? owner) => owner is not { } id || _key?.Id.SameBytes(id) == true;
 
@@ -60,13 +60,13 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
         DhtKey spelled = Parse(name);
         DhtKey? found = Find(name, owner: null);
         EntryHead? held = found is null ? null : Held(found);
-        bool isThere = held is { IsDeleted: false };
+        bool exists = held is { IsDeleted: false };
         // A value meant to be private must not end up in a shared document. A caller that passes the version has evidently read that document.
-        if (asked is null && isThere && !found!.IsOwned && _key is not null && options.IfVersion != held!.Version)
+        if (asked is null && exists && !found!.IsOwned && _key is not null && options.IfVersion != held!.Version)
             throw new MeshException(
                 MeshErrors.Conflict,
                 $"there is a shared document '{name}', which everybody reads; name the space: shared for that one, or private for one of this peer's own");
-        DocumentSpace space = asked ?? (isThere ? DocumentFacts.SpaceOf(held!)
+        DocumentSpace space = asked ?? (exists ? DocumentMapper.SpaceOf(held!)
             : spelled.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private);
         if (spelled.Owner is not null)
         {
@@ -74,25 +74,25 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentBook book, IActorC
             if (space == DocumentSpace.Shared || (space == DocumentSpace.Frozen) != spelled.IsFrozen)
                 throw new MeshException(
                     MeshErrors.BadKey, $"name '{name}' is not that of a {space.ToString().ToLowerInvariant()} document; write the name without its owner");
-            return (book.KeyOf(spelled.Label, spelled.Owner, spelled.IsFrozen), spelled.Label, space);
+            return (table.KeyOf(spelled.Label, spelled.Owner, spelled.IsFrozen), spelled.Label, space);
         }
 
         if (space == DocumentSpace.Shared)
         {
-            if (isThere && found!.IsOwned && Find(name, owner: null, DocumentSpace.Shared) is null)
+            if (exists && found!.IsOwned && Find(name, owner: null, DocumentSpace.Shared) is null)
                 throw new MeshException(
                     MeshErrors.Conflict,
                     $"this peer has a document '{name}' of its own, which would hide the shared one; delete it first, or choose another name");
-            return (book.KeyOf(name, owner: null, isFrozen: false), name, space);
+            return (table.KeyOf(name, owner: null, isFrozen: false), name, space);
         }
 
         if (_key is null)
             throw new MeshException(
                 MeshErrors.NotOwner,
                 "this peer's id was given to it and is proven by no key, so it can own nothing; leave the id out, or write a shared document");
-        DhtKey key = book.KeyOf(name, _key.Id, space == DocumentSpace.Frozen);
-        return !isThere || !found!.IsOwned || found.Equals(key) ? (key, name, space) : throw new MeshException(
+        DhtKey key = table.KeyOf(name, _key.Id, space == DocumentSpace.Frozen);
+        return !exists || !found!.IsOwned || found.Equals(key) ? (key, name, space) : throw new MeshException(
             MeshErrors.Conflict,
-            $"this peer has a {DocumentFacts.SpaceOf(held!).ToString().ToLowerInvariant()} document '{name}'; delete it first, or choose another name");
+            $"this peer has a {DocumentMapper.SpaceOf(held!).ToString().ToLowerInvariant()} document '{name}'; delete it first, or choose another name");
     }
 }

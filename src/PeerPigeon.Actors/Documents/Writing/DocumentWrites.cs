@@ -8,17 +8,17 @@ namespace PeerPigeon.Actors;
 /// <summary>Executes the application's writes and deletions of documents.</summary>
 /// <remarks>Each write method passes its reply to a callback when it completes.</remarks>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="catalogue">Reads documents.</param>
 /// <param name="writers">Write local entries.</param>
 /// <param name="catchUp">Knows whether this peer has compared.</param>
 /// <param name="log">Gets a warning about writes that will be orphaned.</param>
 internal sealed class DocumentWrites(
-    MeshContext mesh, DocumentBook book, DocumentNames names, DocumentCatalogue catalogue, Writers writers, CatchUp catchUp, ILoggingAdapter log)
+    MeshContext mesh, DocumentTable table, DocumentNames names, DocumentCatalogue catalogue, Writers writers, CatchUp catchUp, ILoggingAdapter log)
 {
     // Names of own documents that this run has deleted, so that a repeated call does not delete the shared one of that name.
-    private const int MostDeleted = 4096;
+    private const int MaxDeletedNames = 4096;
 
     private readonly HashSet<string> _deleted = new(StringComparer.Ordinal);
     private bool _hasWarnedOfOrphans;
@@ -45,8 +45,8 @@ internal sealed class DocumentWrites(
             Expires = store.Options.TimeToLive is { } ttl ? Math.Max(1, writers.Run.Now + (long)Math.Ceiling(ttl.TotalMilliseconds)) : 0,
         };
         // Keep the legacy format, so that legacy peers can still read a document that one of them created.
-        RawJson value = held is { IsDeleted: false } && BrowserDocument.TryRead(book.Cache.Load(held).Entry.Value, out BrowserDocument? browsers)
-            ? browsers.With(store.Value, writers.Run.Now)
+        RawJson value = held is { IsDeleted: false } && LegacyDocument.TryRead(table.Cache.Load(held).Entry.Value, out LegacyDocument? legacy)
+            ? legacy.With(store.Value, writers.Run.Now)
             : store.Value;
         Write(request, label, store.Name, value, space == DocumentSpace.Private ? GrantsOf(key, store.Name) : null, end);
     }
@@ -61,9 +61,9 @@ internal sealed class DocumentWrites(
         Grants grants = GrantsOf(key, set.Name);
         Document document = catalogue.Read(key)!;
         // A restored state directory may lack the grant that is being revoked.
-        bool isSo = grants.Keys.ContainsKey(set.Reader) == set.MayRead && document.Readers.Any(set.Reader.SameBytes) == set.MayRead
+        bool isUnchanged = grants.Keys.ContainsKey(set.Reader) == set.MayRead && document.Readers.Any(set.Reader.SameBytes) == set.MayRead
             && (set.MayRead || catchUp.HasCompared);
-        if (isSo || set.Reader.SameBytes(mesh.Self))
+        if (isUnchanged || set.Reader.SameBytes(mesh.Self))
         {
             end(new Found(document));
             return;
@@ -71,28 +71,28 @@ internal sealed class DocumentWrites(
 
         grants = set.MayRead ? grants.Grant(set.Reader, PublicKeyOf(set.Reader)) : grants.Revoke(set.Reader, writers.Run.Now);
         // Written as a rewrite: the value is unchanged and must not win over a later one that this peer has not received.
-        Write(VersionRequest.Again(key, held), held.Description.Label!, set.Name, ApplicationJson.Write(document.Value), grants, end);
+        Write(VersionRequest.ForRewrite(key, held), held.Description.Label!, set.Name, ApplicationJson.Write(document.Value), grants, end);
     }
 
     /// <summary>Writes a version again with the same value: under the current network key, and for those who may read the document now.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
     public void Rewrite(EntryHead head, Action<object> end)
     {
-        DhtKey key = book.Cache.Load(head).Entry.Key;
-        if (book.Open(head) is not { Value.IsAbsent: false } opened)
-            throw new MeshException(MeshErrors.NotReadable, $"document '{head.ShownName}' cannot be read here, or is not complete");
-        Grants? grants = head.IsPrivate ? GrantsOf(key, head.ShownName!) : null;
-        Write(VersionRequest.Again(key, head), opened.Label, head.ShownName!, opened.Value, grants, end);
+        DhtKey key = table.Cache.Load(head).Entry.Key;
+        if (table.Open(head) is not { Value.IsAbsent: false } opened)
+            throw new MeshException(MeshErrors.NotReadable, $"document '{head.DisplayName}' cannot be read here, or is not complete");
+        Grants? grants = head.IsPrivate ? GrantsOf(key, head.DisplayName!) : null;
+        Write(VersionRequest.ForRewrite(key, head), opened.Label, head.DisplayName!, opened.Value, grants, end);
     }
 
     /// <summary>A version of an own private document that is encrypted for a revoked reader, or a winner that lacks a granted one.</summary>
     /// <exception cref="MeshException">The versions cannot be read.</exception>
     public EntryHead? FindWrongReaders(ulong place)
     {
-        if (book.Replica.Visible(place) is not [var winner, _, ..] visible)
+        if (table.Replica.Visible(place) is not [var winner, _, ..] visible)
             return null;
-        ICollection<PeerIdentity> readers = [.. GrantsOf(book.Cache.Load(winner).Entry.Key, winner.Name).Keys.Keys];
-        return visible.FirstOrDefault(head => head.IsPrivate && book.Open(head)?.Grants is { } grants
+        ICollection<PeerIdentity> readers = [.. GrantsOf(table.Cache.Load(winner).Entry.Key, winner.Name).Keys.Keys];
+        return visible.FirstOrDefault(head => head.IsPrivate && table.Open(head)?.Grants is { } grants
             && (head == winner ? !grants.Keys.Keys.SequenceEqual(readers) : grants.Keys.Keys.Except(readers).Any()));
     }
 
@@ -109,29 +109,29 @@ internal sealed class DocumentWrites(
         RequireVersion(delete.Name, held, delete.Options.IfVersion);
         if (key is null || held is null)
         {
-            end(new Changed(WasThere: false));
+            end(new Changed(Existed: false));
             return;
         }
 
         names.RequireOwner(key, delete.Name);
-        if (_deleted.Count == MostDeleted)
+        if (_deleted.Count == MaxDeletedNames)
             _deleted.Clear();
         if (key.IsOwned)
             _deleted.Add(names.Parse(delete.Name).Label);
         writers.Removals.Delete(
-            delete.Name, key, [.. book.Table.At(held.Place), .. book.Arriving(held.Place)], with: [],
-            refused => end(refused ?? (object)new Changed(WasThere: true)));
+            delete.Name, key, [.. table.Entries.At(held.Place), .. table.Arriving(held.Place)], with: [],
+            refused => end(refused ?? (object)new Changed(Existed: true)));
     }
 
     private static void RequireVersion(string name, EntryHead? held, string? asked)
     {
-        string there = held is { IsDeleted: false } ? held.Version : "";
-        if (asked is not null && asked != there)
+        string current = held is { IsDeleted: false } ? held.Version : "";
+        if (asked is not null && asked != current)
             throw new MeshException(
                 MeshErrors.Conflict,
-                there.Length == 0 ? $"document '{name}' is not there; write it without naming a version"
-                : asked.Length == 0 ? $"document '{name}' is there already, as version {there}"
-                : $"document '{name}' is version {there} by now, not {asked}; read it and change that");
+                current.Length == 0 ? $"document '{name}' is not there; write it without naming a version"
+                : asked.Length == 0 ? $"document '{name}' is there already, as version {current}"
+                : $"document '{name}' is version {current} by now, not {asked}; read it and change that");
     }
 
     private void StoreFrozen(Store store, DhtKey key, string label, EntryHead? held, Action<object> end)
@@ -143,7 +143,7 @@ internal sealed class DocumentWrites(
         else if (held.IsDeleted || !CanonicalJson.AreEqual(ApplicationJson.Write(catalogue.Read(key)!.Value), store.Value))
             throw new MeshException(
                 MeshErrors.Frozen, $"document '{store.Name}' is frozen{(held.IsDeleted ? " and was deleted" : "")}; choose another name");
-        else if (book.Secrecy.UsesOldKey(book.Cache.Load(held).Entry))
+        else if (table.Encryption.UsesOldKey(table.Cache.Load(held).Entry))
             Rewrite(held, end);
         else
             end(new Found(catalogue.Read(key)));
@@ -158,13 +158,13 @@ internal sealed class DocumentWrites(
     }
 
     private bool IsOwnDeleted(string name) =>
-        _deleted.Contains(name) || (mesh.Ports.Key is { Id: var own } && name.Length <= DocumentBook.MaxOwnedLabel
-            && ((bool[])[false, true]).Any(isFrozen => names.Held(book.KeyOf(name, own, isFrozen)) is { IsDeleted: true }));
+        _deleted.Contains(name) || (mesh.Ports.Key is { Id: var own } && name.Length <= DocumentTable.MaxOwnedLabel
+            && ((bool[])[false, true]).Any(isFrozen => names.Held(table.KeyOf(name, own, isFrozen)) is { IsDeleted: true }));
 
     private string PublicKeyOf(PeerId peer)
     {
         string? key = mesh.Ports.PeerKeys.Identity.Find(peer)
-            ?? book.Table.All.Where(head => head.Writer.SameBytes(peer)).Select(book.Cache.Find)
+            ?? table.Entries.All.Where(head => head.Writer.SameBytes(peer)).Select(table.Cache.Find)
                 .FirstOrDefault(found => found?.Proof.Level == ProofLevel.Verified)?.Entry.Signature?.Key;
         return key is not null && mesh.Ports.Verifier.TryGetId(key, out PeerId id) && id.SameBytes(peer) ? key : throw new MeshException(
             MeshErrors.NotEncrypted,
@@ -175,9 +175,9 @@ internal sealed class DocumentWrites(
     private Grants GrantsOf(DhtKey key, string name)
     {
         Grants grants = mesh.Ports.Key is { } own ? Grants.None.Grant(own.Id, own.PublicKey) : Grants.None;
-        foreach (EntryHead head in book.Replica.Visible(EntryHead.PlaceOf(key)).Append(names.Held(key)).Distinct().OfType<EntryHead>())
+        foreach (EntryHead head in table.Replica.Visible(EntryHead.PlaceOf(key)).Append(names.Held(key)).Distinct().OfType<EntryHead>())
         {
-            if (head is { IsPrivate: true, IsDeleted: false } && book.Open(head) is { } opened)
+            if (head is { IsPrivate: true, IsDeleted: false } && table.Open(head) is { } opened)
                 grants = grants.Merge(opened.Grants ?? throw new MeshException(
                     MeshErrors.Busy, $"document '{name}' is still arriving, and with it who can read it; write it again soon, or delete it first"));
         }
@@ -188,8 +188,8 @@ internal sealed class DocumentWrites(
     private void Write(VersionRequest request, string label, string name, RawJson value, Grants? grants, Action<object> end)
     {
         DhtKey key = request.Key;
-        RawJson whole = book.Secrecy.SealFor(key, value, grants);
-        int room = book.Secrecy.Room(mesh.Settings.Documents.ValueBytes);
+        RawJson whole = table.Encryption.SealFor(key, value, grants);
+        int room = table.Encryption.MaxValueBytes(mesh.Settings.Documents.ValueBytes);
         request = request with { HasParts = whole.Utf8.Length > room };
         Found? written = null;
         writers.Versions.Write(name, request, Make, refused => end(refused ?? (object)written!));
@@ -198,28 +198,28 @@ internal sealed class DocumentWrites(
         {
             IReadOnlyList<EntryHead> parts = request.HasParts ? MakeParts(key, label, name, whole, stamp.Time, room) : [];
             EntryHead document = writers.Entries.Make(name, stamp.Causality, () => DocumentEntry.Create(
-                key, book.Secrecy.Seal(key, new(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole)), mesh.Self, stamp.Time,
+                key, table.Encryption.Seal(key, new(label, "", request.HasParts ? DocumentParts.Describe(whole) : whole)), mesh.Self, stamp.Time,
                 stamp.Life, grants is not null, parts: parts.Count, past: stamp.Past));
             document.Description = new(
                 label == document.Name ? document.Name : label, request.HasParts ? whole.Utf8.Length : document.Entry!.Entry.Value.Utf8.Length,
                 IsReadable: true, grants?.Keys.Count > 1);
             // Reply with the version that was written, even if another one has replaced it by then.
-            written = new(DocumentFacts.Of(book.Network, document.Entry!, new(label, "", value) { Grants = grants }));
+            written = new(DocumentMapper.Of(table.Network, document.Entry!, new(label, "", value) { Grants = grants }));
             return [.. parts, document];
         }
     }
 
     private IReadOnlyList<EntryHead> MakeParts(DhtKey key, string label, string name, RawJson whole, long time, int room)
     {
-        long most = mesh.Settings.Documents.DocumentBytes;
-        return whole.Utf8.Length > most
+        long maxBytes = mesh.Settings.Documents.DocumentBytes;
+        return whole.Utf8.Length > maxBytes
             ? throw new MeshException(
                 MeshErrors.TooLarge,
-                $"document '{name}' of {whole.Utf8.Length} bytes, encrypted if it is private, exceeds the {most} bytes that one may have (storage.document-bytes); split it")
-            : [.. DocumentParts.Cut(whole, (room - 64) / 4 * 3).Select((part, number) =>
+                $"document '{name}' of {whole.Utf8.Length} bytes, encrypted if it is private, exceeds the {maxBytes} bytes that one may have (storage.document-bytes); split it")
+            : [.. DocumentParts.Split(whole, (room - 64) / 4 * 3).Select((part, number) =>
             {
                 string item = DocumentParts.ItemOf(time, mesh.Self, number);
-                RawJson content = book.Secrecy.Seal(key, new(label, item, part));
+                RawJson content = table.Encryption.Seal(key, new(label, item, part));
                 return writers.Entries.Make(
                     name, causality: null, () => DocumentEntry.Create(key, content, mesh.Self, time, kind: DocumentKind.Part, item: item));
             })];

@@ -5,12 +5,12 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Signs and commits local entries. They become visible and are published only once they are durable.</summary>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="commits">Persists the entries.</param>
 /// <param name="publish">Publishes the entries of a write once they are in the table.</param>
 /// <param name="makeRoom">Purges entries that are no longer needed.</param>
 internal sealed class OwnEntries(
-    MeshContext mesh, DocumentBook book, DocumentCommits commits, Action<IReadOnlyList<EntryHead>> publish, Action makeRoom)
+    MeshContext mesh, DocumentTable table, DocumentCommits commits, Action<IReadOnlyList<EntryHead>> publish, Action makeRoom)
 {
     private readonly IPeerKey? _key = mesh.Ports.Key;
 
@@ -25,14 +25,14 @@ internal sealed class OwnEntries(
         }
         catch (ArgumentException error)
         {
-            throw new MeshException(MeshErrors.BadContent, $"document '{name}' cannot be written: {Without(error)}");
+            throw new MeshException(MeshErrors.BadContent, $"document '{name}' cannot be written: {MessageWithoutParamName(error)}");
         }
 
-        long most = mesh.Settings.Documents.ValueBytes;
-        if (entry.Value.Utf8.Length > most)
+        long maxBytes = mesh.Settings.Documents.ValueBytes;
+        if (entry.Value.Utf8.Length > maxBytes)
             throw new MeshException(
                 MeshErrors.TooLarge,
-                $"document '{name}' of {entry.Value.Utf8.Length} bytes exceeds the {most} bytes that one may have (storage.value-bytes); split it");
+                $"document '{name}' of {entry.Value.Utf8.Length} bytes exceeds the {maxBytes} bytes that one may have (storage.value-bytes); split it");
         return EntryHead.Of(_key is null
             ? new(entry, RecordProof.Unsigned)
             : new(_key.Sign(entry), new(_key.Id.SameBytes(mesh.Self) ? ProofLevel.Verified : ProofLevel.Unproven, _key.Id)));
@@ -47,17 +47,17 @@ internal sealed class OwnEntries(
     public void Write(string name, IReadOnlyList<EntryHead> entries, IEnumerable<EntryHead> deleted, Action<MeshProtocol.Refused?> then)
     {
         EntryHead[] replaced =
-            [.. entries.SelectMany(head => book.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
+            [.. entries.SelectMany(head => table.Replica.Replaces(head) ?? Losing(head, name)).Union(deleted.Where(head => head.IsHeld))];
         // A copy for members of version 0.2.0 shares its parts with the original, which may stay.
-        IEnumerable<EntryHead> staying = replaced.Where(head => head.Parts > 0).SelectMany(head => book.Table.At(head.Place)).Except(replaced);
-        replaced = [.. replaced, .. replaced.SelectMany(book.PartsOf).Except(staying.SelectMany(book.PartsOf))];
-        if (!entries.All(head => head.IsDeletion) && !book.Replica.HasRoom(entries, replaced))
+        IEnumerable<EntryHead> staying = replaced.Where(head => head.Parts > 0).SelectMany(head => table.Entries.At(head.Place)).Except(replaced);
+        replaced = [.. replaced, .. replaced.SelectMany(table.PartsOf).Except(staying.SelectMany(table.PartsOf))];
+        if (!entries.All(head => head.IsDeletion) && !table.Replica.HasRoom(entries, replaced))
         {
             makeRoom();
-            if (!book.Replica.HasRoom(entries, replaced))
+            if (!table.Replica.HasRoom(entries, replaced))
                 throw new MeshException(
                     MeshErrors.StoreFull,
-                    $"there is no room for document '{name}': {book.Table.Count - book.Table.Deletions} documents, items and parts, {book.Table.Bytes} "
+                    $"there is no room for document '{name}': {table.Entries.Count - table.Entries.Deletions} documents, items and parts, {table.Entries.Bytes} "
                     + "bytes in all, are here (storage.documents, storage.bytes); delete some (pigeon store usage shows what fills the store), or raise "
                     + "the bound at every member");
         }
@@ -67,7 +67,7 @@ internal sealed class OwnEntries(
             try
             {
                 if (refused is null)
-                    Show(entries);
+                    Apply(entries);
             }
             catch (Exception fault)
             {
@@ -80,7 +80,7 @@ internal sealed class OwnEntries(
     }
 
     // Strips the parameter name, which means nothing to the application.
-    private static string Without(ArgumentException error)
+    private static string MessageWithoutParamName(ArgumentException error)
     {
         int name = error.ParamName is null ? -1 : error.Message.LastIndexOf($" (Parameter '{error.ParamName}')", StringComparison.Ordinal);
         return name < 0 ? error.Message : error.Message[..name];
@@ -92,13 +92,13 @@ internal sealed class OwnEntries(
         : throw new MeshException(MeshErrors.Conflict, $"document '{name}' was not written: a version that is here outranks it; delete it first");
 
     // Another peer's version may have arrived meanwhile and may win.
-    private void Show(IReadOnlyList<EntryHead> entries)
+    private void Apply(IReadOnlyList<EntryHead> entries)
     {
         foreach (EntryHead head in entries)
-            book.Replica.Add(head);
-        book.DropParts(entries[0].Name);
+            table.Replica.Add(head);
+        table.DropParts(entries[0].Name);
         if (entries.Any(head => head.IsDeletion))
-            book.Abandon(static _ => false);
+            table.Abandon(static _ => false);
         publish([.. entries.Where(head => head.IsHeld)]);
     }
 }

@@ -4,14 +4,14 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Deletes versions by writing removals for their origins, and periodically compacts a replica's removals into a summary.</summary>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="run">Numbers the writes.</param>
 /// <param name="hasLegacyMembers">Whether members of version 0.2.0 may have a copy.</param>
-internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntries entries, RunClock run, Func<bool> hasLegacyMembers)
+internal sealed class OwnRemovals(MeshContext mesh, DocumentTable table, OwnEntries entries, RunClock run, Func<bool> hasLegacyMembers)
 {
     // A summary of at most this many ranges is written with every deletion; a larger one after this many deletions per summary entry.
-    private const int Few = 16;
+    private const int SummaryThreshold = 16;
 
     private readonly Dictionary<ulong, int> _sinceSummary = [];      // by place; pending deletions are not in the table yet
 
@@ -44,14 +44,14 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
         foreach (IGrouping<ulong, Dot> replica in origins.GroupBy(origin => origin.Replica))
         {
             DhtKey key = owner is { } id
-                ? DhtKey.Owned(book.Network, id, DocumentReplica.Removals)
-                : DhtKey.Plain(book.Network, DocumentReplica.Removals);
+                ? DhtKey.Owned(table.Network, id, DocumentReplica.Removals)
+                : DhtKey.Plain(table.Network, DocumentReplica.Removals);
             string item = DocumentReplica.ItemOf(replica.Key);
             ulong place = EntryHead.PlaceOf(key, DocumentKind.Removal, item);
-            IReadOnlyList<EntryHead> held = book.Table.At(place);
-            RangeSet ended = book.Replica.Origins.EndedOf(owner, replica.Key);
+            IReadOnlyList<EntryHead> held = table.Entries.At(place);
+            RangeSet ended = table.Replica.Origins.EndedOf(owner, replica.Key);
             RangeSet ranges = new(replica.Select(origin => new NumberRange(origin.Number, origin.Number)).OrderBy(range => range.From));
-            if (ended.Ranges.Count <= Few + ranges.Ranges.Count || IsSummaryDue(place, held.Count, ended.Ranges.Count))
+            if (ended.Ranges.Count <= SummaryThreshold + ranges.Ranges.Count || IsSummaryDue(place, held.Count, ended.Ranges.Count))
                 ranges = new(ended.Ranges.Concat(ranges.Ranges));
             long later = Math.Min(held.Select(head => head.Time + 1).Append(time).Max(), JsonNumber.MaxSafeInteger - 1);
             removals.AddRange(ranges.Ranges.Chunk(RangeSet.MaxInRemoval).Select(chunk => entries.Make(
@@ -68,8 +68,8 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
         // A version without causality has no origin to end, so the tombstone has to name its history.
         IReadOnlyList<EntryHead> visible = VersionRules.Visible(place);
         EntryHead deleted = visible.FirstOrDefault(head => head.Causality is null) ?? visible.Concat(place).First(head => !head.IsDeleted);
-        (long time, long life) = run.Over(VersionRules.LegacyWinner(place));
-        DocumentEntry entry = book.Cache.Load(deleted).Entry;
+        (long time, long life) = run.Outrank(VersionRules.LegacyWinner(place));
+        DocumentEntry entry = table.Cache.Load(deleted).Entry;
         return entries.Make(name, causality: null, () => DocumentEntry.Create(
             key, default, mesh.Self, time, life, kind: deleted.Kind, item: deleted.Item, past: OwnVersions.PastOver(entry)));
     }
@@ -79,8 +79,8 @@ internal sealed class OwnRemovals(MeshContext mesh, DocumentBook book, OwnEntrie
 
     private bool IsSummaryDue(ulong place, int removals, int ranges)
     {
-        int since = _sinceSummary.GetValueOrDefault(place, Few);
-        bool isDue = since >= Few && removals >= Few * (2 + (ranges / RangeSet.MaxInRemoval));
+        int since = _sinceSummary.GetValueOrDefault(place, SummaryThreshold);
+        bool isDue = since >= SummaryThreshold && removals >= SummaryThreshold * (2 + (ranges / RangeSet.MaxInRemoval));
         _sinceSummary[place] = isDue ? 0 : since + 1;
         return isDue;
     }

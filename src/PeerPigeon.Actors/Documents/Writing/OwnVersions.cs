@@ -4,11 +4,11 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Writes a new version of a document, map field or set element, and records which local versions it replaces.</summary>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="entries">Signs and commits entries.</param>
 /// <param name="removals">Creates removals for surplus origins.</param>
 /// <param name="run">Numbers the writes.</param>
-internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemovals removals, RunClock run)
+internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRemovals removals, RunClock run)
 {
     // Replicas that a version vector keeps. A version of one that was dropped from it shows as a conflict, should it still turn up.
     private const int KeptSeen = 32;
@@ -32,7 +32,7 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
     public void Write(string name, VersionRequest request, Func<VersionStamp, IReadOnlyList<EntryHead>> make, Action<MeshProtocol.Refused?> then)
     {
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
-        run.Evade(book.Table.At(place), book.Replica.Origins.EndedOf(request.Key.Owner, run.Replica), request.Key.IsOwned);
+        run.RotateReplicaIfForged(table.Entries.At(place), table.Replica.Origins.EndedOf(request.Key.Owner, run.Replica), request.Key.IsOwned);
         (long, long) creations = run.Creations;
         try
         {
@@ -54,8 +54,8 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
 
     private VersionStamp Stamp(string name, VersionRequest request, ulong place, List<Dot> surplus)
     {
-        IReadOnlyList<EntryHead> held = book.Table.At(place), visible = VersionRules.Visible(held);
-        EntryHead[] known = [.. held, .. book.Arriving(place)];
+        IReadOnlyList<EntryHead> held = table.Entries.At(place), visible = VersionRules.Visible(held);
+        EntryHead[] known = [.. held, .. table.Arriving(place)];
         EntryHead[] replaced =
             [.. held.Where(head => !head.IsDeleted && (request.Rewritten is null || head == request.Rewritten || !visible.Contains(head)))];
         // An addition to a set gets its own origin, so that it survives a concurrent removal of earlier additions.
@@ -65,7 +65,7 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
         bool isRenewal = request.Rewritten is null && replaced.Any(head => head.Causality?.Expires > 0);
 
         EntryHead? top = VersionRules.LegacyWinner(known);
-        (long time, long life) = run.Over(top);
+        (long time, long life) = run.Outrank(top);
         life = Math.Max(life, top is { IsDeleted: true } || isRenewal ? top!.Life + 1 : 1);
         life = Math.Max(life, request.Key.IsOwned ? EntryHead.CausalLife : 1);
         time = Math.Max(time, Math.Max(life, request.HasParts && _lastPartsTime - time is >= 0 and < 60_000 ? _lastPartsTime + 1 : 0));
@@ -74,7 +74,7 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
         long clock = request.Rewritten is null ? run.After(known) : replaced.Max(head => head.Clock) + 1;
         if (clock > Causality.MaxClock)
             throw new MeshException(MeshErrors.Conflict, $"document '{name}' has a version that is dated at the end of time; delete it first");
-        return new(time, life, edited is null ? [] : PastOver(book.Cache.Load(edited).Entry), new(run.NextWrite(), clock)
+        return new(time, life, edited is null ? [] : PastOver(table.Cache.Load(edited).Entry), new(run.NextWrite(), clock)
         {
             Seen = SeenOf(replaced),
             Origins = OriginsOf(request.Key, replaced, isNew: edited is null || isRenewal, surplus),
@@ -101,7 +101,7 @@ internal sealed class OwnVersions(DocumentBook book, OwnEntries entries, OwnRemo
         const int Kept = Causality.MaxOrigins / 2;
         List<Dot> origins =
             [.. replaced.SelectMany(head => head.Causality?.Origins ?? []).Distinct()
-                .Where(origin => !book.Replica.Origins.HasEnded(key.Owner, origin))];
+                .Where(origin => !table.Replica.Origins.HasEnded(key.Owner, origin))];
         if (!isNew && origins.Count > 0)
             return [.. origins.Take(Causality.MaxOrigins)];
         // The first origins keep the earlier versions alive at peers that get the removal of the others before they get this one.
@@ -131,7 +131,7 @@ internal sealed record VersionRequest(DhtKey Key, DocumentKind Kind = DocumentKi
     public bool HasParts { get; init; }
 
     /// <summary>The request to write a version again.</summary>
-    public static VersionRequest Again(DhtKey key, EntryHead head) => new(key, head.Kind, head.Item)
+    public static VersionRequest ForRewrite(DhtKey key, EntryHead head) => new(key, head.Kind, head.Item)
     {
         Rewritten = head, IsProvisional = head.Causality?.IsProvisional == true, Expires = head.Causality?.Expires ?? 0,
     };

@@ -6,27 +6,27 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Finds the versions that would become unreadable if the earlier network keys were dropped.</summary>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="names">Knows who may write.</param>
-internal sealed class Reencryption(MeshContext mesh, DocumentBook book, DocumentNames names)
+internal sealed class Reencryption(MeshContext mesh, DocumentTable table, DocumentNames names)
 {
     /// <summary>Searches one branch of the hash tree, so that other calls can run between branches.</summary>
     /// <exception cref="MeshException">The newest key is not in use yet, or the disk cannot be read.</exception>
     public Stale Find(int branch)
     {
-        if (book.Secrecy.NewestKeyDue is { } due)
+        if (table.Encryption.NewestKeyDue is { } due)
             throw new MeshException(MeshErrors.Conflict, $"the newest network key is not used before {due:u}; re-encrypt after that");
-        IEnumerable<EntryHead> heads = Enumerable.Range(branch * HashTree.Width, HashTree.Width).SelectMany(book.Table.InLeaf)
+        IEnumerable<EntryHead> heads = Enumerable.Range(branch * HashTree.Width, HashTree.Width).SelectMany(table.Entries.InLeaf)
             .Where(head => head.Kind is not (DocumentKind.Part or DocumentKind.Removal or DocumentKind.Note)).GroupBy(head => head.Place)
             .SelectMany(place => VersionRules.Visible([.. place]));
-        return new([.. heads.Where(head => IsCounted(head) && book.Secrecy.UsesOldKey(book.Cache.Load(head).Entry)).Select(head => (
-            new StaleEntry(head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, head.ShownName, head.Owner ?? head.Writer),
+        return new([.. heads.Where(head => IsCounted(head) && table.Encryption.UsesOldKey(table.Cache.Load(head).Entry)).Select(head => (
+            new StaleEntry(head.Kind == DocumentKind.Cleared ? DocumentKind.Counter : head.Kind, head.DisplayName, head.Owner ?? head.Writer),
             MayRewrite(head) ? new Rewrite(head.Description.Label!, head.Place, head.Id) : null))]);
     }
 
     // A sum that has been cleared as a whole is not read any more.
-    private bool IsCounted(EntryHead head) => head.Kind != DocumentKind.Counter || !book.Table.PlacesOf(head.Name, DocumentKind.Cleared)
-        .SelectMany(book.Table.At).Any(mark => mark.Item == head.Item && CounterWrites.IsCleared(head, mark));
+    private bool IsCounted(EntryHead head) => head.Kind != DocumentKind.Counter || !table.Entries.PlacesOf(head.Name, DocumentKind.Cleared)
+        .SelectMany(table.Entries.At).Any(mark => mark.Item == head.Item && CounterWrites.IsCleared(head, mark));
 
     private bool MayRewrite(EntryHead head) => head.Description.IsReadable && names.MayWrite(head.Owner)
         && (head.Kind != DocumentKind.Counter

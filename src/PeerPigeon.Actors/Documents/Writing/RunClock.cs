@@ -43,7 +43,7 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
 
     /// <summary>Returns the time and life with which an entry outranks another on peers of version 0.2.0.</summary>
     /// <remarks>They reject timestamps far in the future, so such an entry is outranked by a higher life with the current time.</remarks>
-    public (long Time, long Life) Over(EntryHead? held)
+    public (long Time, long Life) Outrank(EntryHead? held)
     {
         long now = Math.Max(Now, 0);
         if (held is null)
@@ -62,7 +62,7 @@ internal sealed class RunClock(MeshContext mesh, IActorClock clock, Random rando
     }
 
     /// <summary>Switches to a new replica id if a malicious peer claims to have seen or removed writes that this replica has not made yet.</summary>
-    public void Evade(IEnumerable<EntryHead> versions, RangeSet ended, bool isOwned)
+    public void RotateReplicaIfForged(IEnumerable<EntryHead> versions, RangeSet ended, bool isOwned)
     {
         if (versions.Any(head => head.Causality?.HasSeen(new(Replica, Writes + 1)) == true)
             || (ended.Ranges is [.., var last] && last.To > (isOwned ? Creations.Owned : Creations.Shared)))

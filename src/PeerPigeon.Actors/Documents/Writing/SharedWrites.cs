@@ -5,10 +5,10 @@ namespace PeerPigeon.Actors;
 
 /// <summary>Reads and writes replicated maps and sets. Each item is a separate entry, so changes to different items never conflict.</summary>
 /// <param name="mesh">The context of the local mesh.</param>
-/// <param name="book">The documents.</param>
+/// <param name="table">The documents.</param>
 /// <param name="names">Resolves names to keys.</param>
 /// <param name="writers">Write local entries.</param>
-internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, DocumentNames names, Writers writers)
+internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, DocumentNames names, Writers writers)
 {
     /// <summary>The error for items that are encrypted with a key that this peer lacks.</summary>
     public static MeshException Unreadable(string name) => new(
@@ -21,14 +21,14 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
     public Items Get(GetItems get)
     {
         DhtKey key = names.CollectionKey(get.Name);
-        return new([.. (get.Places ?? book.Table.PlacesOf(key.Name, get.Kind)).SelectMany(place => book.Replica.Visible(place).Take(1))
+        return new([.. (get.Places ?? table.Entries.PlacesOf(key.Name, get.Kind)).SelectMany(place => table.Replica.Visible(place).Take(1))
             .Select(head => Read(head, get.Name))]);
     }
 
     /// <summary>The concurrent values of a field that lose to the one that is read.</summary>
     /// <exception cref="MeshException">As for all items.</exception>
-    public Items Get(GetConflicts get) => new([.. book.Replica.Visible(
-            EntryHead.PlaceOf(names.CollectionKey(get.Name), DocumentKind.Map, book.Secrecy.HideItem(get.Field)))
+    public Items Get(GetConflicts get) => new([.. table.Replica.Visible(
+            EntryHead.PlaceOf(names.CollectionKey(get.Name), DocumentKind.Map, table.Encryption.HideItem(get.Field)))
         .Select(head => Read(head, get.Name)).DistinctBy(item => item.Value).Skip(1)]);
 
     /// <summary>Writes or removes an item, and replies with <see cref="Changed"/>.</summary>
@@ -36,18 +36,18 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
     /// <exception cref="MeshException">It cannot be written.</exception>
     public void Set(SetItem set, Action<object> end)
     {
-        VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, book.Secrecy.HideItem(set.Item));
+        VersionRequest request = new(names.CollectionKey(set.Name), set.Kind, table.Encryption.HideItem(set.Item));
         ulong place = EntryHead.PlaceOf(request.Key, request.Kind, request.Item);
-        IReadOnlyList<EntryHead> visible = book.Replica.Visible(place);
-        Changed changed = new(WasThere: visible.Count > 0);
+        IReadOnlyList<EntryHead> visible = table.Replica.Visible(place);
+        Changed changed = new(Existed: visible.Count > 0);
         // Identical additions that were queued at the same time share one write.
         if (set is { Kind: DocumentKind.Set, Value.IsAbsent: false } && visible is [{ Causality: { Origins: [.., var origin], Dot: var dot } }]
             && dot.Replica == writers.Run.Replica && origin.Replica == dot.Replica && dot.Number > set.After)
             end(changed);
         else if (!set.Value.IsAbsent)
             Write(request, new(set.Name, set.Item, set.Value), refused => end(refused ?? (object)changed));
-        else if (changed.WasThere)
-            writers.Removals.Delete(set.Name, request.Key, book.Table.At(place), with: [], refused => end(refused ?? (object)changed));
+        else if (changed.Existed)
+            writers.Removals.Delete(set.Name, request.Key, table.Entries.At(place), with: [], refused => end(refused ?? (object)changed));
         else
             end(changed);
     }
@@ -55,7 +55,7 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
     /// <summary>Writes a version again under the current network key.</summary>
     /// <exception cref="MeshException">It cannot be read or written.</exception>
     public void Rewrite(EntryHead head, Action<object> end) => Write(
-        VersionRequest.Again(book.Cache.Load(head).Entry.Key, head), book.Open(head) ?? throw Unreadable(head.Name),
+        VersionRequest.ForRewrite(table.Cache.Load(head).Entry.Key, head), table.Open(head) ?? throw Unreadable(head.Name),
         refused => end(refused ?? (object)new Done()));
 
     /// <summary>Removes every item, and replies with <see cref="Changed"/>.</summary>
@@ -63,22 +63,22 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentBook book, Document
     public void Clear(Clear clear, Action<object> end)
     {
         DhtKey key = names.CollectionKey(clear.Name);
-        EntryHead[] versions = [.. book.Table.PlacesOf(key.Name, clear.Kind).SelectMany(book.Table.At)];
+        EntryHead[] versions = [.. table.Entries.PlacesOf(key.Name, clear.Kind).SelectMany(table.Entries.At)];
         if (versions.Length == 0)
-            end(new Changed(WasThere: false));
+            end(new Changed(Existed: false));
         else
-            writers.Removals.Delete(clear.Name, key, versions, with: [], refused => end(refused ?? (object)new Changed(WasThere: true)));
+            writers.Removals.Delete(clear.Name, key, versions, with: [], refused => end(refused ?? (object)new Changed(Existed: true)));
     }
 
     private Item Read(EntryHead head, string name) =>
-        book.Open(head) is { } opened ? new(head.Place, opened.Item, opened.Value) : throw Unreadable(name);
+        table.Open(head) is { } opened ? new(head.Place, opened.Item, opened.Value) : throw Unreadable(name);
 
     private void Write(VersionRequest request, OpenedEntry item, Action<MeshProtocol.Refused?> then) => writers.Versions.Write(
         item.Label, request,
         stamp =>
         {
             EntryHead head = writers.Entries.Make(item.Label, stamp.Causality, () => DocumentEntry.Create(
-                request.Key, book.Secrecy.Seal(request.Key, item), mesh.Self, stamp.Time, stamp.Life, kind: request.Kind, item: request.Item,
+                request.Key, table.Encryption.Seal(request.Key, item), mesh.Self, stamp.Time, stamp.Life, kind: request.Kind, item: request.Item,
                 past: stamp.Past));
             head.Description = new(item.Label, Number: 0, IsReadable: true);
             return [head];

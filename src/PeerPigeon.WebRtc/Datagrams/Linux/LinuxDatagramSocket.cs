@@ -16,7 +16,7 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
 
     private readonly Socket _socket;
     private readonly int _file;
-    private readonly EventBell _bell = new();
+    private readonly EventFd _wakeEvent = new();
     private readonly ReceiveBatch _batch = new();
     private readonly bool _isIPv6;
     private bool _segmenting;
@@ -31,13 +31,13 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
         _isIPv6 = socket.AddressFamily == AddressFamily.InterNetworkV6;
         Local = UdpAddress.From((IPEndPoint)socket.LocalEndPoint!);
         int bytes = DatagramSockets.BufferBytes;
-        Try(LibC.SolSocket, LibC.SoReceiveBufferForce, bytes);   // only for the privileged; others keep what the system allows
-        Try(LibC.SolSocket, LibC.SoSendBufferForce, bytes);
+        TrySetOption(LibC.SolSocket, LibC.SoReceiveBufferForce, bytes);   // only for the privileged; others keep what the system allows
+        TrySetOption(LibC.SolSocket, LibC.SoSendBufferForce, bytes);
         int none;
         uint length = sizeof(int);
         _segmenting = segmenting && LibC.getsockopt(_file, LibC.SolUdp, LibC.UdpSegment, &none, &length) == 0;
         if (_segmenting)
-            Try(LibC.SolUdp, LibC.UdpGro, 1);
+            TrySetOption(LibC.SolUdp, LibC.UdpGro, 1);
     }
 
     /// <inheritdoc />
@@ -53,15 +53,15 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     public int Receive(IDatagramSink sink, long timeoutMicros)
     {
         int messages = _batch.Receive(_file);
-        bool heard = false;
-        if (messages == 0 && timeoutMicros != 0 && !_bell.IsRung)
+        bool wasWoken = false;
+        if (messages == 0 && timeoutMicros != 0 && !_wakeEvent.IsSignaled)
         {
-            heard = Wait(timeoutMicros);
+            wasWoken = Wait(timeoutMicros);
             messages = _batch.Receive(_file);
         }
 
-        if (heard || _bell.IsRung)
-            _bell.Silence();
+        if (wasWoken || _wakeEvent.IsSignaled)
+            _wakeEvent.Reset();
         int count = 0;
         for (int i = 0; i < messages; i++)
             count += _batch.Deliver(i, _isIPv6, sink);
@@ -89,26 +89,26 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
     }
 
     /// <inheritdoc />
-    public void Wake() => _bell.Ring();
+    public void Wake() => _wakeEvent.Signal();
 
     /// <inheritdoc />
     public void Dispose()
     {
         _socket.Dispose();
-        _bell.Dispose();
+        _wakeEvent.Dispose();
         _batch.Dispose();
     }
 
     private static int Segments(int bytes, int segment) => (bytes + segment - 1) / segment;
 
-    private void Try(int level, int option, int value) => _ = LibC.setsockopt(_file, level, option, &value, sizeof(int));
+    private void TrySetOption(int level, int option, int value) => _ = LibC.setsockopt(_file, level, option, &value, sizeof(int));
 
     /// <returns>Whether the wake-up event was signaled.</returns>
     private bool Wait(long timeoutMicros)
     {
         LibC.PollEntry* entries = stackalloc LibC.PollEntry[2];
         entries[0] = new() { File = _file, Wanted = LibC.PollIn };
-        entries[1] = new() { File = _bell.File, Wanted = LibC.PollIn };
+        entries[1] = new() { File = _wakeEvent.File, Wanted = LibC.PollIn };
         var time = new LibC.TimeSpec { Seconds = (nint)(timeoutMicros / 1_000_000), Nanos = (nint)(timeoutMicros % 1_000_000 * 1_000) };
         _ = LibC.ppoll(entries, 2, timeoutMicros < 0 ? null : &time, null);   // an interrupted poll counts as a wake-up
         return entries[1].Happened != 0;

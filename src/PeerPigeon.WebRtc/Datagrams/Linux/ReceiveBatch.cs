@@ -63,7 +63,7 @@ internal sealed unsafe class ReceiveBatch : SafeHandle
     {
         ref LibC.MultiMessage it = ref _messages[message];
         UdpAddress from = SocketAddressFormat.Read(new(it.Message.Name, SocketAddressFormat.IPv6Bytes), isIPv6);
-        int length = (int)it.Length, segment = SegmentOf(ref it.Message) is > 0 and var glued ? glued : Math.Max(1, length), count = 0;
+        int length = (int)it.Length, segment = SegmentOf(ref it.Message) is > 0 and var groSegment ? groSegment : Math.Max(1, length), count = 0;
         byte* bytes = _vectors[message].Start;
         int at = 0;
         do

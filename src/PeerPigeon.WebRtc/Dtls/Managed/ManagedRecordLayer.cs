@@ -39,7 +39,7 @@ internal sealed class ManagedRecordLayer(ManagedDtlsContext context, DtlsFingerp
     /// <inheritdoc />
     public override void Receive(long now, ReadOnlySpan<byte> datagram, IRecordSink sink)
     {
-        ReadOnlySpan<byte> records = datagram[..DtlsRecords.ValidPrefix(datagram, DtlsRecords.SealBytes)];
+        ReadOnlySpan<byte> records = datagram[..DtlsRecords.ValidPrefix(datagram, DtlsRecords.AeadOverheadBytes)];
         while (_isStarted && State != RecordState.Closed && !records.IsEmpty)
         {
             ReadOnlySpan<byte> record = DtlsRecords.TakeFirst(ref records);

@@ -47,7 +47,7 @@ internal sealed class RecordCipher : IDisposable
         record[0] = contentType;
         BinaryPrimitives.WriteUInt16BigEndian(record[DtlsRecords.VersionAt..], DtlsRecords.Version12);
         BinaryPrimitives.WriteInt64BigEndian(record[DtlsRecords.EpochAt..], Epoch1 | _nextSequence++);
-        BinaryPrimitives.WriteUInt16BigEndian(record[DtlsRecords.LengthAt..], (ushort)(plaintext.Length + DtlsRecords.SealBytes));
+        BinaryPrimitives.WriteUInt16BigEndian(record[DtlsRecords.LengthAt..], (ushort)(plaintext.Length + DtlsRecords.AeadOverheadBytes));
         ReadOnlySpan<byte> explicitNonce = record[DtlsRecords.EpochAt..DtlsRecords.LengthAt];
         explicitNonce.CopyTo(record[DtlsRecords.HeaderBytes..]);
         explicitNonce.CopyTo(_writeNonce.AsSpan(SaltBytes));

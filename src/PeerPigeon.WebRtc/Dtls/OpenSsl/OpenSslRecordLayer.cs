@@ -18,7 +18,7 @@ internal sealed unsafe class OpenSslRecordLayer : DtlsRecordLayer
     private readonly SslCallbacks _callbacks;
     private readonly nint _ssl;
     private bool _started;
-    private int _seal = DtlsRecords.SealBytes;
+    private int _seal = DtlsRecords.AeadOverheadBytes;
 
     public OpenSslRecordLayer(OpenSslContext context, DtlsFingerprint expected, int firstTimeoutMicros)
         : base(expected)
@@ -117,7 +117,7 @@ internal sealed unsafe class OpenSslRecordLayer : DtlsRecordLayer
         if (result == 1)
         {
             State = RecordState.Established;
-            _seal = Cipher!.Contains("CHACHA20", StringComparison.Ordinal) ? DtlsRecords.ChaChaSealBytes : DtlsRecords.SealBytes;
+            _seal = Cipher!.Contains("CHACHA20", StringComparison.Ordinal) ? DtlsRecords.ChaChaOverheadBytes : DtlsRecords.AeadOverheadBytes;
             SetDeadline(now);
         }
         else if (LibSsl.SSL_get_error(_ssl, result) == LibSsl.ErrorWantRead)

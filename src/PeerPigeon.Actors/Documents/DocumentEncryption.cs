@@ -1,0 +1,152 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Newtonsoft.Json.Linq;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Encrypts documents for the wire and the disk: names and values in a private network, and the values of private documents.</summary>
+internal sealed class DocumentEncryption
+{
+    private const int NameOverheadBytes = 4096;
+
+    private readonly NetworkName _network;
+    private readonly NetworkCipher? _cipher;
+    private readonly ReaderEncryption? _readers;
+    private readonly PeerId? _self;
+
+    /// <param name="mesh">Provides the keys.</param>
+    /// <param name="network">The network of the documents.</param>
+    public DocumentEncryption(MeshContext mesh, NetworkName network)
+    {
+        _network = network;
+        _cipher = mesh.Ports.Networks?.Find(network);
+        _readers = mesh.Ports.Key is { } key ? new(key, mesh.Ports.NewRandom()) : null;
+        _self = mesh.Ports.Key?.Id;
+        KeysId = BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData([.. Encoding.UTF8.GetBytes($"{_self}"), .. _cipher?.Prove("document index"u8) ?? []]));
+    }
+
+    /// <summary>Changes when this peer's key or the network's keys do, and with them what it can read.</summary>
+    public ulong KeysId { get; }
+
+    /// <inheritdoc cref="NetworkCipher.NewestKeyDue" />
+    public DateTimeOffset? NewestKeyDue => _cipher?.NewestKeyDue;
+
+    /// <summary>Whether an entry is encrypted with an earlier network key than the one that would be used now.</summary>
+    public bool UsesOldKey(DocumentEntry entry) => _cipher is { NewestKeyDue: null } && !_cipher.UsesNewestKey(entry.Value);
+
+    /// <summary>Encrypts an entry's listing metadata for the index on disk.</summary>
+    public byte[] SealIndex(byte[] description) => _cipher?.Seal(description, ContextOf("index")) ?? description;
+
+    /// <returns>Null if it was encrypted with another key.</returns>
+    public byte[]? OpenIndex(byte[] encrypted) =>
+        _cipher is null ? encrypted : _cipher.TryOpen(encrypted, ContextOf("index"), out byte[]? opened) ? opened : null;
+
+    /// <summary>Extracts an entry's listing metadata, without decrypting a private value.</summary>
+    /// <inheritdoc cref="Open" path="/param" />
+    public EntryDescription Describe(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)
+    {
+        if (OpenForMembers(entry) is not { } opened)
+            return default;
+        if (entry.Kind != DocumentKind.Document)
+        {
+            long amount = 0;
+            if (entry.Kind is DocumentKind.Counter or DocumentKind.Cleared)
+                _ = long.TryParse(opened.Value.Utf8.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out amount);
+            return new(opened.Label, Math.Clamp(amount, -JsonNumber.MaxSafeInteger, JsonNumber.MaxSafeInteger), IsReadable: true);
+        }
+
+        RawJson value = entry.Parts > 0 ? join(entry, opened.Value) : opened.Value;
+        Grants? grants = entry.IsPrivate ? ReaderEncryption.GrantsOf(value) : null;
+        bool isReadable = grants is null
+            ? !value.IsAbsent && !(LegacyDocument.TryRead(value, out LegacyDocument? legacy) && legacy.IsEncrypted)
+            : _self is { } self && grants.Keys.ContainsKey(self);
+        return new(
+            opened.Label, entry.Parts > 0 ? DocumentParts.LengthOf(opened.Value) : entry.Value.Utf8.Length, isReadable, grants?.Keys.Count > 1);
+    }
+
+    /// <summary>Returns the label as it is stored and sent; in a private network, an opaque name derived from it.</summary>
+    public string Hide(string label) => _cipher is null ? label : Base64Url.EncodeToString(_cipher.NameOf(ContextOf(label)));
+
+    /// <summary>Returns the item name as it is stored and sent.</summary>
+    public string HideItem(string item) => _cipher is null ? item : Base64Url.EncodeToString(_cipher.NameOf(ContextOf($"item\n{item}")));
+
+    /// <summary>The largest value size that fits into an entry of the given size after encryption.</summary>
+    public int MaxValueBytes(long bytes) => (int)(_cipher is null ? bytes : (bytes / 4 * 3) - NameOverheadBytes);
+
+    /// <summary>Encrypts a value for specific readers.</summary>
+    /// <param name="key">The document's key, with its label hidden.</param>
+    /// <param name="value">The plaintext.</param>
+    /// <param name="readers">The readers; null leaves the value readable by every member.</param>
+    /// <exception cref="MeshException">This peer has no key.</exception>
+    public RawJson SealFor(DhtKey key, RawJson value, Grants? readers) =>
+        readers is null ? value
+        : _readers is null ? throw new MeshException(
+            MeshErrors.NotEncrypted,
+            "this peer has no key, because its id was given (PeerId, --peer-id), so it can keep nothing private; leave the id out")
+        : _readers.Seal(key.Stored, value, readers);
+
+    /// <summary>Encrypts an entry's content with the network key, if the network has one.</summary>
+    /// <param name="key">The document's key, with its label hidden.</param>
+    /// <param name="opened">The content as members see it.</param>
+    public RawJson Seal(DhtKey key, OpenedEntry opened) => _cipher is null ? opened.Value : _cipher.Seal(
+        RawJson.From(new JObject { ["name"] = opened.Label, ["item"] = opened.Item, ["value"] = opened.Value.ToToken() }), ContextOf(key.Stored));
+
+    /// <summary>Decrypts an entry.</summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="join">Reassembles a value from its parts; returns an absent value while parts are missing.</param>
+    /// <returns>Null: nothing of it can be read.</returns>
+    public OpenedEntry? Open(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)
+    {
+        if (OpenForMembers(entry) is not { } opened)
+            return null;
+        RawJson value = opened.Value;
+        if (entry.Parts > 0)
+        {
+            value = join(entry, value);
+            if (value.IsAbsent)
+                return opened with { Value = default, IsArriving = true };
+        }
+
+        if (!entry.IsPrivate || entry.IsDeleted)
+            return opened with { Value = value };
+        Grants grants = ReaderEncryption.GrantsOf(value);
+        bool isForUs = _readers is not null && entry.Signature is { } signature
+            && _readers.TryOpen(entry.Key.Stored, value, (entry.Writer, signature.Key), out value);
+        return opened with { Value = isForUs ? value : default, Grants = grants };
+    }
+
+    /// <summary>Removes only the network key's encryption. A private value stays encrypted, and parts are not reassembled.</summary>
+    /// <returns>Null: nothing of it can be read.</returns>
+    public OpenedEntry? OpenForMembers(DocumentEntry entry)
+    {
+        if (_cipher is null)
+            return new(entry.Key.Label, entry.Item, entry.Value);
+        return !entry.IsDeleted && _cipher.TryOpen(entry.Value, ContextOf(entry.Key.Stored), out RawJson json) && json.ToToken() is JObject content
+            && content["name"] is JValue { Value: string name } && content["item"] is JValue { Value: string item } && content["value"] is { } value
+                ? new(name, item, RawJson.From(value))
+                : null;
+    }
+
+    /// <summary>Returns the full display name: the owner prefix and the plaintext label.</summary>
+    public static string DisplayName(DhtKey key, string label) => key.Name[..^key.Label.Length] + label;
+
+    private string ContextOf(string text) => $"document\n{_network.WireName}\n{text}";
+}
+
+/// <summary>The decrypted content of an entry.</summary>
+/// <param name="Label">The name of the document without owner.</param>
+/// <param name="Item">The item within the document.</param>
+/// <param name="Value">The value; absent if it is deleted, encrypted for other readers, or still arriving.</param>
+internal sealed record OpenedEntry(string Label, string Item, RawJson Value)
+{
+    /// <summary>Whether parts of the value are still missing.</summary>
+    public bool IsArriving { get; init; }
+
+    /// <summary>The readers of a private value.</summary>
+    public Grants? Grants { get; init; }
+}

@@ -1,0 +1,44 @@
+using System.ComponentModel.DataAnnotations;
+using PeerPigeon.Protocol;
+using PeerPigeon.Transport;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// The network, fallback mode and hub that a mesh starts with. Each comes from the options, else the state directory, else the default.
+/// </summary>
+internal sealed record EffectiveMeshOptions(NetworkName Network, bool AllowGlobalFallback, Uri? Hub)
+{
+    /// <exception cref="ValidationException">An option is invalid.</exception>
+    public static EffectiveMeshOptions Of(MeshOptions options, PeerPreferences saved)
+    {
+        if (!NetworkName.TryParse(options.NetworkName, out NetworkName network, out string? error))
+            throw new ValidationException($"NetworkName: {error}");
+        if (network == NetworkName.HubMesh)
+            throw new ValidationException($"NetworkName: '{network}' is reserved for hubs; choose another");
+        if (options.SignalingUrl is { } url && !PeerPreferences.IsHub(url))
+            throw new ValidationException($"SignalingUrl: {PeerPreferences.DescribeInvalidHub(url)}");
+        if (options.SignalingUrls.FirstOrDefault(other => !PeerPreferences.IsHub(other)) is { } unusable)
+            throw new ValidationException($"SignalingUrls: {PeerPreferences.DescribeInvalidHub(unusable)}");
+        if (options.GivenNetworkName is null && saved.Networks is [var last, ..])
+            network = last.Name;
+
+        Uri? hub = options.Hubs.FirstOrDefault() ?? saved.Hubs.FirstOrDefault();
+        if (options.NetworkKey is null)
+            return new(network, options.GivenAllowGlobalFallback ?? saved.AllowGlobalFallback ?? true, hub);
+        return new(KeyOf(options).NameOf(network), options.GivenAllowGlobalFallback ?? false, hub);
+    }
+
+    /// <summary>The key of the private network.</summary>
+    /// <exception cref="ValidationException">The options are not valid for a private network.</exception>
+    public static NetworkKey KeyOf(MeshOptions options)
+    {
+        if (!NetworkKey.TryParse(options.NetworkKey, out NetworkKey? key, out string? error))
+            throw new ValidationException($"NetworkKey: {error}");
+        if (options.GivenNetworkName is null || NetworkName.Parse(options.NetworkName).IsGlobal)
+            throw new ValidationException("NetworkKey: the network 'global' is everybody's; give the private network a name of its own in NetworkName");
+        if (options.PeerId is not null)
+            throw new ValidationException("NetworkKey: members of a private network prove their ids, and a given one proves nothing; leave PeerId out");
+        return key;
+    }
+}

@@ -1,0 +1,27 @@
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// The timer of the <see cref="MembersActor"/>. It fires at the earliest deadline: an announcement, a suspicion or the expiry of a lease.
+/// </summary>
+internal sealed class MembersTimer(
+    MemberList members, OwnPresence own, LostMembers lost, Func<int> timeoutFactor, Action onDue, IActorClock clock)
+{
+    private DateTimeOffset _armedFor = DateTimeOffset.MaxValue;
+
+    /// <summary>Reschedules the timer if a deadline moved earlier. Leases only grow, so most notices leave the timer unchanged.</summary>
+    public void Arm()
+    {
+        DateTimeOffset next = Earlier(
+            own.NextDeadline, Earlier(lost.NextDeadline, members.View.NextEnd(timeoutFactor()) ?? DateTimeOffset.MaxValue));
+        if (next >= _armedFor)
+            return;
+        _armedFor = next;
+        clock.Once("due", next - clock.Now, () =>
+        {
+            _armedFor = DateTimeOffset.MaxValue;
+            onDue();
+        });
+    }
+
+    private static DateTimeOffset Earlier(DateTimeOffset? left, DateTimeOffset right) => left < right ? left.Value : right;
+}

@@ -1,0 +1,180 @@
+using PeerPigeon.Core;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>
+/// The advertising side of lazy gossip: sends frame ids to neighbours in batches, repeats them until the neighbour is known to have the frame, and
+/// advertises what a neighbour missed when its link opens.
+/// </summary>
+/// <remarks>
+/// Member announcements are most of the traffic in an idle network. They are repeated periodically and neighbours compare member lists, so their ids
+/// can wait for the next round.
+/// </remarks>
+internal sealed class IdAdvertiser(GossipRules rules, bool advertisesAll, Neighbours neighbours, KeptFrames kept, GossipCounters counts, IActorClock clock)
+{
+    // A sync request can be lost, so it is repeated.
+    private const int SyncTimes = 3;
+
+    // The most ids repeated to one neighbour at a time. A neighbour that lacks more is behind, and repeats would congest its link.
+    private const int MaxReminders = 64;
+
+    private bool _isInRound;
+
+    /// <summary>Since when this peer has been in the network without interruption. Older frames are not requested.</summary>
+    public DateTimeOffset MemberSince { get; private set; } = clock.Now;
+
+    /// <summary>Whether ids of this subtype may wait for the next round.</summary>
+    public static bool CanWait(string subtype) => subtype == Subtypes.Member;
+
+    /// <summary>Resumes after the network was suspended.</summary>
+    public void Resume() => MemberSince = clock.Now;
+
+    /// <summary>Starts lazy gossip with a neighbour, and asks it to advertise what this peer missed.</summary>
+    public void Begin(Neighbour link)
+    {
+        link.RemainingSyncs = SyncTimes;
+        Sync(link);
+        StartHeartbeat();
+    }
+
+    /// <summary>Asks every neighbour again to advertise what this peer missed.</summary>
+    public void Resync()
+    {
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (link.Slot == LinkSet.None)
+                continue;
+            link.RemainingSyncs++;
+            Sync(link);
+        }
+    }
+
+    /// <summary>Starts the timer that repeats a stored frame's id to neighbours not known to have it.</summary>
+    public void ScheduleRepeats(KeptFrame frame)
+    {
+        if (CanWait(frame.Subtype))
+            StartRound();
+        else
+            StartHeartbeat();
+    }
+
+    /// <summary>Adds a frame's id to the next batch for the neighbour.</summary>
+    public void Add(Neighbour link, KeptFrame frame)
+    {
+        bool canWait = CanWait(frame.Subtype);
+        link.Add(frame, canWait);
+        if (link.Pending >= ProtocolLimits.MaxFrameIds)
+            counts.CountIds(link.Flush(advertisesAll, clock.Now));
+        else if (canWait)
+            StartRound();
+        else if (!clock.IsRunning("ids"))
+            clock.Once("ids", rules.Batch, FlushUrgent);
+    }
+
+    /// <summary>Handles a sync request: advertises the frames that the neighbour has missed since it joined.</summary>
+    public void OnSync(Neighbour link, LinkControl.Sync sync)
+    {
+        DateTimeOffset now = clock.Now;
+        link.Since = now - TimeSpan.FromMilliseconds(Math.Min(sync.Here, int.MaxValue));
+        kept.Expire(now);
+        foreach (KeptFrame frame in kept.Messages.Newest.Concat(kept.Services.Newest).Reverse())
+        {
+            if (Lacks(link, frame))
+                Add(link, frame);
+        }
+    }
+
+    // A neighbour lacks a frame only if it was already a member when the frame was published.
+    private static bool Lacks(Neighbour link, KeptFrame frame) =>
+        link.Slot != LinkSet.None && !frame.Known.Contains(link.Slot) && link.Since <= frame.AcceptedAt && link.Peer != frame.Origin
+        && link.Supports(Subtypes.CapabilityFor(frame.Subtype));
+
+    private void Sync(Neighbour link)
+    {
+        link.RemainingSyncs--;
+        link.SendControl(new LinkControl.Sync((long)(clock.Now - MemberSince).TotalMilliseconds));
+    }
+
+    private void FlushUrgent()
+    {
+        DateTimeOffset now = clock.Now;
+        foreach (Neighbour link in neighbours.All)
+            counts.CountIds(link.FlushUrgent(now));
+    }
+
+    private void StartRound()
+    {
+        if (_isInRound)
+            return;
+        _isInRound = true;
+        clock.Once("round", rules.Round, OnRound);
+    }
+
+    private void OnRound()
+    {
+        _isInRound = false;
+        DateTimeOffset now = clock.Now;
+        bool keepRunning = advertisesAll && Repeat(kept.Services, canWait: true, now);
+        foreach (Neighbour link in neighbours.All)
+            counts.CountIds(link.Flush(advertisesAll, now));
+        if (keepRunning)
+            StartRound();
+    }
+
+    private void StartHeartbeat()
+    {
+        if (!clock.IsRunning("heart"))
+            clock.Every("heart", rules.Heartbeat, OnHeartbeat);
+    }
+
+    // The heartbeat runs only while a neighbour may lack a recent frame.
+    private void OnHeartbeat()
+    {
+        DateTimeOffset now = clock.Now;
+        var keepRunning = false;
+        foreach (Neighbour link in neighbours.All)
+        {
+            if (link.RemainingSyncs > 0)
+                Sync(link);
+            keepRunning |= link.RemainingSyncs > 0;
+        }
+
+        keepRunning |= Repeat(kept.Messages, canWait: false, now) | Repeat(kept.Services, canWait: false, now);
+        FlushUrgent();
+        if (!keepRunning)
+            clock.Cancel("heart");
+    }
+
+    private bool Repeat(FrameHistory history, bool canWait, DateTimeOffset now)
+    {
+        var any = false;
+        // A neighbour that has the frame advertises it within one of its own rounds.
+        TimeSpan pause = canWait ? rules.Round : rules.Heartbeat, minAge = canWait ? 1.25 * rules.Round : rules.Heartbeat / 2;
+        TimeSpan max = pause * (rules.Repeats + 1);
+        foreach (KeptFrame frame in history.Newest)
+        {
+            TimeSpan age = now - frame.KeptAt;
+            if (age > max)
+                break;
+            if (CanWait(frame.Subtype) != canWait)
+                continue;
+            any |= age < minAge;
+            if (age < minAge || frame.Repeats >= rules.Repeats)
+                continue;
+            frame.Repeats++;
+            foreach (Neighbour link in neighbours.All)
+            {
+                if (!Lacks(link, frame))
+                    continue;
+                any = true;
+                if (!canWait && link.Pending >= MaxReminders)
+                    continue;
+                counts.CountRepeated(1);
+                Add(link, frame);
+            }
+        }
+
+        return any;
+    }
+}

@@ -1,0 +1,89 @@
+using Akka.Actor;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Actors;
+
+/// <summary>Applies backpressure to publishers by delaying the replies to their publications (docs/algorithms.md, "Slow members").</summary>
+/// <remarks>
+/// The fastest neighbour sets the pace, until the backlog of a slower one is full. Replies are released one by one as that backlog drains. A
+/// neighbour slower than <c>link.min-rate</c> is ignored.
+/// </remarks>
+/// <param name="settings">The limits.</param>
+/// <param name="neighbours">The router's open links, with their backlogs.</param>
+internal sealed class PublisherBackpressure(MeshSettings settings, Neighbours neighbours)
+{
+    // Only half of the in-flight limit, so that held replies do not get callers rejected that do not await their sends.
+    private readonly int _maxHeld = settings.Link.PacesPublishers ? settings.Router.InFlight / 2 : 0;
+    private readonly SortedSet<PeerId> _congested = [];
+    private readonly Queue<(IActorRef Asker, object Answer, long Bytes)> _held = [];
+
+    /// <summary>The backlog bytes of the broadcasts whose replies are held.</summary>
+    public long HeldBytes { get; private set; }
+
+    /// <summary>Sends a reply now, or holds it until the backlog has room.</summary>
+    /// <param name="replyTo">The publisher.</param>
+    /// <param name="options">The publication's send options.</param>
+    /// <param name="answer">The reply.</param>
+    /// <param name="bytes">The size of the broadcast in the backlog.</param>
+    public void Reply(IActorRef replyTo, SendOptions options, object answer, long bytes = 0)
+    {
+        if (options.IsUrgent || _held.Count >= _maxHeld || Excess() <= 0)
+        {
+            replyTo.Tell(answer);
+            return;
+        }
+
+        _held.Enqueue((replyTo, answer, bytes));
+        HeldBytes += bytes;
+    }
+
+    public void OnCongested(PeerId neighbour) => _congested.Add(neighbour);
+
+    /// <summary>A link is no longer congested, or has closed.</summary>
+    public void OnClear(PeerId neighbour)
+    {
+        _congested.Remove(neighbour);
+        Release();
+    }
+
+    /// <summary>Sends the held replies for which the backlog now has room.</summary>
+    public void Release()
+    {
+        if (_held.Count > 0)
+            Release(Excess());
+    }
+
+    public void ReleaseAll() => Release(excess: 0);
+
+    private void Release(long excess)
+    {
+        while (_held.TryPeek(out (IActorRef Asker, object Answer, long Bytes) first) && HeldBytes - first.Bytes >= excess)
+        {
+            HeldBytes -= _held.Dequeue().Bytes;
+            first.Asker.Tell(first.Answer);
+        }
+    }
+
+    // The bytes at the end of the backlog whose publishers have to wait.
+    private long Excess()
+    {
+        long? ofFastest = null;
+        long beyondLimit = 0;
+        foreach (Neighbour neighbour in neighbours.All)
+        {
+            NeighbourBacklog backlog = neighbour.Backlog;
+            if (backlog.IsBlocked && backlog.BytesPerSecond < settings.Link.MinRate)
+                continue;
+            // The data of a congested link queues where it cannot be counted.
+            long waiting = backlog.IsBlocked ? backlog.Bytes : _congested.Contains(neighbour.Peer) ? long.MaxValue : 0;
+            ofFastest = Math.Min(ofFastest ?? waiting, waiting);
+            beyondLimit = Math.Max(beyondLimit, backlog.Bytes - LimitOf(backlog));
+        }
+
+        return Math.Max(ofFastest ?? 0, beyondLimit);
+    }
+
+    // A backlog is also full when its frames would expire before their turn.
+    private long LimitOf(NeighbourBacklog backlog) =>
+        (long)Math.Min(settings.Link.BacklogBytes, (backlog.DrainRate ?? long.MaxValue) * settings.Router.SeenWindow.TotalSeconds * 0.75);
+}

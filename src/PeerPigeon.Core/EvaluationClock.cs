@@ -1,0 +1,21 @@
+namespace PeerPigeon.Core;
+
+/// <summary>The current time during one evaluation. It records the earliest future deadline that any rule checked.</summary>
+/// <remarks>
+/// Without new input, all rules give the same result until that deadline, so the next evaluation time needs no separate calculation.
+/// </remarks>
+internal sealed class EvaluationClock(DateTimeOffset now)
+{
+    /// <summary>The earliest future deadline checked so far; null if there is none.</summary>
+    public DateTimeOffset? NextChange { get; private set; }
+
+    /// <summary>Whether this time has come. <see cref="DateTimeOffset.MaxValue"/> never does.</summary>
+    public bool HasReached(DateTimeOffset time)
+    {
+        if (time <= now)
+            return true;
+        if (time < (NextChange ?? DateTimeOffset.MaxValue))
+            NextChange = time;
+        return false;
+    }
+}

@@ -1,0 +1,77 @@
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Core;
+
+/// <summary>An entry of the membership view: a member with its last announcement, lease and suspicion state.</summary>
+/// <param name="position">Where on the ring.</param>
+/// <param name="sampleRank">Its random rank for sampling. Members with the highest rank are evicted first.</param>
+/// <param name="announcement">Its last announcement.</param>
+/// <param name="expiresAt">When its lease ends.</param>
+internal sealed class MemberEntry(RingPosition position, ulong sampleRank, MemberAnnouncement announcement, DateTimeOffset expiresAt)
+{
+    private MemberFact? _fact;          // cached
+
+    public RingPosition Position => position;
+
+    public ulong SampleRank => sampleRank;
+
+    public MemberAnnouncement Announcement { get; private set; } = announcement;
+
+    public DateTimeOffset ExpiresAt { get; private set; } = expiresAt;
+
+    /// <summary>Whether it is a neighbour, whose liveness follows from its link.</summary>
+    public bool IsLinked { get; set; }
+
+    /// <summary>The current suspicion; null if it is not suspected.</summary>
+    public Suspicion? Suspicion { get; private set; }
+
+    public KnownMember Known => new(Announcement.Id, Announcement.Notice.Incarnation, Announcement.Notice.Sequence);
+
+    public MemberFact Fact => _fact ??= new(
+        Announcement.Id, Position, Announcement.IsProven ? Announcement.Notice.Capabilities : Announcement.Notice.Capabilities.Remove(Capabilities.Dht), Announcement.Notice.Agent,
+        Suspicion is not null, Announcement.IsProven, Announcement.Notice.Incarnation);
+
+    /// <summary>It announced itself again.</summary>
+    /// <returns>Whether anything but its lease is different now.</returns>
+    public bool Renew(MemberAnnouncement announcement, DateTimeOffset expiresAt)
+    {
+        MemberNotice.Alive before = Announcement.Notice, now = announcement.Notice;
+        bool isChanged = Suspicion is not null || before.Incarnation != now.Incarnation || before.Agent != now.Agent
+            || !before.Capabilities.SequenceEqual(now.Capabilities);
+        (Announcement, ExpiresAt, Suspicion, _fact) = (announcement, expiresAt, null, null);
+        return isChanged;
+    }
+
+    /// <summary>Marks the member as suspected.</summary>
+    public Suspicion Suspect(DateTimeOffset now)
+    {
+        if (Suspicion is null)
+            (Suspicion, _fact) = (new(now), null);
+        return Suspicion;
+    }
+}
+
+/// <summary>
+/// When a member was first suspected of having failed, and by which peers. The timeout shrinks as more peers confirm it (Lifeguard).
+/// </summary>
+internal sealed class Suspicion(DateTimeOffset since)
+{
+    private readonly SortedSet<PeerIdentity> _by = [];
+
+    public int Suspecters => _by.Count;
+
+    public bool Add(PeerId by) => _by.Add(by);
+
+    /// <summary>When the member is declared gone.</summary>
+    /// <param name="rules">The suspicion timeouts.</param>
+    /// <param name="factor">The local health multiplier: <see cref="OwnHealth"/>.</param>
+    public DateTimeOffset EndsAt(MemberRules rules, int factor) => since + (TimeoutFor(rules) * factor);
+
+    private TimeSpan TimeoutFor(MemberRules rules)
+    {
+        if (Suspecters <= 1)
+            return rules.SuspicionMax;
+        double certainty = rules.Suspecters <= 1 ? 1 : Math.Log(Suspecters) / Math.Log(rules.Suspecters);
+        return rules.SuspicionMax - ((rules.SuspicionMax - rules.SuspicionMin) * Math.Min(1, certainty));
+    }
+}

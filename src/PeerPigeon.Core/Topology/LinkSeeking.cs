@@ -1,0 +1,111 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Core;
+
+/// <summary>Selects the peers to offer links to when links are missing: the nearest for a third of the links, random ones for the rest.</summary>
+internal static class LinkSeeking
+{
+    /// <summary>Whether the peer has the minimum number of links.</summary>
+    public static bool HasEnough(TopologyState state, TopologyRules rules) =>
+        state.Links.Count - FullNeighbours.Others(state) >= Math.Max(FullNeighbours.Wanted, rules.MinPeers);
+
+    /// <summary>Whether the peer has fewer links than its target and seeks more.</summary>
+    public static bool IsLacking(TopologyState state, TopologyRules rules) => rules.AutoDiscovery && state.Links.Count < rules.TargetLinks;
+
+    /// <summary>Whether links are sought at every opportunity.</summary>
+    public static bool IsInNeed(TopologyState state, TopologyRules rules) =>
+        rules.AutoDiscovery && (FullNeighbours.Others(state) > 0 || (IsLacking(state, rules) && !HasEnough(state, rules)));
+
+    /// <summary>Offers links to the peers that a neighbour handed over, using reserve links if needed.</summary>
+    /// <remarks>Both ends of the link that was given up were told of each other; the greater id offers at once.</remarks>
+    public static TopologyState TakeHandovers(
+        TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+    {
+        if (state.Handovers.IsEmpty)
+            return state;
+        foreach (PeerId peer in state.Handovers)
+        {
+            if (!state.Known.TryGetValue(peer, out KnownPeer? known) || now - known.LastHeard >= rules.AttemptTimeout)
+                state = state with { Handovers = state.Handovers.Remove(peer) };
+            else if (state.UsedSlots < rules.MaxLinksWithReserve && Handshakes.MayOffer(state, peer, known, rules, now))
+                state = Handshakes.Offer(state, peer, LinkNeed.Handover, isRandom: true, now, effects);
+        }
+
+        return state;
+    }
+
+    /// <summary>Makes an offer for every free link slot.</summary>
+    public static TopologyState SeekLinks(
+        TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+    {
+        int idle = IdleLinkPolicy.For(rules).IdleLinks(state, now);
+        int places = FreeSlots(state, rules, idle), forFull = SlotsForFullNeighbours(state, rules);
+        if (Math.Max(places, forFull) <= 0 || Candidates(state, rules, now) is not { } candidates)
+            return state;
+
+        // Exceed the target only for full neighbours; a slot that is free anyway can go to any peer.
+        if (forFull > places && candidates.FindAll(peer => state.Known[peer].Traits is { IsOurs: true, IsPartial: false }) is { Count: > 0 } full)
+            (candidates, places) = (full, forFull);
+        // If some links are already idle, prefer introduced peers.
+        if (idle > 0 && candidates.Exists(peer => state.Known[peer].IsIntroduced))
+            candidates.RemoveAll(peer => !state.Known[peer].IsIntroduced);
+        return OfferTo(candidates, places, state, rules, idle, random, now, effects);
+    }
+
+    private static int FreeSlots(TopologyState state, TopologyRules rules, int idle)
+    {
+        int lacking = rules.TargetLinks - state.UsedSlots + idle;
+        return idle == 0 ? lacking : Math.Min(lacking, rules.MaxLinksWithReserve - state.UsedSlots);
+    }
+
+    private static int SlotsForFullNeighbours(TopologyState state, TopologyRules rules) => FullNeighbours.Others(state) is > 0 and var others
+        ? Math.Min(Math.Min(FullNeighbours.Wanted, rules.TargetLinks) - state.UsedSlots + others, rules.MaxLinksWithReserve - state.UsedSlots)
+        : 0;
+
+    private static List<PeerId>? Candidates(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    {
+        // Skip native peers for a while after a full peer refused, provided we have enough links.
+        bool sparesNative = state.NextSpareOffer > now && HasEnough(state, rules);
+        List<PeerId>? candidates = null;
+        foreach ((PeerId peer, KnownPeer known) in state.Known)
+        {
+            if (!(sparesNative && known.Traits.IsOurs) && Handshakes.MayOffer(state, peer, known, rules, now))
+                (candidates ??= []).Add(peer);
+        }
+
+        return candidates;
+    }
+
+    private static TopologyState OfferTo(
+        List<PeerId> candidates, int places, TopologyState state, TopologyRules rules, int idle, Random random, DateTimeOffset now,
+        ImmutableArray<TopologyEffect>.Builder effects)
+    {
+        LinkNeed need = state.Links.Count - Math.Max(idle, FullNeighbours.Others(state)) < FullNeighbours.Wanted ? LinkNeed.Links : LinkNeed.None;
+        int near = Near(state);
+        bool wantsRandom = near == state.Links.Count + state.Attempts.Count;
+        candidates.Sort((left, right) => PeerId.CompareDistance(state.Self, left, right));
+        for (; places > 0 && candidates.Count > 0; places--)
+        {
+            bool isRandom = wantsRandom || !rules.XorRouting || near >= rules.NearLinks || idle > 0;
+            int index = isRandom ? random.Next(candidates.Count) : 0;
+            state = Handshakes.Offer(state, candidates[index], need, isRandom, now, effects);
+            candidates.RemoveAt(index);
+            wantsRandom = false;
+            near += isRandom ? 0 : 1;
+        }
+
+        return state;
+    }
+
+    // Incoming links count as near: the peer may have chosen us by distance, and one extra random link does no harm.
+    private static int Near(TopologyState state)
+    {
+        var near = 0;
+        foreach ((_, OpenLink link) in state.Links)
+            near += link.IsRandom ? 0 : 1;
+        foreach ((_, LinkAttempt attempt) in state.Attempts)
+            near += attempt.IsRandom ? 0 : 1;
+        return near;
+    }
+}

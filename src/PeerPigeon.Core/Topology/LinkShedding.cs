@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using PeerPigeon.Protocol;
+
+namespace PeerPigeon.Core;
+
+/// <summary>Selects and closes a link when the peer has more links than its limit.</summary>
+internal static class LinkShedding
+{
+    public static bool IsOverLimit(TopologyState state, TopologyRules rules) => state.Links.Count > rules.MaxPeers;
+
+    /// <summary>Whether the link count has crossed the limit, in either direction, and this has not been acted on yet.</summary>
+    public static bool IsDelayed(TopologyState state, TopologyRules rules, DateTimeOffset now) =>
+        IsOverLimit(state, rules) ? !IsDue(state, rules, now) : state.CrowdedSince is not null;
+
+    public static TopologyState Shed(TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
+    {
+        if (!IsOverLimit(state, rules))
+            return state.CrowdedSince is null ? state : state with { CrowdedSince = null };
+        if (state.CrowdedSince is null)
+            return state with { CrowdedSince = now };
+        if (!IsDue(state, rules, now) || Victim(state, rules, now) is not { } victim)
+            return state;
+        GiveUp(state, victim, effects);
+        return state with { CrowdedSince = now };
+    }
+
+    private static bool IsDue(TopologyState state, TopologyRules rules, DateTimeOffset now) => now - state.CrowdedSince >= rules.ShedAfter;
+
+    // Split the edge to the victim: the neighbour with the fewest links takes over our end. A legacy peer does not support handovers, so it gets a
+    // 1.1.3 eviction notice.
+    private static void GiveUp(TopologyState state, PeerId victim, ImmutableArray<TopologyEffect>.Builder effects)
+    {
+        if (!state.Links[victim].IsOurs)
+        {
+            effects.Add(new TopologyEffect.Close(victim, LinkReasons.Evicted, Notify: true));
+            return;
+        }
+
+        if (HandoverTarget(state, victim) is { } heir)
+        {
+            effects.Add(new TopologyEffect.HandOver(victim, [heir]));
+            effects.Add(new TopologyEffect.HandOver(heir, [victim]));
+        }
+
+        effects.Add(new TopologyEffect.Close(victim, LinkReasons.HandedOver, Notify: false));
+    }
+
+    private static PeerId? Victim(TopologyState state, TopologyRules rules, DateTimeOffset now)
+    {
+        // An idle link goes first. If other links forward gossip, a new link must do so too before another is closed for it.
+        IdleLinkPolicy relays = IdleLinkPolicy.For(rules);
+        if (relays.WorstIdleLink(state, now) is { } idle)
+            return idle;
+        int relaying = relays.RelayingLinks(state, now);
+        bool mustWait = relaying > 0 && (relaying <= 2 || relaying < state.Links.Count);
+        if (mustWait)
+            return null;
+
+        PeerId? best = null;
+        foreach ((PeerId peer, OpenLink link) in state.Links)
+        {
+            bool needsUs = relaying > 0 && link.RemoteLinks <= 2 && !link.IsPartial;
+            bool isSpared = needsUs || relays.IsOnTrial(link, now) || FullNeighbours.IsOneOfTheLast(state, link);
+            if (!isSpared && Beacons.IsRedundant(state, peer, link, rules, now) && (best is null || IsBetterVictim(state, peer, best.Value)))
+                best = peer;
+        }
+
+        return best;
+    }
+
+    // Prefer a partial neighbour, then one with more links, then a non-random link, then the farther peer.
+    private static bool IsBetterVictim(TopologyState state, PeerId left, PeerId right)
+    {
+        OpenLink one = state.Links[left], other = state.Links[right];
+        if (one.IsPartial != other.IsPartial)
+            return one.IsPartial;
+        int byLinks = (one.RemoteLinks ?? 0).CompareTo(other.RemoteLinks ?? 0);
+        if (byLinks != 0)
+            return byLinks > 0;
+        return one.IsRandom != other.IsRandom ? other.IsRandom : PeerId.CompareDistance(state.Self, left, right) > 0;
+    }
+
+    private static PeerId? HandoverTarget(TopologyState state, PeerId victim)
+    {
+        PeerId? neediest = null;
+        foreach ((PeerId peer, OpenLink link) in state.Links)
+        {
+            if (peer != victim
+                && link is { IsOurs: true, IsPartial: false } && link.RemoteLinks < 2
+                && (neediest is null || link.RemoteLinks < state.Links[neediest.Value].RemoteLinks))
+                neediest = peer;
+        }
+
+        return neediest;
+    }
+}
