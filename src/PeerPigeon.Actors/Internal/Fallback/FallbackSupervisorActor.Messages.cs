@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 /// The commands and events of the <see cref="FallbackSupervisorActor"/>. The mesh also passes hub and network events on to that actor.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public static class FallbackProtocol
+public static partial class FallbackProtocol
 {
     /// <summary>A command to the fallback supervisor.</summary>
     public interface ICommand;
@@ -52,7 +52,4 @@ public static class FallbackProtocol
     /// <param name="Assessed">The fallback status after the switch.</param>
     /// <param name="Then">Commands for the networks. They are ordered after all earlier publications and before all later ones.</param>
     public sealed record Switched(NetworkName Network, string Reason, Assessed Assessed, ImmutableArray<NetworkProtocol.ICommand> Then) : IEvent;
-
-    /// <summary>No longer sent: a restarted supervisor retains its inputs.</summary>
-    public sealed record SupervisorForgot : IEvent;
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -7,7 +6,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The messages that the DHT actor of a network receives, and its replies.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public static class DhtProtocol
+public static partial class DhtProtocol
 {
     /// <summary>
     /// A command from the application. Each command documents its reply; a failure is answered with <see cref="MeshProtocol.Refused"/>.
@@ -45,20 +44,6 @@ public static class DhtProtocol
 
     /// <summary>Reply to <see cref="Get"/>: the record, or null if there is none or only a tombstone.</summary>
     public sealed record Got(DhtKey Key, ProvenRecord? Record);
-
-    /// <summary>No longer sent: a restarted DHT actor receives the links without requesting them.</summary>
-    public sealed record Begun;
-
-    /// <summary>A link to a native peer with these capabilities is open.</summary>
-    public sealed record NeighbourLinked(PeerId Peer, ImmutableArray<string> Capabilities);
-
-    /// <summary>A link is open to a peer that has not identified itself as native, and is therefore treated as a legacy peer.</summary>
-    /// <param name="Peer">The neighbour.</param>
-    /// <param name="Link">The link's actor, which accepts <see cref="RemotePeerProtocol.SendFrame"/>.</param>
-    public sealed record TabLinked(PeerId Peer, IActorRef Link);
-
-    /// <summary>A neighbour is no longer linked.</summary>
-    public sealed record NeighbourGone(PeerId Peer);
 
     /// <summary>A DHT message from a legacy neighbour. The sender is the link's actor.</summary>
     public sealed record NeighbourSaid(PeerId Peer, DhtMessage Message);

@@ -7,21 +7,10 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The messages that the <see cref="MembersActor"/> receives and sends.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public static class MembersProtocol
+public static partial class MembersProtocol
 {
     /// <summary>Sends the member list to <paramref name="Listener"/> now and after every change.</summary>
     public sealed record Subscribe(IActorRef Listener);
-
-    /// <summary>A link opened to a native peer that supports the membership protocol.</summary>
-    /// <param name="Peer">The peer.</param>
-    /// <param name="Link">The link's actor, which accepts <see cref="RemotePeerProtocol.Say"/>.</param>
-    public sealed record LinkUp(PeerId Peer, IActorRef Link);
-
-    /// <summary>A link that was reported by <see cref="LinkUp"/> closed.</summary>
-    /// <param name="Peer">The peer.</param>
-    /// <param name="IsDoubtful">Whether the peer may be gone: the link was lost, or the peer announced that it is leaving.</param>
-    /// <param name="IsLost">Whether the link closed without either side choosing to close it.</param>
-    public sealed record LinkDown(PeerId Peer, bool IsDoubtful, bool IsLost);
 
     /// <summary>A membership digest or a batch of announcements from a neighbour.</summary>
     public sealed record Told(PeerId Peer, LinkControl Control);
@@ -43,9 +32,6 @@ public static class MembersProtocol
 
     /// <summary>Asks the network actor to probe whether this neighbour still responds.</summary>
     public sealed record ProbeWanted(PeerId Peer);
-
-    /// <summary>No longer sent: a restarted members actor receives the links without requesting them.</summary>
-    public sealed record MembersForgot;
 
     /// <summary>The known members, excluding this peer: the nearest on each side of the ring, and a random sample.</summary>
     /// <param name="Members">The members, ordered by ring position.</param>

@@ -4,7 +4,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The commands of the <see cref="SignalingActor"/>, and the events that it sends to the mesh.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public static class SignalingProtocol
+public static partial class SignalingProtocol
 {
     /// <summary>A command to the signaling actor.</summary>
     public interface ICommand;
@@ -65,9 +65,6 @@ public static class SignalingProtocol
 
     /// <summary>Reply to <see cref="Disconnect"/>: the hub connection is closed.</summary>
     public sealed record HubLeft : IEvent;
-
-    /// <summary>No longer sent: a restarted actor retains its hub.</summary>
-    public sealed record HubForgotten : IEvent;
 
     /// <summary>A signal arrived from the hub, or from a peer through the hub.</summary>
     public sealed record SignalHeard(SignalMessage Message) : IEvent;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using PeerPigeon.Protocol;
@@ -8,7 +7,7 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The messages that <see cref="NetworkRouterActor"/> receives and sends.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public static class NetworkRouterProtocol
+public static partial class NetworkRouterProtocol
 {
     /// <summary>A command to the router.</summary>
     public interface ICommand;
@@ -25,21 +24,6 @@ public static class NetworkRouterProtocol
 
     /// <summary>An event that the router sends to another actor of the mesh.</summary>
     public interface IEvent;
-
-    /// <summary>A link has opened and can carry frames.</summary>
-    public sealed record AttachLink(PeerId Peer, IActorRef Link) : ICommand
-    {
-        /// <summary>Whether only the neighbour can write to the link: <see cref="ILink.IsSealed"/>.</summary>
-        public bool IsSealed { get; init; }
-    }
-
-    /// <summary>A link ended.</summary>
-    public sealed record DetachLink(PeerId Peer) : ICommand;
-
-    /// <summary>A neighbour has identified itself as a native peer.</summary>
-    /// <param name="Peer">The neighbour.</param>
-    /// <param name="Capabilities">Its capabilities. It is sent only frames that they cover.</param>
-    public sealed record MarkOurs(PeerId Peer, ImmutableArray<string> Capabilities) : ICommand;
 
     /// <summary>Frames of this subtype, broadcast or addressed to us, go to <paramref name="Server"/> from now on, as <see cref="Heard"/>.</summary>
     public sealed record Serve(string Subtype, IActorRef Server) : ICommand;
