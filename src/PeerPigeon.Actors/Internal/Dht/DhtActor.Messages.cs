@@ -1,4 +1,3 @@
-using Akka.Actor;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
 
