@@ -49,7 +49,8 @@ internal sealed class ClusterListenerActor : UntypedActor
             case AssociatedEvent m: OnAssociated(m.RemoteAddress); break;
             case DisassociatedEvent m: _broken.Add(m.RemoteAddress); break;
             case AssociationErrorEvent: break;      // a failed reconnect attempt
-            case ThisActorSystemQuarantinedEvent: _cluster.Down(_cluster.SelfAddress); break;      // the others have removed it, as after a long pause
+            // The others have removed it, as after a long pause.
+            case ThisActorSystemQuarantinedEvent: _cluster.Down(_cluster.SelfAddress); break;
             default: Unhandled(message); break;
         }
     }

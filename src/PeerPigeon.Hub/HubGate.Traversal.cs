@@ -26,7 +26,8 @@ public sealed partial class HubGate
 
     internal RelayAccess RelayAccessOf(string? address, PeerId peer, AdmissionTicket? ticket) => new(
         network => ticket?.AdmitAsync(network) ?? Task.FromResult(HubVerdict.Admitted),
-        () => _context.Limiter.IsBanned(address, peer, _time.Now) ? Refusal.Banned : ticket?.HasExpired(_time.Now) == true ? Refusal.AdmissionEnded : null,
+        () => _context.Limiter.IsBanned(address, peer, _time.Now) ? Refusal.Banned
+            : ticket?.HasExpired(_time.Now) == true ? Refusal.AdmissionEnded : null,
         Settings.Limits.HalfOpen + Settings.AdmissionWait);
 
     private void StopTraversal()

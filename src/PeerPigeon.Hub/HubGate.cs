@@ -171,7 +171,8 @@ public sealed partial class HubGate
         if (_context.Cluster is not { } cluster)
             return (await GetSnapshotAsync()).Listed;
         Task<IReadOnlyList<HubSyncMessages.Networks>> others = cluster.AskOthersAsync();
-        HubSyncMessages.Networks own = await _hub.AskWithin<HubSyncMessages.Networks>(_time, HubSyncMessages.GetNetworks.Instance, TimeSpan.FromSeconds(5), _ended);
+        HubSyncMessages.Networks own = await _hub.AskWithin<HubSyncMessages.Networks>(
+            _time, HubSyncMessages.GetNetworks.Instance, TimeSpan.FromSeconds(5), _ended);
         return NetworkCensus.Sum([own, .. await others]);
     }
 

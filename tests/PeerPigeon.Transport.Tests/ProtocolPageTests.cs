@@ -30,7 +30,8 @@ public sealed class ProtocolPageTests
         using LinkKeyShare three = ShareOf(3), four = ShareOf(4);
         Assert.Equal(caller.Share, three.Public);
         using var key = EcdsaPeerKey.Create();
-        DirectHello listener = (caller with { Role = DirectHello.Listener, From = caller.To, To = caller.From }).WithKeyShare(key, four.Public, caller.Share);
+        DirectHello listener = (caller with { Role = DirectHello.Listener, From = caller.To, To = caller.From })
+            .WithKeyShare(key, four.Public, caller.Share);
         byte[] transcript = [.. caller.KeyShareSignedBytes(callerShare: null), .. listener.KeyShareSignedBytes(caller.Share)];
 
         Assert.True(four.TryAgree(caller.Share!, transcript, isCaller: false, out LinkCipher? seal));

@@ -180,7 +180,8 @@ public sealed class MeshStream
     }
 
     // Abort on shutdown even while no data arrives, because the host may be waiting for the reader.
-    private CancellationTokenRegistration InterruptOnShutdown() => ShutdownToken.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh ends"), this);
+    private CancellationTokenRegistration InterruptOnShutdown() =>
+        ShutdownToken.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh ends"), this);
 
     // A sender that can restart is not notified, so that it resumes when this process is back.
     private void Interrupt(string reason)

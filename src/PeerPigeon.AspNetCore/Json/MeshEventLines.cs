@@ -40,7 +40,8 @@ internal sealed class MeshEventLines : IDisposable
     public void Add(Action<string> subscriber) => ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Add(one), subscriber);
 
     /// <summary>Removes a subscriber.</summary>
-    public void Remove(Action<string> subscriber) => ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Remove(one), subscriber);
+    public void Remove(Action<string> subscriber) =>
+        ImmutableInterlocked.Update(ref _subscribers, static (takers, one) => takers.Remove(one), subscriber);
 
     /// <summary>The line of an event about this mesh that the mesh itself does not raise.</summary>
     public string Of(string name, params ReadOnlySpan<(string Name, JToken? Value)> fields) => EventLine.Of(_time, name, _mesh.PeerId, fields);

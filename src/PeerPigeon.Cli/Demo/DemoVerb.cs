@@ -82,7 +82,8 @@ internal static class DemoVerb
     {
         long start = env.Time.GetTimestamp();
         bool stays = arguments.Seconds is not null || IsInteractive(arguments, env);
-        DemoScenario scenario = new(peers, new DemoDeliveryChecker(peers), IsInteractive(arguments, env) ? DemoPace.Interactive : DemoPace.ForPipes, env.Time);
+        DemoScenario scenario = new(
+            peers, new DemoDeliveryChecker(peers), IsInteractive(arguments, env) ? DemoPace.Interactive : DemoPace.ForPipes, env.Time);
         view.Ready(hub, peers, arguments.HttpPort is not null);
         foreach (DemoPeer peer in peers)
             await peer.Mesh.ConnectAsync(new(HubTextView.WebSocket(hub)), stop);

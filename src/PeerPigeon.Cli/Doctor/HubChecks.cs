@@ -135,7 +135,8 @@ internal sealed class HubChecks(Uri hub, TimeProvider time, Func<CancellationTok
         _ => "start the hub (pigeon hub), check its address, and that proxies let WebSockets through",
     };
 
-    private async Task<HubTraversalInfo> AskOfferAsync(ISignalingConnection connection, HandshakeReceiver receiver, SignalMessage first, CancellationToken stop)
+    private async Task<HubTraversalInfo> AskOfferAsync(
+        ISignalingConnection connection, HandshakeReceiver receiver, SignalMessage first, CancellationToken stop)
     {
         ImmutableArray<string> capabilities = ConnectedData.TryRead(first.Data, out ConnectedData? data, out _) ? data.Hub?.Capabilities ?? [] : [];
         if (!capabilities.Contains(Capabilities.IceServers))

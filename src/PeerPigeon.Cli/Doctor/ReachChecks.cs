@@ -9,7 +9,8 @@ namespace PeerPigeon.Cli.Doctor;
 /// <param name="network">The network in which to test the relay.</param>
 /// <param name="token">The hub's token, if it needs one.</param>
 /// <param name="time">For timeouts.</param>
-internal sealed class ReachChecks(Uri hub, HubTraversalInfo offer, NetworkName network, Func<CancellationToken, ValueTask<string?>>? token, TimeProvider time)
+internal sealed class ReachChecks(
+    Uri hub, HubTraversalInfo offer, NetworkName network, Func<CancellationToken, ValueTask<string?>>? token, TimeProvider time)
 {
     /// <param name="given">The servers of the command line, each with the result of its own check.</param>
     /// <param name="stop">Cancels the checks.</param>

@@ -28,7 +28,9 @@ internal sealed class MemberEntry(RingPosition position, ulong sampleRank, Membe
     public KnownMember Known => new(Announcement.Id, Announcement.Notice.Incarnation, Announcement.Notice.Sequence);
 
     public MemberFact Fact => _fact ??= new(
-        Announcement.Id, Position, Announcement.IsProven ? Announcement.Notice.Capabilities : Announcement.Notice.Capabilities.Remove(Capabilities.Dht), Announcement.Notice.Agent,
+        Announcement.Id, Position,
+        Announcement.IsProven ? Announcement.Notice.Capabilities : Announcement.Notice.Capabilities.Remove(Capabilities.Dht),
+        Announcement.Notice.Agent,
         Suspicion is not null, Announcement.IsProven, Announcement.Notice.Incarnation);
 
     /// <summary>It announced itself again.</summary>

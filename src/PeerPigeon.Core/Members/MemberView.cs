@@ -207,7 +207,8 @@ public sealed class MemberView
         MemberExchange.LackedBy(neighbour, known, _ring, _rules, now);
 
     /// <summary>The last verified announcement of a member that is here or has departed.</summary>
-    internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) => _ring.Find(position)?.Announcement ?? _departures.AnnouncementOf(position);
+    internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) =>
+        _ring.Find(position)?.Announcement ?? _departures.AnnouncementOf(position);
 
     private MemberVerdict AliveWithoutProof(MemberAnnouncement told, RingPosition position, TimeSpan left, DateTimeOffset now)
     {

@@ -25,7 +25,8 @@ internal sealed class ChangeNotifier : IDisposable
     /// <param name="first">Called when the first listener comes.</param>
     /// <param name="last">Called when the last one has gone.</param>
     /// <param name="second">Called once a second while there are listeners.</param>
-    public ChangeNotifier(TimeProvider time, Action first, Action last, Action second) => (_time, _first, _last, _second) = (time, first, last, second);
+    public ChangeNotifier(TimeProvider time, Action first, Action last, Action second) =>
+        (_time, _first, _last, _second) = (time, first, last, second);
 
     public int Listeners
     {

@@ -15,7 +15,8 @@ internal sealed class DashboardHubPage(DashboardState state, IHostApplicationLif
         RequestDelegate? page = state.MappedAt is null ? DashboardEndpoints.Build(endpoints, state, path) : null;
 
         // The host may map the dashboard later; its endpoints come first.
-        DashboardEndpoints.Map(endpoints, path, http => state.MappedAt is { } place ? RedirectAsync(http, place) : page!(http), order: int.MaxValue - 1);
+        DashboardEndpoints.Map(
+            endpoints, path, http => state.MappedAt is { } place ? RedirectAsync(http, place) : page!(http), order: int.MaxValue - 1);
     }
 
     private static Task RedirectAsync(HttpContext http, string place)

@@ -180,7 +180,8 @@ public sealed class HubClusterSerializer(ExtendedActorSystem system) : Serialize
     {
         using WireWriter part = new();
         part.Add(announcement.Network).Add(announcement.Home is not null).Add(announcement.Home ?? announcement.Network)
-            .Add(announcement.Unlisted).Add(announcement.IsHub).Add(announcement.IsNative).Add(announcement.WantsCounts).Add(announcement.Public.Utf8);
+            .Add(announcement.Unlisted).Add(announcement.IsHub).Add(announcement.IsNative).Add(announcement.WantsCounts)
+            .Add(announcement.Public.Utf8);
         return wire.Add(part.ToArray());
     }
 

@@ -7,4 +7,5 @@ namespace PeerPigeon.Hub;
 /// <param name="RetryAfter">How long the client should wait before retrying.</param>
 /// <param name="ShouldReport">Whether to publish an event. Events are rate-limited during a flood.</param>
 /// <param name="Ban">The ban that this attempt triggered, if any.</param>
-internal readonly record struct ConnectResult(ConnectionLease? Lease, Refusal Reason, string Text, TimeSpan RetryAfter, bool ShouldReport, HubBan? Ban);
+internal readonly record struct ConnectResult(
+    ConnectionLease? Lease, Refusal Reason, string Text, TimeSpan RetryAfter, bool ShouldReport, HubBan? Ban);

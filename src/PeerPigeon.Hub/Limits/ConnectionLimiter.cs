@@ -135,7 +135,9 @@ internal sealed class ConnectionLimiter(HubSettings settings)
     // Keyed by address and id together; otherwise any client could use up the connection budget of another's id.
     private bool MayConnect((string Address, PeerId Peer) id, DateTimeOffset now)
     {
-        TokenBucket bucket = _ids.TryGetValue(id, out TokenBucket known) ? known : new(_limits.ConnectsPerId, AddressState.Burst(_limits.ConnectsPerId));
+        TokenBucket bucket = _ids.TryGetValue(id, out TokenBucket known)
+            ? known
+            : new(_limits.ConnectsPerId, AddressState.Burst(_limits.ConnectsPerId));
         bool may = bucket.TryTake(now);
         _ids[id] = bucket;
         return may;

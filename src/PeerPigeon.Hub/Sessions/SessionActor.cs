@@ -240,7 +240,8 @@ internal sealed class SessionActor : UntypedActor
         if (result.Verdict.IsAdmitted)
             _hub.Tell(new HubProtocol.Enter(_session, result.Announcement));
         else if (_context.Settings.IsForNewcomers)
-            Drop(Refusal.NetworkNotAdmitted, 1008, result.Verdict.Reason);      // this hub serves no other network, and the client may know another hub
+            // This hub serves no other network, and the client may know another hub.
+            Drop(Refusal.NetworkNotAdmitted, 1008, result.Verdict.Reason);
         else
             OnEntryRefused(new(Refusal.NetworkNotAdmitted, result.Verdict.Reason));
     }

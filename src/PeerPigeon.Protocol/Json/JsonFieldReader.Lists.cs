@@ -27,7 +27,8 @@ internal ref partial struct JsonFieldReader
         ReadOnlySpan<byte> utf8 = Slot(fieldName).Of(_utf8);
         if (KnownCapabilities.TryFind(utf8, out ImmutableArray<string> known))
             return known;
-        ImmutableArray<string> read = Texts(fieldName, ProtocolLimits.MaxCapabilities, ProtocolLimits.MaxCapabilityLength, Protocol.Capabilities.Known);
+        ImmutableArray<string> read = Texts(
+            fieldName, ProtocolLimits.MaxCapabilities, ProtocolLimits.MaxCapabilityLength, Protocol.Capabilities.Known);
         if (_fault.Reason == RejectReason.None && utf8.Length is > 0 and <= LongestKnownList)
             KnownCapabilities.Remember(utf8, read);
         return read;

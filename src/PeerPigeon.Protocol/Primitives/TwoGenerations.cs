@@ -48,7 +48,8 @@ internal sealed class TwoGenerationDictionary<TKey, TValue>(int capacity) : TwoG
     public bool IsYoungFull => Young.Count >= capacity;
 
     /// <summary>Finds the latest value of a key, and leaves it in its generation.</summary>
-    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value) => Young.TryGetValue(key, out value) || Old.TryGetValue(key, out value);
+    public bool TryGetValue(TKey key, [MaybeNullWhen(false)] out TValue value) =>
+        Young.TryGetValue(key, out value) || Old.TryGetValue(key, out value);
 
     /// <summary>Finds the latest value of a key and moves it to the young generation, so that keys in use are not evicted.</summary>
     public bool TryPromote(TKey key, [MaybeNullWhen(false)] out TValue value)

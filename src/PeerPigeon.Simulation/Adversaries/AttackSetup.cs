@@ -52,7 +52,8 @@ internal sealed class AttackSetup(ScenarioContext scenario, int maxPeers, IReadO
     }
 
     public void Add(AdversaryPlan plan, PeerId? id) =>
-        _adversaries.Add(scenario.World.AddAdversary(NetworkName.Parse(ScenarioContext.Name(NetworkLabel)), plan, scenario.RandomDelay(JoinWithin), id));
+        _adversaries.Add(
+            scenario.World.AddAdversary(NetworkName.Parse(ScenarioContext.Name(NetworkLabel)), plan, scenario.RandomDelay(JoinWithin), id));
 
     public static IReadOnlyList<SimulatedPeer> Populate(ScenarioContext scenario, int count)
     {

@@ -59,7 +59,8 @@ internal sealed record Attack(string Name, Action<AttackSetup> Begin, bool IsFir
     // Some adversaries send in other peers' names, and one offers links under another spelling of the target's id.
     private static void Impersonate(AttackSetup stage)
     {
-        stage.Add(Math.Clamp(stage.Share(0.02), 2, 20), new() { Forwards = true, ForwardsRouted = true, Impersonates = true, Victims = stage.HonestIds });
+        stage.Add(
+            Math.Clamp(stage.Share(0.02), 2, 20), new() { Forwards = true, ForwardsRouted = true, Impersonates = true, Victims = stage.HonestIds });
         stage.Add(new() { Forwards = true, ForwardsRouted = true, Targets = stage.HonestIds }, Adversary.InUpperCase(stage.Target.Id));
     }
 

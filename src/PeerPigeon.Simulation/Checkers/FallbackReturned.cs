@@ -115,7 +115,8 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
         foreach (Participant other in World.MembersOf(peer.Home))
         {
             if (other != peer
-                && other.Hub == peer.Hub && (other.AnnouncedSince is not null || other is SimulatedPeer { StaleSession: { } ghost } && Now <= ghost.Until))
+                && other.Hub == peer.Hub
+                && (other.AnnouncedSince is not null || other is SimulatedPeer { StaleSession: { } ghost } && Now <= ghost.Until))
                 return true;
         }
 
@@ -152,7 +153,8 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
     private State Of(SimulatedPeer peer)
     {
         if (!_states.TryGetValue(peer.Id, out State? state) || state.Incarnation != peer.Incarnation)
-            _states[peer.Id] = state = new() { Incarnation = peer.Incarnation, Active = peer.Home, LastPartitionedAt = state?.LastPartitionedAt ?? default };
+            _states[peer.Id] = state =
+                new() { Incarnation = peer.Incarnation, Active = peer.Home, LastPartitionedAt = state?.LastPartitionedAt ?? default };
         return state;
     }
 

@@ -26,7 +26,8 @@ internal sealed class FastMembersNotDelayed(SimulatedWorld world, Findings findi
 
     public override void Delivered(Participant peer, string text, int hops)
     {
-        if (ledger.TryFind(text, out TrackedBroadcast message) && _awaited.TryGetValue(message, out HashSet<Participant>? audience) && audience.Remove(peer))
+        if (ledger.TryFind(text, out TrackedBroadcast message) && _awaited.TryGetValue(message, out HashSet<Participant>? audience)
+            && audience.Remove(peer))
             _delays.Add(Now - message.At);
     }
 

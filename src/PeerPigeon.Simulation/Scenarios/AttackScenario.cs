@@ -56,7 +56,8 @@ internal static class AttackScenario
         }
 
         scenario.World.Observers.Add(new NoImpersonation(scenario.World, scenario.Findings, honest));
-        (TimeSpan restored, List<TrackedBroadcast> broadcasts) = RunUnderAttack(scenario, attack, honest, attack.AlwaysForwards ? stage.Adversaries : [], direct);
+        (TimeSpan restored, List<TrackedBroadcast> broadcasts) = RunUnderAttack(
+            scenario, attack, honest, attack.AlwaysForwards ? stage.Adversaries : [], direct);
         return Evaluate(scenario, attack, stage, honest, restored, broadcasts, direct);
     }
 
@@ -93,7 +94,8 @@ internal static class AttackScenario
         double delivery = reached / (double)pairs;
         bool isEclipse = attack.Name == "eclipse";
         double toTarget = isEclipse
-            ? broadcasts.Count(broadcast => broadcast.Sender == stage.Target || broadcast.Reached.Contains(stage.Target.Id)) / (double)broadcasts.Count
+            ? broadcasts.Count(broadcast =>
+                broadcast.Sender == stage.Target || broadcast.Reached.Contains(stage.Target.Id)) / (double)broadcasts.Count
             : 1;
         double worst = Math.Min(delivery, toTarget);
         scenario.Expect(

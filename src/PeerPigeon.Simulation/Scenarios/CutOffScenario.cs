@@ -48,7 +48,8 @@ internal static class CutOffScenario
                 bool deletes = scenario.Random.Next(2) == 0;
                 world.Later(first, () => Change(scenario.Pick(others), key, deletes));
                 if (scenario.Random.Next(4) == 0)
-                    world.Later(first + scenario.RandomSeconds(60, 1500), () => records.Write(writer, key));     // written in the partition, but still the latest write
+                    // Written in the partition, but still the latest write.
+                    world.Later(first + scenario.RandomSeconds(60, 1500), () => records.Write(writer, key));
                 world.Later(apart - TimeSpan.FromMinutes(2), () => Read(key));
             }
 

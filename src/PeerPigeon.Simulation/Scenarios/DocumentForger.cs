@@ -42,7 +42,8 @@ internal sealed class DocumentForger
         if (_scenario.Random.Next(2) == 0)
             _peer.TellRouter(_peer.Home, new NetworkRouterProtocol.Flood(Subtypes.Document, payload));
         else
-            _peer.TellRouter(_peer.Home, new NetworkRouterProtocol.SendRouted(victim.Id, Subtypes.Dht, new RecordMessage.Documents(payload).Encode()));
+            _peer.TellRouter(
+                _peer.Home, new NetworkRouterProtocol.SendRouted(victim.Id, Subtypes.Dht, new RecordMessage.Documents(payload).Encode()));
     }
 
     /// <summary>Restarts with forged entries on its disk. Its peer treats them as verified, and offers them whenever it synchronizes.</summary>
@@ -81,7 +82,8 @@ internal sealed class DocumentForger
             7 => Forbidden("the network is another", DocumentEntry.Create(DhtKey.Plain(NetworkName.Parse("elsewhere"), Label), value, _key.Id, now)),
             8 => Forbidden("the owner did not sign it", DocumentEntry.Create(owned, value, owner, now), signature: null),
             9 => RawJson.FromString("garbage"),
-            10 => DocumentEntry.Create(shared, value, owner, now, life: now).Encode(),      // any peer may write a shared document, even with a huge life number
+            // Any peer may write a shared document, even with a huge life number.
+            10 => DocumentEntry.Create(shared, value, owner, now, life: now).Encode(),
             11 => Old(shared)?.Encode() ?? value,
             12 => Old(owned)?.Encode() ?? value,
             _ => Old(owned) is { } old ? old.With(old.Signature, causality: null).Encode() : value,

@@ -82,7 +82,8 @@ internal sealed class DocumentHistory
     private void Act(Member member)
     {
         IMeshStorage storage = member.Peer.Mesh.Storage;
-        (string document, string field, int element, int value) = (_scenario.Pick(Documents), _scenario.Pick(Fields), Random.Next(3), _operations + 1);
+        (string document, string field, int element, int value) =
+            (_scenario.Pick(Documents), _scenario.Pick(Fields), Random.Next(3), _operations + 1);
         StoreOptions shared = new() { Space = DocumentSpace.Shared };
         switch (Random.Next(_calls.From, _calls.To))
         {

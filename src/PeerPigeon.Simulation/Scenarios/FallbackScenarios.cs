@@ -149,7 +149,8 @@ internal static class FallbackScenarios
         return scenario.Result();
     }
 
-    private static void Depart(ScenarioContext scenario, SimulatedPeer leaver) => scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(20)), () =>
+    private static void Depart(ScenarioContext scenario, SimulatedPeer leaver) =>
+        scenario.World.Later(scenario.RandomDelay(TimeSpan.FromSeconds(20)), () =>
     {
         switch (scenario.Random.Next(3))
         {

@@ -135,7 +135,8 @@ internal static class FaultScenarios
         return scenario.Result();
     }
 
-    internal static void Flap(ScenarioContext scenario, SimulatedPeer leaver, DateTimeOffset end) => scenario.World.Later(scenario.RandomSeconds(2, 45), () =>
+    internal static void Flap(ScenarioContext scenario, SimulatedPeer leaver, DateTimeOffset end) =>
+        scenario.World.Later(scenario.RandomSeconds(2, 45), () =>
     {
         if (scenario.World.Now >= end)
             return;

@@ -25,7 +25,8 @@ internal static class FormerIdScenario
         foreach (SimulatedPeer stayer in pairs.Stayers)
             stayer.Crash(noticed: false);
         SimulatedPeer[] renamed = [
-            .. pairs.Stayers.Select(stayer => scenario.AddPeer(stayer.Home.Value[Wire.NetworkPrefix.Length..], TimeSpan.FromSeconds(2), former: stayer))];
+            .. pairs.Stayers.Select(stayer =>
+                scenario.AddPeer(stayer.Home.Value[Wire.NetworkPrefix.Length..], TimeSpan.FromSeconds(2), former: stayer))];
         // Wait for the decision, not for the first link in the global network: the old sessions are introduced there too, and offers to them time
         // out.
         bool left = scenario.AdvanceUntil(() => renamed.All(peer => peer.Phase == FallbackPhase.Fallback), TimeSpan.FromSeconds(20), renamed);

@@ -33,7 +33,8 @@ internal static class MergeScenario
         DateTimeOffset end = world.Now + Apart;
         using (world.Partition(halves[0]))
         {
-            RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
+            RecordScenario.Every(
+                scenario, end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
             RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
             scenario.Advance(Apart + TimeSpan.FromSeconds(30));
         }

@@ -185,7 +185,8 @@ internal sealed class ScenarioContext : IDisposable
     public void CheckRecovery()
     {
         Advance(RecoveryTime);
-        AdvanceUntil(() => !Connectivity.Groups(World).Any(group => _departures.IsRecent(group[0], RecoveryTime) && Connectivity.Unreachable(group).Length > 0), RecoveryTime);
+        AdvanceUntil(() => !Connectivity.Groups(World)
+            .Any(group => _departures.IsRecent(group[0], RecoveryTime) && Connectivity.Unreachable(group).Length > 0), RecoveryTime);
         Connectivity.CheckNobodyIsolated(World, Findings);
         Connectivity.CheckOneComponent(World, Findings);
         List<TrackedBroadcast> broadcasts = [];
@@ -195,7 +196,8 @@ internal sealed class ScenarioContext : IDisposable
             {
                 TrackedBroadcast broadcast = Ledger.Broadcast(Pick(group));
                 broadcast.Audience.AddRange(
-                    Connectivity.ReachedFrom(broadcast.Sender, group).Where(peer => peer != broadcast.Sender).Select(peer => (peer, peer.Incarnation)));
+                    Connectivity.ReachedFrom(broadcast.Sender, group).Where(peer => peer != broadcast.Sender)
+                        .Select(peer => (peer, peer.Incarnation)));
                 broadcasts.Add(broadcast);
             }
         }

@@ -176,7 +176,9 @@ internal sealed class SoakFaults
     {
         for (var i = 0; i < 3; i++)
         {
-            (SimulatedPeer one, SimulatedPeer other) = i == 0 ? (_participants.Team[0], _participants.Team[1]) : _scenario.Pick(_participants.Pairs.All);
+            (SimulatedPeer one, SimulatedPeer other) = i == 0
+                ? (_participants.Team[0], _participants.Team[1])
+                : _scenario.Pick(_participants.Pairs.All);
             World.Forbid(one, other);
             Until(length, () => World.Permit(one, other));
         }

@@ -17,7 +17,8 @@ internal readonly record struct ObservedFrame(
 /// <param name="IsUpward">Whether the hub is the receiver.</param>
 /// <param name="Payload">The bytes.</param>
 /// <param name="Message">The decoded message; null if the codec rejects the bytes.</param>
-internal readonly record struct ObservedSignal(SimulatedHub Hub, Participant Peer, bool IsUpward, ReadOnlyMemory<byte> Payload, SignalMessage? Message)
+internal readonly record struct ObservedSignal(
+    SimulatedHub Hub, Participant Peer, bool IsUpward, ReadOnlyMemory<byte> Payload, SignalMessage? Message)
 {
     /// <summary>Whether the participant had closed the connection before the message came, so that it does not count.</summary>
     public bool IsLate { get; init; }

@@ -3,7 +3,8 @@ using System.Net.WebSockets;
 namespace PeerPigeon.Transport;
 
 /// <summary>Dials the URLs that a remote peer offered in parallel, and keeps the first connection that becomes a link.</summary>
-internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time, DirectHandshaker handshaker, DirectLinkCounters counters) : IDisposable
+internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time, DirectHandshaker handshaker, DirectLinkCounters counters)
+    : IDisposable
 {
     private const int MaxDials = 4;
 

@@ -75,7 +75,8 @@ internal sealed class DirectHandshaker(
     {
         string nonce = (handshake.Key is null ? "" : DirectHello.KeyShareNoncePrefix) + NewSecret(16);
         using var share = new LinkKeyShare();
-        DirectHello localHello = DirectHello.Of(handshake, DirectHello.Caller, token, nonce).WithKeyShare(handshake.Key, share.Public, callerShare: null)
+        DirectHello localHello = DirectHello.Of(handshake, DirectHello.Caller, token, nonce)
+            .WithKeyShare(handshake.Key, share.Public, callerShare: null)
             .WithMembershipProof(handshake.Members, callerShare: null);
         await SendAsync(socket, localHello, stop);
         (DirectHello? hello, DirectRefusal? refusal) = await ReadAsync(socket, stop);

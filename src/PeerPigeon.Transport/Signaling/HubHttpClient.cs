@@ -79,7 +79,8 @@ internal sealed class HubHttpClient : IDisposable
     }
 
     /// <summary>The URL of a response and the proxy that was used, for error messages.</summary>
-    public string Describe(HttpResponseMessage answer) => answer.RequestMessage?.RequestUri is { } url ? Redact(url) + _proxy.DescribeProxyFor(url) : "it";
+    public string Describe(HttpResponseMessage answer) =>
+        answer.RequestMessage?.RequestUri is { } url ? Redact(url) + _proxy.DescribeProxyFor(url) : "it";
 
     public void Dispose() => _http.Dispose();
 

@@ -14,7 +14,8 @@ internal static class LinkProof
             return description;
         bool isOffer = description.Type == SessionDescription.Offer;
         var proof = new DescriptionProof(
-            description.Type, attempt, handshake.Local, handshake.Remote, handshake.Network, isOffer ? localFingerprint : remoteFingerprint, isOffer ? default : localFingerprint);
+            description.Type, attempt, handshake.Local, handshake.Remote, handshake.Network, isOffer ? localFingerprint : remoteFingerprint,
+            isOffer ? default : localFingerprint);
         return description with { Key = key.PublicKey, Proof = Base64Url.EncodeToString(key.Sign(proof.SignedBytes())) };
     }
 

@@ -66,7 +66,8 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     int ITimed.HeapPosition { get; set; }
 
     /// <summary>Applies a local description, which starts the connection or restarts ICE.</summary>
-    public void SetLocalDescription(long now, IceCredentials local, (string Mid, int MLineIndex) section, bool isOffer, string sdp, RemoteParameters? remote)
+    public void SetLocalDescription(
+        long now, IceCredentials local, (string Mid, int MLineIndex) section, bool isOffer, string sdp, RemoteParameters? remote)
     {
         if (_isOver)
             return;

@@ -61,8 +61,10 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
             _servers = new(options.IceServers, _socket.Local, random, this);
             _sender = new(_socket, _servers, _connections, counters);
             _names = new(
-                options.ResolveLocalNames ? options.NameResolver ?? new MdnsResolver(new MdnsTransport(), time, RandomNumberGenerator.Fill) : null, _inbox,
-                counters);
+                options.ResolveLocalNames
+                    ? options.NameResolver ?? new MdnsResolver(new MdnsTransport(), time, RandomNumberGenerator.Fill)
+                    : null,
+                _inbox, counters);
             _dtls = DtlsContext.Create(options.Dtls, time.GetUtcNow());
         }
         catch

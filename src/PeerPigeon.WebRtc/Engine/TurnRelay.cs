@@ -91,7 +91,8 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
         if (_transport is not { } link)
             return;
         TurnClient client = Client;
-        Ended = link.RunAsync(where, message => port.Post(then => OnMessage(then, message)), reason => port.Post(then => OnTransportClosed(then, reason)));
+        Ended = link.RunAsync(
+            where, message => port.Post(then => OnMessage(then, message)), reason => port.Post(then => OnTransportClosed(then, reason)));
 
         void OnMessage(long then, byte[] message)
         {

@@ -29,7 +29,8 @@ internal sealed class IceConsent(IceOptions options, RandomFill random)
     public int Unanswered { get; private set; }
 
     /// <summary>When to check next.</summary>
-    public long CheckDue => _awaitingResponseSince == Deadline.None || Unanswered > 0 ? _checkAt : Math.Min(_checkAt, _awaitingResponseSince + ResponseTimeout);
+    public long CheckDue =>
+        _awaitingResponseSince == Deadline.None || Unanswered > 0 ? _checkAt : Math.Min(_checkAt, _awaitingResponseSince + ResponseTimeout);
 
     /// <summary>When the pair counts as disconnected.</summary>
     public long SilentAt => Unanswered < MinUnanswered

@@ -68,7 +68,8 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         UpdatePriority(pair, local);
         if (!MakeRoom(pair, selected))
             return null;
-        Reset(pair, selected is { IsNominated: true } ? IcePairState.Failed : IsFoundationActive(pair.Foundation) ? IcePairState.Frozen : IcePairState.Waiting);
+        Reset(pair, selected is { IsNominated: true } ? IcePairState.Failed
+            : IsFoundationActive(pair.Foundation) ? IcePairState.Frozen : IcePairState.Waiting);
         _pairs.Add(path, pair);
         return pair;
     }
@@ -86,7 +87,8 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
         IcePair? best = null;
         foreach (var pair in _pairs.Values)
         {
-            if (pair.State == state && (best is null || pair.Priority > best.Priority) && (state != IcePairState.Frozen || !IsFoundationActive(pair.Foundation)))
+            if (pair.State == state && (best is null || pair.Priority > best.Priority)
+                && (state != IcePairState.Frozen || !IsFoundationActive(pair.Foundation)))
                 best = pair;
         }
 

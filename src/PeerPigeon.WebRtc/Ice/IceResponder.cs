@@ -48,7 +48,8 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
     public IceRequestResult HandleRequest(IcePath from, in StunReader message, IceCredentials? remote, out IceCheck check)
     {
         check = default;
-        if (!message.TryGet(StunAttribute.Username, out var name) || FindCredentials(name) is not { } addressee || !message.IsSignedWith(addressee.Key))
+        if (!message.TryGet(StunAttribute.Username, out var name) || FindCredentials(name) is not { } addressee
+            || !message.IsSignedWith(addressee.Key))
             return IceRequestResult.Invalid;
         var sender = name[(addressee.Ufrag.Length + 1)..];
         if (addressee == Local && remote is not null && !sender.SequenceEqual(remote.UfragBytes))
@@ -109,7 +110,8 @@ internal sealed class IceResponder(IceOptions options, IceRole role, IceCounters
             name.Length > local.UfragBytes.Length && name[local.UfragBytes.Length] == ':' && name.StartsWith(local.UfragBytes);
     }
 
-    private IceRequestResult Answer(IcePath to, in StunReader request, IceCredentials addressee, IceRequestResult outcome, int error = 0, ushort unknown = 0)
+    private IceRequestResult Answer(
+        IcePath to, in StunReader request, IceCredentials addressee, IceRequestResult outcome, int error = 0, ushort unknown = 0)
     {
         if (_answers.Count < options.MaxPendingAnswers)
             _answers.Enqueue(new(to, new(request.Transaction), addressee, error, unknown));

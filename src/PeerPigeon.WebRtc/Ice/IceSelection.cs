@@ -58,7 +58,8 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
         pair.IsNominated = true;
         if (pair == checks.Nominating)
             checks.EndNomination();
-        if (Selected is { IsNominated: true } current && current != pair && current.Priority > pair.Priority && now - current.LastReceived < SilenceTimeout)
+        if (Selected is { IsNominated: true } current && current != pair && current.Priority > pair.Priority
+            && now - current.LastReceived < SilenceTimeout)
             return false;
         if (Selected is { } old && old != pair)
             old.IsNominated = false;

@@ -110,11 +110,11 @@ internal sealed class MdnsTransport : IMdnsTransport
         try
         {
             return [.. NetworkInterface.GetAllNetworkInterfaces()
-                .Where(networkInterface => networkInterface is { SupportsMulticast: true, NetworkInterfaceType: not NetworkInterfaceType.Loopback,
+                .Where(nic => nic is { SupportsMulticast: true, NetworkInterfaceType: not NetworkInterfaceType.Loopback,
                     OperationalStatus: OperationalStatus.Up or OperationalStatus.Unknown })
                 .Take(MaxInterfaces)
-                .Select(networkInterface => (networkInterface.Supports(NetworkInterfaceComponent.IPv4) ? networkInterface.GetIPProperties().GetIPv4Properties()?.Index ?? -1 : -1,
-                    networkInterface.Supports(NetworkInterfaceComponent.IPv6) ? networkInterface.GetIPProperties().GetIPv6Properties()?.Index ?? -1 : -1))];
+                .Select(nic => (nic.Supports(NetworkInterfaceComponent.IPv4) ? nic.GetIPProperties().GetIPv4Properties()?.Index ?? -1 : -1,
+                    nic.Supports(NetworkInterfaceComponent.IPv6) ? nic.GetIPProperties().GetIPv6Properties()?.Index ?? -1 : -1))];
         }
         catch (NetworkInformationException)
         {

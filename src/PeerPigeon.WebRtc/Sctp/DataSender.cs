@@ -15,7 +15,8 @@ internal sealed class DataSender
     private readonly DataWriter _writer;
 
     public DataSender(
-        SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, SendBuffer buffer, SackWriter sacks, SctpStatistics statistics,
+        SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, SendBuffer buffer, SackWriter sacks,
+        SctpStatistics statistics,
         uint firstTsn)
     {
         _options = options;

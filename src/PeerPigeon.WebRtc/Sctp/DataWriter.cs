@@ -4,7 +4,8 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>Fills packets with DATA chunks: retransmissions first, then new fragments.</summary>
 internal sealed class DataWriter(
-    SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, OutstandingData sent, AbandonedMessages abandoned, SackWriter sacks,
+    SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, OutstandingData sent, AbandonedMessages abandoned,
+    SackWriter sacks,
     SctpStatistics statistics)
 {
     private long _lastSentAt;

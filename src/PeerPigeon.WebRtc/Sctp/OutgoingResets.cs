@@ -4,7 +4,8 @@ namespace PeerPigeon.WebRtc;
 
 /// <summary>Sends stream reset requests (RFC 6525), one at a time, and retransmits each until it is answered.</summary>
 internal sealed class OutgoingResets(
-    SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, IncomingResets incoming, ISctpObserver observer, uint firstRequest)
+    SctpOptions options, AssociationContext context, SctpPath path, SendQueue queue, IncomingResets incoming, ISctpObserver observer,
+        uint firstRequest)
 {
     private const int RequestBytes = 16;
     private const int MaxStreams = 128;

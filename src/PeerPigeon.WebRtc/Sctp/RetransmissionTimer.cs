@@ -1,7 +1,8 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>The T3-rtx timer with a tail loss probe: without a SACK it first sends a probe, then times out. Times are microseconds.</summary>
-internal sealed class RetransmissionTimer(SctpOptions options, AssociationContext context, SctpPath path, OutstandingData sent, SctpStatistics statistics)
+internal sealed class RetransmissionTimer(
+    SctpOptions options, AssociationContext context, SctpPath path, OutstandingData sent, SctpStatistics statistics)
 {
     private const int MaxPromptAcks = 16;
 

@@ -7,7 +7,8 @@ namespace PeerPigeon.WebRtc;
 /// <param name="Fingerprint">The fingerprint of the local certificate.</param>
 /// <param name="Setup">The local DTLS role.</param>
 /// <param name="MaxMessageBytes">The largest message that we take.</param>
-internal sealed record LocalParameters(ulong SessionId, int Version, IceCredentials Ice, DtlsFingerprint Fingerprint, SdpSetup Setup, int MaxMessageBytes)
+internal sealed record LocalParameters(
+    ulong SessionId, int Version, IceCredentials Ice, DtlsFingerprint Fingerprint, SdpSetup Setup, int MaxMessageBytes)
 {
     /// <summary>Null for a standard description.</summary>
     public SdpExtensions? Extensions { get; init; }

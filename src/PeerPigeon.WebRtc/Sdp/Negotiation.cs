@@ -131,7 +131,8 @@ internal sealed class Negotiation
         return fault is null;
     }
 
-    private bool TryGetRemoteParameters(SdpSession session, bool client, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
+    private bool TryGetRemoteParameters(
+        SdpSession session, bool client, [NotNullWhen(true)] out RemoteParameters? remote, [NotNullWhen(false)] out string? fault)
     {
         SdpMedia transport = session.Transport!;
         remote = null;
@@ -155,5 +156,6 @@ internal sealed class Negotiation
         return true;
     }
 
-    private LocalParameters GetLocalParameters(SdpSetup setup) => new(_sessionId, ++_version, Local, _certificate, setup, _maxMessageBytes) { Extensions = _extensions };
+    private LocalParameters GetLocalParameters(SdpSetup setup) =>
+        new(_sessionId, ++_version, Local, _certificate, setup, _maxMessageBytes) { Extensions = _extensions };
 }

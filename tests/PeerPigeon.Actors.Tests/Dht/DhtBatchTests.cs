@@ -150,7 +150,8 @@ public sealed class DhtBatchTests : IDisposable
     private void Answer(PeerId from, RecordMessage asked)
     {
         IEnumerable<RecordMessage> requests = asked is RecordMessage.Batch batch ? batch.Messages.Select(Read) : [asked];
-        _bench.Receive(from, new RecordMessage.Batch([.. requests.Select(request => new RecordMessage.Found(request.Request, default, []).Encode())]));
+        _bench.Receive(
+            from, new RecordMessage.Batch([.. requests.Select(request => new RecordMessage.Found(request.Request, default, []).Encode())]));
     }
 
     private static RecordMessage Read(RawJson content)

@@ -119,5 +119,6 @@ public sealed class DhtLegacyTests : IDisposable
     private void FindNothing() =>
         _bench.AnswerAll((_, request) => request is RecordMessage.Find find ? new RecordMessage.Found(find.Request, default, []) : null);
 
-    private void Respond(PeerId legacyPeer, DhtRecord? record) => _bench.ReceiveFromLegacy(legacyPeer, new DhtMessage.Response(_bench.Queries()[^1].Request, record));
+    private void Respond(PeerId legacyPeer, DhtRecord? record) =>
+        _bench.ReceiveFromLegacy(legacyPeer, new DhtMessage.Response(_bench.Queries()[^1].Request, record));
 }

@@ -195,7 +195,8 @@ public sealed class MembersActorTests : IDisposable
         for (var i = 0; i < 100; i++)
         {
             _bench.Receive(
-                _bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, _bench.SentNotices[^1].Incarnation, _bench.SentNotices[^1].Sequence), via: _near);
+                _bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, _bench.SentNotices[^1].Incarnation, _bench.SentNotices[^1].Sequence),
+                    via: _near);
             _bench.Advance(0.05);
         }
 

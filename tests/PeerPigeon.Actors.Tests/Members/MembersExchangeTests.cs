@@ -137,7 +137,8 @@ public sealed class MembersExchangeTests : IDisposable
         MemberNotice.Alive ahead = Alive(incarnation + 5000, 9);
         long IncarnationAfter(RawJson superseding)
         {
-            _bench.Receive(_bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, ahead.Incarnation, 9) { Superseding = superseding }, via: _near);
+            _bench.Receive(
+                _bench.Key(), new MemberNotice.Suspect(_bench.Actors.Self, ahead.Incarnation, 9) { Superseding = superseding }, via: _near);
             _bench.Advance(10);
             return _bench.SentNotices[^1].Incarnation;
         }

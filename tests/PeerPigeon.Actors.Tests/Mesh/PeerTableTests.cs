@@ -11,12 +11,12 @@ public sealed class PeerTableTests
     private static readonly string[] KeyedByAddress =
     [
         // Neighbours and hub sessions.
-        "CheckBudget", "FailedHandshakes", "Graylist", "HomeRoll", "LegacyRequests", "LinkTable",
-        "MemberNeighbours", "Newcomers", "PublisherAnswers", "PendingQuery", "RelayCredit", "RemotePeers", "RequestShares", "SignalWays",
+        "CheckBudget", "FailedHandshakes", "Graylist", "HomePeerTable", "LegacyRequests", "LinkTable",
+        "MemberNeighbours", "Newcomers", "PublisherBackpressure", "PendingQuery", "RelayCredit", "RemotePeers", "RequestRateLimiter", "SignalPaths",
         "TopologyState", "Yield",
         // Peers that this one chose to address; another spelling matches nothing and gets nothing.
         "ComparisonScheduler", "DocumentComparison", "Lacking", "LostMembers", "MemberList", "ReplicationPlan", "StorageMemory", "TransferQueue",
-        // FormerIds, which HomeRoll compares by their bytes.
+        // FormerIds, which HomePeerTable compares by their bytes.
         "MeshContext",
     ];
 

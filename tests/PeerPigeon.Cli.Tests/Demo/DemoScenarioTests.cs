@@ -134,7 +134,8 @@ public class DemoScenarioTests
     private async Task<List<DemoStep>> RunAsync()
     {
         List<DemoStep> steps = [];
-        await foreach (DemoStep step in new DemoScenario(_peers, new DemoDeliveryChecker(_peers), AtOnce, TimeProvider.System).RunAsync(CancellationToken.None))
+        await foreach (DemoStep step in new DemoScenario(_peers, new DemoDeliveryChecker(_peers), AtOnce, TimeProvider.System)
+            .RunAsync(CancellationToken.None))
             steps.Add(step);
         return steps;
     }

@@ -19,7 +19,8 @@ public class BridgeAdmissionTests
     [InlineData(BridgeAccept.Granted, false, true, BridgeAdmittance.NotGranted)]
     [InlineData(BridgeAccept.Granted, true, false, BridgeAdmittance.NotGranted)]
     [InlineData(BridgeAccept.Any, false, false, BridgeAdmittance.Admitted)]
-    public void Admission_depends_on_the_setting_the_signature_and_the_secret(BridgeAccept accept, bool verified, bool knowsSecret, BridgeAdmittance expected) =>
+    public void Admission_depends_on_the_setting_the_signature_and_the_secret(
+        BridgeAccept accept, bool verified, bool knowsSecret, BridgeAdmittance expected) =>
         Assert.Equal(expected, Admission(accept, knowsSecret ? Secret : null).Judge(Frame(), verified, Start, out _));
 
     [Fact]

@@ -64,7 +64,8 @@ public sealed class FallbackPolicyTests
     [Fact]
     public void Brief_visit_does_not_trigger_return_from_fallback()
     {
-        FallbackScenario scenario = new FallbackScenario().Wait(1).Then(Alone).Wait(11).Then(Global).Wait(60).Then(Company).Wait(4).Then(Global).Wait(100);
+        FallbackScenario scenario = new FallbackScenario().Wait(1).Then(Alone).Wait(11).Then(Global).Wait(60).Then(Company).Wait(4).Then(Global)
+            .Wait(100);
 
         Assert.Equal(FallbackPhase.Fallback, scenario.State.Phase);
         Assert.DoesNotContain("EnterHome", scenario.Names);

@@ -11,7 +11,8 @@ public sealed class WaysTests
         .. new[] { Far, Farther, From, Near }.Select(peer => new WayNeighbour(peer, IsOurs: true)), new(Tab, IsOurs: false)];
 
     [Fact]
-    public void Addressee_is_the_only_next_hop_when_it_is_a_neighbour() => Assert.Equal([Target], On([Far], [.. Neighbours, new(Target, IsOurs: true)]));
+    public void Addressee_is_the_only_next_hop_when_it_is_a_neighbour() =>
+        Assert.Equal([Target], On([Far], [.. Neighbours, new(Target, IsOurs: true)]));
 
     [Fact]
     public void Addressee_is_matched_ignoring_case()

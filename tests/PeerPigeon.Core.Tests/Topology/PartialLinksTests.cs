@@ -76,7 +76,8 @@ public sealed class PartialLinksTests
     }
 
     [Fact]
-    public void Mesh_at_its_limit_with_two_full_neighbours_seeks_no_more() => Assert.Empty(Offers(Partial(Nobody.Linked(1).Linked(2).Knowing(10), 3)));
+    public void Mesh_at_its_limit_with_two_full_neighbours_seeks_no_more() =>
+        Assert.Empty(Offers(Partial(Nobody.Linked(1).Linked(2).Knowing(10), 3)));
 
     [Fact]
     public void Partial_link_is_shed_first_whatever_its_link_count()

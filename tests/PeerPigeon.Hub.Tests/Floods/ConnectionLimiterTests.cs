@@ -70,7 +70,8 @@ public sealed class ConnectionLimiterTests
 
         for (var rush = 0; rush < 10; rush++)      // clients of a restarted hub, with growing back-off
         {
-            Assert.Null(Enumerable.Range(0, 100).Select(i => limiter.TryConnect(There, Id(i), _now).Ban).FirstOrDefault(banned => banned is not null));
+            Assert.Null(
+                Enumerable.Range(0, 100).Select(i => limiter.TryConnect(There, Id(i), _now).Ban).FirstOrDefault(banned => banned is not null));
             _now += TimeSpan.FromSeconds(2);
         }
     }

@@ -90,7 +90,8 @@ public sealed class NothingComesBackTests : CheckerBench
     {
         _records.IsHealed = true;
         var old = DhtRecord.Create(DhtKey.Plain(_one.Home, "a"), RawJson.FromString("value-1"), _one.Id, World.Now.ToUnixTimeMilliseconds());
-        _one.TellRouter(_one.Home, new Actors.NetworkRouterProtocol.SendRouted(_two.Id, Subtypes.Dht, new RecordMessage.Store(1, [old.Encode()]).Encode()));
+        _one.TellRouter(
+            _one.Home, new Actors.NetworkRouterProtocol.SendRouted(_two.Id, Subtypes.Dht, new RecordMessage.Store(1, [old.Encode()]).Encode()));
         Context.Advance(TimeSpan.FromSeconds(5));
     }
 

@@ -25,7 +25,8 @@ internal sealed class VirtualWire
         (End a, End b) = (Ends[0], Ends[1]);
         Assert.True(a.Negotiation.TryOffer(out string? offer, out _));
         Assert.True(
-            b.Negotiation.TryAnswer(rewriteOffer?.Invoke(offer) ?? offer, out string? answer, out RemoteParameters? seenByB, out string? fault), fault);
+            b.Negotiation.TryAnswer(rewriteOffer?.Invoke(offer) ?? offer, out string? answer, out RemoteParameters? seenByB, out string? fault),
+                fault);
         Assert.True(a.Negotiation.TryAccept(answer, out RemoteParameters? seenByA, out fault), fault);
         a.Begin(isControlling: true, seenByA);
         b.Begin(isControlling: false, seenByB);

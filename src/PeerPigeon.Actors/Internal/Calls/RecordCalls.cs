@@ -103,7 +103,8 @@ internal sealed class RecordCalls(MeshCalls calls, MeshView view) : IMeshDht
     }
 
     // A frozen record may be rewritten with the same value. Encrypting it again would change the bytes, so the stored ciphertext is reused.
-    private async Task<RawJson?> FindSameCiphertextAsync(HiddenRecords hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
+    private async Task<RawJson?> FindSameCiphertextAsync(
+        HiddenRecords hidden, string name, RawJson json, DhtPutOptions options, CancellationToken stop)
     {
         DhtGetOptions where = options.Space == RecordSpace.Frozen ? new() { Owner = view.Status.PeerId, Frozen = true } : DhtGetOptions.Default;
         DhtProtocol.Got got = await calls.PublishAsync<DhtProtocol.Got>(

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// Runs iterative lookups: queries the members nearest to a key for the record and for nearer members, until no nearer member is found.
 /// </summary>
 internal sealed class DhtLookups(
-    MeshContext mesh, DhtMembers members, DhtShards shards, DhtRequests requests, RecordValidator checks, IActorClock clock, DhtTicks ticks) : IDhtWork
+    MeshContext mesh, DhtMembers members, DhtShards shards, DhtRequests requests, RecordValidator checks, IActorClock clock, DhtTicks ticks)
+        : IDhtWork
 {
     /// <summary>The maximum number of nearer members that we send in a response or accept from one.</summary>
     public const int MaxNearerPeers = RecordMessage.MaxNearer / 2;

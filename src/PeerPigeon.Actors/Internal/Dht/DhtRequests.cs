@@ -49,7 +49,8 @@ internal sealed class DhtRequests : IDhtWork
     /// <param name="slowed">Called when the first attempt times out.</param>
     /// <param name="isObsolete">Whether the request is no longer needed; checked just before sending.</param>
     public void Ask(
-        PeerId to, Func<long, RecordMessage> request, Action<DhtResponse> answered, Action failed, Action? slowed = null, Func<bool>? isObsolete = null)
+        PeerId to, Func<long, RecordMessage> request, Action<DhtResponse> answered, Action failed, Action? slowed = null,
+            Func<bool>? isObsolete = null)
     {
         _waiting.Add(new(to, request, answered, failed, slowed, isObsolete) { Until = _clock.Now + _settings.LookupTimeout });
         if (_inTime >= _window.Size)
@@ -114,7 +115,8 @@ internal sealed class DhtRequests : IDhtWork
     }
 
     // Ordered by request number, to keep seeded runs deterministic.
-    private KeyValuePair<long, Request>[] Sent(Predicate<Request> predicate) => [.. _sent.Where(pair => predicate(pair.Value)).OrderBy(pair => pair.Key)];
+    private KeyValuePair<long, Request>[] Sent(Predicate<Request> predicate) =>
+        [.. _sent.Where(pair => predicate(pair.Value)).OrderBy(pair => pair.Key)];
 
     // The member is busy but alive, so it is not suspected; the window shrinks instead.
     private void Defer(Request request, RecordMessage.Busy busy)

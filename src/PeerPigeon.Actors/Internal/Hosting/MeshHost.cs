@@ -48,7 +48,9 @@ internal sealed class MeshHost
         {
             Handlers = _handlers,
             HubTokens = tokens,
-            Networks = options.NetworkKey is null ? null : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),
+            Networks = options.NetworkKey is null
+                ? null
+                : new(EffectiveMeshOptions.KeyOf(options), static () => new SecureRandom(), TimeProvider.System),
         };
         _traced = MeshTracer.Watch(_view);
         if (state is not null)

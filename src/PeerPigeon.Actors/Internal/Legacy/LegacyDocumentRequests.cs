@@ -16,7 +16,8 @@ namespace PeerPigeon.Actors;
 /// <param name="legacyFeed">Notifies legacy peers of changes.</param>
 /// <param name="clock">The clock.</param>
 internal sealed class LegacyDocumentRequests(
-    DocumentTable table, DocumentCatalogue catalogue, DocumentRules rules, PeerId self, Action<IReadOnlyList<EntryHead>> publish, LegacyDocumentFeed legacyFeed,
+    DocumentTable table, DocumentCatalogue catalogue, DocumentRules rules, PeerId self, Action<IReadOnlyList<EntryHead>> publish,
+    LegacyDocumentFeed legacyFeed,
     IActorClock clock)
 {
     /// <summary>Handles a store by a legacy peer.</summary>

@@ -5,7 +5,8 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Sends a stream in the PeerPigeon 1.1.3 format to a neighbour that does not support transfers, with a few chunks in flight.</summary>
-internal sealed class LegacyStreamSender(StreamContext context, PeerId to, StreamTaken taken, StreamOptions options, IProgress<StreamProgress>? progress)
+internal sealed class LegacyStreamSender(
+    StreamContext context, PeerId to, StreamTaken taken, StreamOptions options, IProgress<StreamProgress>? progress)
 {
     public const string Cancelled = "cancelled by the sender";
 

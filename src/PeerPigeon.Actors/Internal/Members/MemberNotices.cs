@@ -108,7 +108,8 @@ internal sealed class MemberNotices(
         if (announcement.IsProven && received.Frame.Signature is { } signature)
             mesh.Ports.PeerKeys.Identity.Learn(announcement.Id, signature.Key);
         if (announcement.IsProven)
-            router.Tell(new NetworkRouterProtocol.LearnRoute(announcement.Id, received.Via, announcement.Notice.Incarnation, announcement.Notice.Sequence, received.Frame.Id));
+            router.Tell(new NetworkRouterProtocol.LearnRoute(
+                announcement.Id, received.Via, announcement.Notice.Incarnation, announcement.Notice.Sequence, received.Frame.Id));
         if (!announcement.Notice.Capabilities.Contains(Capabilities.SharedSignatures))
             router.Tell(new NetworkRouterProtocol.SignSeparately(now + left));
         if (verdict == MemberVerdict.Unproven)

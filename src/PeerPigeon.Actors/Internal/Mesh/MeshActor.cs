@@ -100,7 +100,11 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
             case SignalingProtocol.HubConnecting m: _report.On(m); break;
             case SignalingProtocol.HubJoined m: OnHubJoined(m); break;
             case SignalingProtocol.HubMoved m: _fallback.Tell(m); break;
-            case SignalingProtocol.HubLost m: _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: true)); _fallback.Tell(m); _report.On(m); break;
+            case SignalingProtocol.HubLost m:
+                _networks.Tell(new NetworkProtocol.HubAvailability(IsGone: true));
+                _fallback.Tell(m);
+                _report.On(m);
+                break;
             case SignalingProtocol.HubLeft: _networks.Tell(new NetworkProtocol.LeaveAll()); break;
             case NetworkProtocol.AllLeft: OnAllLeft(); break;
             case NetworkProtocol.NetworkReset m: OnNetworkReset(m); break;
@@ -187,7 +191,8 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
 
     // Sends are stashed until the supervisor confirms whether the global network may be used.
     private bool MustWait(ICommand command) =>
-        _isRecovering || (_allowConfirmed < _allowRequested && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
+        _isRecovering
+            || (_allowConfirmed < _allowRequested && command is SendBroadcast or SendDirect or SendJson or SendBytes or SendStream or UseDht);
 
     private void OnMissed(MessagesMissed missed)
     {

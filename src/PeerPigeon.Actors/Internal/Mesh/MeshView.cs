@@ -148,7 +148,8 @@ public sealed class MeshView
     internal static MeshMember Describe(MemberFact member, NetworkName network) =>
         new(member.Id, network, member.Capabilities, member.Agent, member.IsSuspected, member.IsProven);
 
-    internal void PublishMembers(MembersProtocol.MembersChanged changed) => Volatile.Write(ref _members, _members.SetItem(changed.Network, new(changed)));
+    internal void PublishMembers(MembersProtocol.MembersChanged changed) =>
+        Volatile.Write(ref _members, _members.SetItem(changed.Network, new(changed)));
 
     internal void ForgetMembers(NetworkName network) => Volatile.Write(ref _members, _members.Remove(network));
 
@@ -171,7 +172,8 @@ public sealed class MeshView
 
     internal void Raise(MeshMessage message) => MessageReceived?.Invoke(message);
 
-    internal void RaiseDelivered(GossipFrame frame, RawJson content, bool verified, BridgeTrail? trail) => Delivered?.Invoke(frame, content, verified, trail);
+    internal void RaiseDelivered(GossipFrame frame, RawJson content, bool verified, BridgeTrail? trail) =>
+        Delivered?.Invoke(frame, content, verified, trail);
 
     internal void Raise(MeshBinary binary) => BinaryReceived?.Invoke(binary);
 
@@ -204,6 +206,7 @@ public sealed class MeshView
     {
         public MembersProtocol.MembersChanged Source => changed;
 
-        public MeshMembers Members => field ??= new(changed.Network, [.. changed.Members.Select(member => Describe(member, changed.Network))], changed.Estimate);
+        public MeshMembers Members =>
+            field ??= new(changed.Network, [.. changed.Members.Select(member => Describe(member, changed.Network))], changed.Estimate);
     }
 }

@@ -8,7 +8,8 @@ namespace PeerPigeon.Actors;
 /// <remarks>
 /// The ciphertext is bound to sender, recipient, network and message id, so it cannot be replayed under another name or in another network.
 /// </remarks>
-internal sealed class MessageEncryption(MeshContext mesh, NetworkName network, Neighbours neighbours, LegacyEncryption legacyEncryption, IActorClock clock)
+internal sealed class MessageEncryption(
+    MeshContext mesh, NetworkName network, Neighbours neighbours, LegacyEncryption legacyEncryption, IActorClock clock)
 {
     private readonly NetworkCipher? _members = mesh.Ports.Networks?.Find(network);
 

@@ -113,7 +113,8 @@ internal sealed class Neighbours
             _candidates.Add(
                 subtype,
                 candidates = [
-                    .. _all.Where(neighbour => neighbour.Supports(capability)).Select(neighbour => new WayNeighbour(neighbour.Peer, neighbour.AcksHops))]);
+                    .. _all.Where(neighbour => neighbour.Supports(capability))
+                    .Select(neighbour => new WayNeighbour(neighbour.Peer, neighbour.AcksHops))]);
         }
 
         return candidates;

@@ -102,7 +102,9 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
             case LinkRecordsReceived m: OnLinkRecords(m); break;
             case LearnRoute m: OnAnnounced(m); break;
             case ConfirmRoute m: _routes.Learn(m); break;
-            case SignSeparately m: _memory.SignsSeparatelyUntil = m.Until > _memory.SignsSeparatelyUntil ? m.Until : _memory.SignsSeparatelyUntil; break;
+            case SignSeparately m:
+                _memory.SignsSeparatelyUntil = m.Until > _memory.SignsSeparatelyUntil ? m.Until : _memory.SignsSeparatelyUntil;
+                break;
             case FrameTaken m: _routed.OnTaken(m.Frame, m.Peer); break;
             case MessageReceived m: _routed.OnReceived(m.Message, m.Peer); break;
             case FrameRefused m: _routed.OnRefused(m.Frame, m.Peer); break;

@@ -12,7 +12,8 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
     public NetworkName Network => network;
 
     /// <summary>Whether this peer has a key, and every peer known to verify signatures supports shared ones.</summary>
-    public bool MayShareSignature => mesh.Ports.Key is not null && clock.Now >= memory.SignsSeparatelyUntil && neighbours.AllShareSignatures(clock.Now);
+    public bool MayShareSignature =>
+        mesh.Ports.Key is not null && clock.Now >= memory.SignsSeparatelyUntil && neighbours.AllShareSignatures(clock.Now);
 
     /// <summary>Creates and signs a frame.</summary>
     /// <inheritdoc cref="Stamp" path="/param" />

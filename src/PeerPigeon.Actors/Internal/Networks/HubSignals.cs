@@ -96,7 +96,8 @@ internal sealed class HubSignals(
     }
 
     /// <summary>Sends a signal on the path on which the peer was last seen.</summary>
-    public void Send(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) => Forward(to, kind, _sealed.Seal(to, kind, data), throughMesh);
+    public void Send(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
+        Forward(to, kind, _sealed.Seal(to, kind, data), throughMesh);
 
     private void Forward(PeerId to, SignalKind kind, RawJson data, bool throughMesh = false) =>
         (throughMesh ? self : _paths.To(to)).Tell(new SignalingProtocol.SendSignal(to, network, kind, data), self);

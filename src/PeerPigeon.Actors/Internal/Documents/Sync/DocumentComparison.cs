@@ -33,7 +33,8 @@ internal sealed class DocumentComparison(
     public bool IsInProgress => _round is not null && clock.Now < _round.Until;
 
     /// <summary>Starts a comparison at a random position in the tree, so that entries one side rejects do not hide later ones.</summary>
-    public void Begin(PeerId other, bool isCausal) => StartRound(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
+    public void Begin(PeerId other, bool isCausal) =>
+        StartRound(_round = new(other, isCausal, random.Next()) { Without = isCausal ? host.Blocked : [] });
 
     /// <summary>Handles a comparison message from another member.</summary>
     public void On(PeerId from, DocumentMessage message)

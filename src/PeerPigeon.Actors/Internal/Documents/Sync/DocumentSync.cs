@@ -34,7 +34,8 @@ internal sealed class DocumentSync : IComparisonHost
         _intake = new(mesh, table, pending, isUnwanted, _clocks, context.Log, clock);
         _comparison = new(table, _views, pending, this, clock, context.Random);
         Scheduler = new(context.Memory, _comparison, catchUp, mesh.Settings.Documents.CompareAfter, clock, context.Random);
-        Confirmations = new(table, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Send, Scheduler.ScheduleWith, clock, context.Random);
+        Confirmations = new(
+            table, pending, context.Memory, mesh.Ports.Documents is not MemoryDocumentStorage, Send, Scheduler.ScheduleWith, clock, context.Random);
         _publisher = new(table.Network, context.Networks, clock, Scheduler.Schedule);
         _legacy = new(mesh, table, context.Memory, _views.IsOffered, _publisher.Add, clock);
         _readers = new(table, _views, writes, enqueue, OnReleased);

@@ -57,7 +57,8 @@ internal sealed class WriteConfirmations(
     public void On(PeerId from, DocumentMessage message)
     {
         if (message.Step == DocumentStep.Confirm)
-            send(from, message with { Step = DocumentStep.Confirmed, Numbers = isDurable ? [.. OnDisk(message.Numbers)] : [], IsSettled = isDurable });
+            send(from,
+                message with { Step = DocumentStep.Confirmed, Numbers = isDurable ? [.. OnDisk(message.Numbers)] : [], IsSettled = isDurable });
         else if (message.Request is { } id && _waits.TryGetValue(id, out Wait? wait)
             && wait.Remaining.TryGetValue(from, out SortedSet<ulong>? places))
             OnConfirmed(wait, from, places, message);

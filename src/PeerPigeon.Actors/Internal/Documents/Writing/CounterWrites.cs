@@ -112,7 +112,8 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     {
         Dictionary<string, EntryHead> markers = table.Entries.PlacesOf(key.Name, DocumentKind.Cleared).SelectMany(table.Entries.At)
             .ToDictionary(marker => marker.Item, StringComparer.Ordinal);
-        return table.Entries.PlacesOf(key.Name, DocumentKind.Counter).SelectMany(table.Entries.At).Select(sum => (sum, markers.GetValueOrDefault(sum.Item)));
+        return table.Entries.PlacesOf(key.Name, DocumentKind.Counter).SelectMany(table.Entries.At)
+            .Select(sum => (sum, markers.GetValueOrDefault(sum.Item)));
     }
 
     private EntryHead Make(DhtKey key, OpenedEntry amount, DocumentKind kind, (long Time, long Life) rank, Causality? causality)

@@ -11,7 +11,8 @@ namespace PeerPigeon.Actors;
 /// Member announcements are most of the traffic in an idle network. They are repeated periodically and neighbours compare member lists, so their ids
 /// can wait for the next round.
 /// </remarks>
-internal sealed class IdAdvertiser(GossipRules rules, bool advertisesAll, Neighbours neighbours, KeptFrames kept, GossipCounters counts, IActorClock clock)
+internal sealed class IdAdvertiser(
+    GossipRules rules, bool advertisesAll, Neighbours neighbours, KeptFrames kept, GossipCounters counts, IActorClock clock)
 {
     // A sync request can be lost, so it is repeated.
     private const int SyncTimes = 3;

@@ -17,7 +17,8 @@ namespace PeerPigeon.Actors;
 /// <param name="encryption">Encrypts the content in a private network.</param>
 /// <param name="clock">Schedules the flush behind the messages now in the mailbox.</param>
 internal sealed class OwnBroadcasts(
-    MeshContext mesh, OwnFrames frames, GossipRelay gossip, TrackedBroadcasts tracked, PublisherBackpressure backpressure, MessageEncryption encryption,
+    MeshContext mesh, OwnFrames frames, GossipRelay gossip, TrackedBroadcasts tracked, PublisherBackpressure backpressure,
+    MessageEncryption encryption,
     IActorClock clock)
 {
     private readonly List<UnsentBroadcast> _unsent = [];

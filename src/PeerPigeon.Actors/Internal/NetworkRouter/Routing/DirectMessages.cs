@@ -87,7 +87,8 @@ internal sealed class DirectMessages
             _clock.Every("direct", Tick, Check);
         _mesh.Counters.CountPublished();
         DateTimeOffset now = _clock.Now;
-        var pending = new PendingMessage(message, command, replyTo, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To), Salt = salt };
+        var pending =
+            new PendingMessage(message, command, replyTo, now + _settings.AcknowledgeTimeout) { MustSign = HasKey(command.To), Salt = salt };
         _pending.Add(message, pending);
         Count(RoutingEvent.DirectSent);
         if (frame is not null)

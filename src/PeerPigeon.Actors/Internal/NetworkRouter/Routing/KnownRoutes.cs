@@ -29,7 +29,8 @@ internal sealed class KnownRoutes(MeshContext mesh, Neighbours neighbours, IActo
     public bool IsKeyed(PeerId peer) => _routes.IsProven(peer) || _routes.ClaimsKey(peer);
 
     /// <summary>Whether the peer is known to sign all its frames, so that an unsigned frame in its name is forged.</summary>
-    public bool MustSign(PeerId peer) => _routes.IsProven(peer) || mesh.Ports.PeerKeys.IsProven(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
+    public bool MustSign(PeerId peer) =>
+        _routes.IsProven(peer) || mesh.Ports.PeerKeys.IsProven(peer) || neighbours.Find(peer.ToLowerCase()) is { Signs: true };
 
     /// <summary>Learns routes from a new frame.</summary>
     public void Learn(GossipFrame frame, SignatureCheck signature, PeerId via, DateTimeOffset now)

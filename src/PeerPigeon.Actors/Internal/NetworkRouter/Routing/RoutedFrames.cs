@@ -67,7 +67,8 @@ internal sealed class RoutedFrames
     public void Send(GossipFrame frame, int firstHopIndex = 0, PeerId? first = null)
     {
         PeerId to = frame.To!.Value;
-        ImmutableArray<PeerId> nextHops = Ways.Out(to, _routes.NextHopsTo(to), _routes.IsKeyed(to), _neighbours.NextHopCandidates(frame.Subtype), firstHopIndex);
+        ImmutableArray<PeerId> nextHops = Ways.Out(
+            to, _routes.NextHopsTo(to), _routes.IsKeyed(to), _neighbours.NextHopCandidates(frame.Subtype), firstHopIndex);
         if (first is { } preferred && nextHops.Contains(preferred) && !nextHops[0].SameBytes(to))
             nextHops = [preferred, .. nextHops.Where(hop => hop != preferred)];
         Dispatch(frame, from: null, frame.Utf8, nextHops);
