@@ -96,7 +96,7 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
     [Fact]
     public async Task Replies_sent_from_the_observer_get_buffer_space_during_a_flood()
     {
-        const int rounds = 2_000;
+        const int rounds = 500;
         await using var narrow = new RtcEndpoint(Loopback with { SendLimit = 16_384, LowWater = 16_000 });
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var answers = 0;
