@@ -1,11 +1,11 @@
 namespace ChatService;
 
 /// <summary>One line of the chat, as the service's callers see it.</summary>
-/// <param name="From">Who wrote it: the first characters of a peer id.</param>
-/// <param name="Text">What it says.</param>
-/// <param name="Network">In which network it was said; not always the one in which this service is now.</param>
+/// <param name="From">The first characters of the author's peer id.</param>
+/// <param name="Text">The message text.</param>
+/// <param name="Network">The network in which it was sent, which may differ from this service's current one.</param>
 internal sealed record ChatLine(string From, string Text, string Network);
 
-/// <summary>What a caller wants to say.</summary>
+/// <summary>A request to send a chat line.</summary>
 /// <param name="Text">At least one character that is not white space.</param>
 internal sealed record ChatRequest(string Text);

@@ -2,10 +2,10 @@ using PeerPigeon.Actors;
 
 namespace ChatService;
 
-/// <summary>The last lines that were heard. Bounded, because strangers write it.</summary>
+/// <summary>The most recent chat lines. Bounded, because any peer can add to it.</summary>
 internal sealed class ChatLog
 {
-    /// <summary>Lines kept, 100; older ones are forgotten.</summary>
+    /// <summary>The maximum number of lines; older ones are dropped.</summary>
     public const int MaxLines = 100;
 
     private readonly Lock _gate = new();
@@ -20,7 +20,7 @@ internal sealed class ChatLog
         }
     }
 
-    /// <summary>Handlers of mesh events run on a thread of their own: be thread-safe.</summary>
+    /// <summary>Thread-safe, because mesh events are raised on the thread pool.</summary>
     public void Add(MeshMessage message)
     {
         lock (_gate)

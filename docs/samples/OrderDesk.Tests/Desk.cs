@@ -3,7 +3,7 @@ using PeerPigeon.Actors;
 namespace OrderDesk;
 
 /// <summary>
-/// Tells the kitchen of orders, and nobody else. While the kitchen's network is empty, the mesh falls back to the global one, where strangers listen.
+/// Sends orders only to the kitchen. While the kitchen's network is empty, the mesh falls back to "global", where any peer could read them.
 /// Orders wait here until the mesh has returned.
 /// </summary>
 internal sealed class Desk

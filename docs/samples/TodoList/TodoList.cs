@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace Todo;
 
-/// <summary>A to-do list that every member of the network changes, also while it is away. Each item is a document of its own.</summary>
+/// <summary>A to-do list that every member of the network can edit, even offline. Each item is a separate document.</summary>
 internal sealed class TodoList(IMeshStorage storage)
 {
     private const string Prefix = "todo:";
@@ -12,7 +12,7 @@ internal sealed class TodoList(IMeshStorage storage)
 
     public Task AddAsync(string id, string text) => storage.StoreAsync(Prefix + id, text, new() { Space = DocumentSpace.Shared });
 
-    /// <summary>Changes an item, if it is there. If another version came meanwhile, the change is made again, to that one.</summary>
+    /// <summary>Changes an item if it exists. If another version arrives meanwhile, the change is applied again to that version.</summary>
     public async Task ChangeAsync(string id, Func<string, string> change)
     {
         while ((await storage.UpdateAsync(Prefix + id, text => text is null ? null : change(text.ToString()))).IsConflict)
@@ -40,6 +40,6 @@ internal sealed class TodoList(IMeshStorage storage)
         return items;
     }
 
-    /// <summary>Tells of each change from now on, whoever makes it.</summary>
+    /// <summary>Reports every later change, by any member.</summary>
     public IAsyncEnumerable<DocumentChange> WatchAsync(CancellationToken stop = default) => storage.SubscribeAsync(Prefix, stop);
 }

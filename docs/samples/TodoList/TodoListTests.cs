@@ -41,7 +41,7 @@ public sealed class TodoListTests : IDisposable
         Assert.True(_world.Run(() => _carl.DeleteAsync("carl 1")));
         Assert.True(_world.Run(() => _ben.DeleteAsync("jam")));
         Assert.True(_world.Run(() => _anna.DeleteAsync("rent")));
-        _world.Run(() => _carl.ChangeAsync("rent", text => text + ", paid"));      // has not heard that it is gone
+        _world.Run(() => _carl.ChangeAsync("rent", text => text + ", paid"));      // has not received the deletion yet
         _world.Run(() => _peers[2].Mesh.ConnectAsync());
         _world.Advance(2 * Minute);
 

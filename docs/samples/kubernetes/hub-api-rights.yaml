@@ -1,4 +1,4 @@
-# What --cluster-kubernetes needs: the right to list the pods of the namespace. docs/cluster-discovery.md
+# Permission to list the pods of the namespace, which --cluster-kubernetes needs. See docs/cluster-discovery.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,4 @@
-# With cert-manager: an authority for the hub alone, and a certificate that it signs. docs/cluster-discovery.md
+# For cert-manager: a certificate authority used only by the hub, and a certificate that it signs. See docs/cluster-discovery.md.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

@@ -1,4 +1,4 @@
-# One hub of three processes. First make the secret pigeon-hub-cluster: docs/cluster-discovery.md.
+# A hub cluster of three pods. First create the secret pigeon-hub-cluster: see docs/cluster-discovery.md.
 #
 #   kubectl apply -f hub.yaml
 apiVersion: apps/v1
@@ -23,7 +23,7 @@ spec:
         runAsUser: 1654
         runAsGroup: 1654
         seccompProfile: { type: RuntimeDefault }
-      topologySpreadConstraints: # two on a machine that fails would be most of the hub
+      topologySpreadConstraints: # losing a machine with two pods would lose the majority
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
@@ -31,7 +31,7 @@ spec:
             matchLabels: { app: pigeon-hub }
       containers:
         - name: hub
-          image: peerpigeon/pigeon:latest # yours: docs/operations.md#run-it-in-a-container
+          image: peerpigeon/pigeon:latest # replace with your image: docs/operations.md#run-it-in-a-container
           args:
             - hub
             - --listen=http://0.0.0.0:3000
@@ -54,12 +54,12 @@ spec:
             httpGet: { path: /health/live, port: http }
             periodSeconds: 2
             failureThreshold: 60
-          livenessProbe: # says nothing of the other processes: who waits for them is not started again
+          livenessProbe: # independent of the cluster, so that a pod that waits for the others is not restarted
             httpGet: { path: /health/live, port: http }
             timeoutSeconds: 6
             periodSeconds: 10
             failureThreshold: 3
-          readinessProbe: # no clients while this process is not in the hub
+          readinessProbe: # no clients until this pod has joined the cluster
             httpGet: { path: /health/ready, port: http }
             timeoutSeconds: 6
             periodSeconds: 5
@@ -87,14 +87,14 @@ spec:
   ports:
     - { name: http, port: 3000, targetPort: http }
 ---
-# For the processes of the hub: each address of this name is one of them.
+# For cluster discovery: this name resolves to the address of every pod.
 apiVersion: v1
 kind: Service
 metadata:
   name: pigeon-hub-cluster
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true # they are ready when they have found each other
+  publishNotReadyAddresses: true # pods become ready only after they have found each other
   selector: { app: pigeon-hub }
   ports:
     - { name: cluster, port: 4053, targetPort: cluster }
