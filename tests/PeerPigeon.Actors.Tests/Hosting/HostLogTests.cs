@@ -42,6 +42,22 @@ public sealed class HostLogTests
         Assert.Equal((typeof(ActorSystem).FullName, LogLevel.Warning), (own.Category, own.Level));
     }
 
+    [Fact]
+    public async Task Mesh_added_in_one_call_logs_to_the_host()
+    {
+        using var lines = new Lines();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddLogging(logging => logging.AddProvider(lines)).AddPeerPigeon(mesh => mesh.NetworkName = "team");
+        using IHost host = builder.Build();
+        await host.StartAsync().WaitAsync(HangGuard);
+
+        host.Services.GetRequiredService<IPeerPigeonMesh>().Handle<string, string>("echo", (text, _) => Task.FromResult(text));
+        Line warning = await lines.WaitAsync(line => line.Id == MeshLog.ServingInOpenNetwork.Id);
+        await host.StopAsync().WaitAsync(HangGuard);
+
+        Assert.Contains(warning.State, property => property is { Key: "Topic", Value: "echo" });
+    }
+
     private sealed record Line(string Category, LogLevel Level, EventId Id, string Text, IReadOnlyList<KeyValuePair<string, object?>> State);
 
     private sealed class Lines : ILoggerProvider

@@ -59,7 +59,8 @@ public static class PeerPigeonServices
                 "AddPeerPigeon(options) starts an actor system, and this host has a second one; "
                 + "call AddPeerPigeon() without arguments, and WithPeerPigeon(options) for each mesh inside one AddAkka")
             .ValidateOnStart();
-        return PeerPigeonAkkaExtensions.AddAkka(services, "peerpigeon", configure);
+        return PeerPigeonAkkaExtensions.AddAkka(
+            services, "peerpigeon", akka => configure(akka.ConfigureLoggers(loggers => loggers.ClearLoggers().AddLogger<HostLogger>())));
     }
 
     private sealed class SingleActorSystem;
