@@ -39,6 +39,10 @@ internal static class DocPage
         }
     }
 
+    /// <summary>The only code block of a page that contains a text.</summary>
+    public static DocBlock Block(string name, string text) =>
+        Blocks(name).Single(block => block.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)));
+
     /// <summary>The commands of a block, without their comments; a backslash at the end joins two lines.</summary>
     public static IEnumerable<string> Commands(DocBlock block)
     {

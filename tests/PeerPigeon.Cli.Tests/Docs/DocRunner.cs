@@ -33,12 +33,26 @@ internal sealed partial class DocRunner : IAsyncDisposable
             if (!block.Runs)
                 continue;
             foreach (string command in DocPage.Commands(block))
-                await RunAsync($"{page}:{block.Line}", Rewrite(command));
+                await RunOneAsync($"{page}:{block.Line}", Rewrite(command));
         }
 
         foreach ((string command, Process process) in Enumerable.Reverse(_longRunning))
             await StopAsync($"{page}: '{command}'", process);
     }
+
+    /// <summary>Runs commands in order, and returns the output of the last.</summary>
+    public async Task<string> RunAsync(params IEnumerable<string> commands)
+    {
+        var output = "";
+        foreach (string command in commands)
+            output = await RunOneAsync("example", Rewrite(command));
+        return output;
+    }
+
+    /// <summary>Replaces the manual's addresses with loopback, and its ports with free ones.</summary>
+    public string Localize(string text) => Port().Replace(
+        ExampleAddress().Replace(text, "127.0.0.1"),
+        match => _ports.TryGetValue(match.Value, out string? known) ? known : _ports[match.Value] = FreePort());
 
     public async ValueTask DisposeAsync()
     {
@@ -56,7 +70,12 @@ internal sealed partial class DocRunner : IAsyncDisposable
     [GeneratedRegex(@"(?<=[:= ])(3000|3001|3002|4053|4054|5000|5001|8080|8081)\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Port();
 
-    [GeneratedRegex(@"^dotnet run --project src/PeerPigeon\.Cli -c Release -- ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\[::\]|0\.0\.0\.0|192\.0\.2\.7|203\.0\.113\.7|turn\.example\.org", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex ExampleAddress();
+
+    [GeneratedRegex(
+        @"^dotnet (run --project src/PeerPigeon\.Cli -c Release --|artifacts/pigeon/pigeon\.dll) ", RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 1000)]
     private static partial Regex FromSource();
 
     [GeneratedRegex(@"^dotnet run --project docs/samples/(?<name>\w+) -c Release -- ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
@@ -68,27 +87,27 @@ internal sealed partial class DocRunner : IAsyncDisposable
     private static bool IsLongRunning(string command) =>
         command.StartsWith("sample ", StringComparison.Ordinal)
         || command.StartsWith("curl -N ", StringComparison.Ordinal)
-        || (command.Split(' ') is ["pigeon", "hub" or "join" or "demo" or "bridge", ..] && !command.Contains("--seconds", StringComparison.Ordinal)
-            && !command.Contains("--help", StringComparison.Ordinal));
+        || (command.Split(' ') is ["pigeon", "hub" or "join" or "demo" or "bridge" or "sub", ..]
+            && !command.Contains("--seconds", StringComparison.Ordinal) && !command.Contains("--help", StringComparison.Ordinal));
 
     private string Rewrite(string command)
     {
         command = Sample().Replace(FromSource().Replace(command, "pigeon "), "sample ${name} ");
         if (command == "pigeon hub")
             command = "pigeon hub --listen http://127.0.0.1:3000";
-        command = Port().Replace(command, match => _ports.TryGetValue(match.Value, out string? known) ? known : _ports[match.Value] = FreePort());
+        command = Localize(command);
         return command.StartsWith("pigeon dm 3fa1", StringComparison.Ordinal)
             ? command.Replace("3fa1", _lastPeer, StringComparison.Ordinal)
             : command;
     }
 
-    private async Task RunAsync(string where, string command)
+    private async Task<string> RunOneAsync(string where, string command)
     {
         if (command.StartsWith("export ", StringComparison.Ordinal))
         {
             string[] pair = command["export ".Length..].Split('=', 2);
             _variables[pair[0]] = pair[1];
-            return;
+            return "";
         }
 
         bool stays = IsLongRunning(command);
@@ -111,8 +130,8 @@ internal sealed partial class DocRunner : IAsyncDisposable
         {
             _longRunning.Add((command, process));
             await Task.WhenAny(ready.Task, process.WaitForExitAsync(), Task.Delay(TestTimeouts.Start));      // the delay only ends a hang
-            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; it said: {LastOutput()}");
-            return;
+            Assert.True(ready.Task.IsCompleted && !process.HasExited, $"{where}: '{command}' is not ready; output: {LastOutput()}");
+            return LastOutput();
         }
 
         process.StandardInput.Close();
@@ -120,8 +139,9 @@ internal sealed partial class DocRunner : IAsyncDisposable
         bool ended = process.HasExited;
         if (!ended)
             process.Kill(entireProcessTree: true);
-        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; it said: {LastOutput()}");
+        Assert.True(ended && process.ExitCode == 0, $"{where}: '{command}' {(ended ? $"ended with {process.ExitCode}" : $"did not end within {ShortCommand.TotalMinutes:0} min")}; output: {LastOutput()}");
         process.Dispose();
+        return LastOutput();
 
         void Take(string? line)
         {
@@ -133,7 +153,8 @@ internal sealed partial class DocRunner : IAsyncDisposable
                 _lastPeer = joined.Groups["id"].Value;
             if (command.StartsWith("curl -N ", StringComparison.Ordinal)
                 || line.StartsWith("hub on ", StringComparison.Ordinal) || line.Contains("Now listening on", StringComparison.Ordinal)
-                || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal))
+                || Joined().IsMatch(line) || line.StartsWith("bridge ", StringComparison.Ordinal)
+                || line.StartsWith("subscribed to ", StringComparison.Ordinal))
                 ready.TrySetResult();
         }
 

@@ -22,6 +22,22 @@ public sealed partial class ShellExampleTests
         Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
 
+    [Fact]
+    public void Every_project_that_a_command_names_exists()
+    {
+        string[] paths = [..
+            from page in Repository.Pages
+            from block in DocPage.Blocks(page)
+            from command in DocPage.Commands(block)
+            where command.Contains("dotnet ", StringComparison.Ordinal)
+            from word in command.Split(' ')
+            where word.Split('/') is ["src" or "tests", _] or ["docs", "samples", ..] || word.EndsWith(".sln", StringComparison.Ordinal)
+            select word];
+
+        Assert.NotEmpty(paths);
+        Assert.All(paths, path => Assert.True(Path.Exists(Repository.PathOf(path))));
+    }
+
     [Theory]
     [InlineData("pigeon hub --token-file missing.token --lisen x")]
     [InlineData("date | pigeon stor put a -")]
