@@ -52,6 +52,25 @@ public sealed class HubFaultTests
         Assert.Contains(said, refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("https://hub.example/p2p{path}?{query}", "://hub.example/p2p/")]
+    [InlineData("https://hub.example/p2p{path}%3F{query}", "://hub.example/p2p/")]
+    [InlineData("https://user:s3cret@hub.example:8443{path}#{query}", "://hub.example:8443/")]
+    [InlineData("/p2p{path}?{query}", "://{host}/p2p/")]
+    public async Task Redirect_hint_gives_the_hub_URL_without_peer_id_or_credentials(string location, string expected)
+    {
+        await using WebApplication server = await StartAsync(tls: false, 301, location);
+        Uri hub = new($"{server.Urls.First()}/?access_token=s3cret");
+
+        foreach (string message in await BothAsync(hub))
+        {
+            string url = expected.Replace("{host}", hub.Authority, StringComparison.Ordinal);
+            Assert.Contains($"{url}, use that address", message, StringComparison.Ordinal);
+            Assert.DoesNotContain("s3cret", message, StringComparison.Ordinal);
+            Assert.DoesNotContain("peerId", message, StringComparison.Ordinal);
+        }
+    }
+
     private static Task AssertBothAsync(string scheme, params string[] said) => AssertBothAsync(scheme, tls: true, said);
 
     private static async Task AssertBothAsync(string scheme, bool tls, params string[] said)
@@ -85,7 +104,8 @@ public sealed class HubFaultTests
         server.Run(http =>
         {
             http.Response.StatusCode = status;
-            http.Response.Headers.Location = location;
+            http.Response.Headers.Location = location?.Replace("{path}", http.Request.Path, StringComparison.Ordinal)
+                .Replace("{query}", http.Request.QueryString.Value?.TrimStart('?'), StringComparison.Ordinal);
             return http.Response.WriteAsync("not here");
         });
         await server.StartAsync();

@@ -58,7 +58,7 @@ internal static class HttpFault
     }
 
     /// <summary>A message suffix that explains an unexpected status code; empty if there is no hint.</summary>
-    public static string Hint(HttpResponseMessage answer) => (answer.StatusCode, answer.Headers.Location?.OriginalString) switch
+    public static string Hint(HttpResponseMessage answer) => (answer.StatusCode, RedirectTarget(answer)) switch
     {
         (>= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest, { Length: > 0 } elsewhere) =>
             $"; it redirects to {(elsewhere.Length <= MaxLocation ? elsewhere : $"{elsewhere.AsSpan(0, MaxLocation)}…")}, use that address",
@@ -68,6 +68,22 @@ internal static class HttpFault
         (HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, _) => "; the server behind a proxy may be down",
         _ => "",
     };
+
+    // The hub URL that a redirect points to. Servers copy the request's query into it, which has the peer id and may have a token.
+    private static string? RedirectTarget(HttpResponseMessage answer)
+    {
+        if (answer.RequestMessage?.RequestUri is not { } request || answer.Headers.Location is not { } location
+            || !Uri.TryCreate(request, location, out Uri? target))
+            return null;
+
+        // A rewrite rule may have escaped the query into the path.
+        string url = target.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped)
+            .Split(["%3F", "%3f"], StringSplitOptions.None)[0];
+
+        // A request that is not for a WebSocket is for a page below the hub URL, such as /networks.
+        string page = request.Scheme is "http" or "https" ? request.Segments[^1] : "";
+        return url.EndsWith($"/{page}", StringComparison.Ordinal) ? url[..^page.Length] : url;
+    }
 
     private static Exception Innermost(Exception fault) => fault.InnerException is { } inner ? Innermost(inner) : fault;
 }
