@@ -86,9 +86,29 @@ public sealed class RtcStack : IRtcStack
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (!_peers.TryGetValue(local, out PeerEndpoints? endpoints))
-                _peers.Add(local, endpoints = new(Open));
+                _peers.Add(local, endpoints = CreateEndpoints(local));
             return endpoints;
         }
+    }
+
+    private PeerEndpoints CreateEndpoints(PeerId local)
+    {
+        // Only a peer's first endpoint is expected on the configured port.
+        bool expectsFixedPort = _options.Port != 0;
+        return new(pathSilent =>
+        {
+            RtcEndpoint endpoint = Open(pathSilent);
+            if (expectsFixedPort && endpoint.LocalEndPoint.Port != _options.Port)
+            {
+                endpoint.Warn(
+                    $"peer {local.ToShortString()} uses the random UDP port {endpoint.LocalEndPoint.Port}, because another mesh of this process has "
+                    + $"port {_options.Port} (peerpigeon.webrtc.port, --udp). Behind a firewall its links may need a relay; "
+                    + "for a fixed port, run each mesh in its own process");
+            }
+
+            expectsFixedPort = false;
+            return endpoint;
+        });
     }
 
     // The endpoint with the configured port goes to the local peer that connects first.

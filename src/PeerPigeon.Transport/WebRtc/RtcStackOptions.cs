@@ -12,7 +12,8 @@ public sealed record RtcStackOptions
     /// <summary>Address of the one UDP socket that carries all links. Default every address of this machine, IPv4 and IPv6.</summary>
     public IPAddress Bind { get; init; } = IPAddress.IPv6Any;
 
-    /// <summary>Its port; 0 (default) picks one. A fixed one is the one to open in a firewall.</summary>
+    /// <summary>The UDP port; 0 (default) picks a free one. Set it to open the port in a firewall.</summary>
+    /// <remarks>Only the first local peer to connect gets this port. Others get a free one, with a warning to <see cref="Trouble"/>.</remarks>
     public int Port { get; init; }
 
     /// <summary>Whether loopback addresses are offered. Default: only where this machine has no other.</summary>

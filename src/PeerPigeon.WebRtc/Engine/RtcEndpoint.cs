@@ -67,6 +67,9 @@ public sealed class RtcEndpoint : IAsyncDisposable
     /// <inheritdoc cref="IceServers.TurnFault" />
     internal TurnFault? TurnFault => _engine.ServerStatus.TurnFault;
 
+    /// <summary>Reports a warning to <see cref="RtcOptions.Trouble"/>.</summary>
+    internal void Warn(string warning) => _engine.Warnings.Report(warning);
+
     /// <summary>A fresh connection that offers to roam.</summary>
     internal PeerConnection CreateConnection(IPeerConnectionObserver observer, Roaming? roaming)
     {

@@ -31,7 +31,6 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     private readonly TimeProvider _time;
     private readonly long _began;
     private readonly RtcCounters _counters;
-    private readonly RtcWarningLog _warnings;
     private readonly IDatagramSocket _socket;
     private readonly Inbox _inbox;
     private readonly HostCandidates _hosts;
@@ -52,12 +51,12 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     {
         (Options, Random, _time, _counters) = (options, random, time, counters);
         _began = time.GetTimestamp();
-        _warnings = new(options.Trouble, counters);
+        Warnings = new(options.Trouble, counters);
         _socket = options.WrapSocket(DatagramSockets.Bind(new(options.Bind, options.Port), options.Sockets));
         try
         {
             _inbox = new(_socket.Wake);
-            _hosts = new(options, _socket.Local, _warnings.Report);
+            _hosts = new(options, _socket.Local, Warnings.Report);
             _servers = new(options.IceServers, _socket.Local, random, this);
             _sender = new(_socket, _servers, _connections, counters);
             _names = new(
@@ -77,6 +76,8 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     public RtcOptions Options { get; }
 
     public RandomFill Random { get; }
+
+    public RtcWarningLog Warnings { get; }
 
     /// <summary>What the socket is bound to.</summary>
     public UdpAddress Local => _socket.Local;
@@ -131,7 +132,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     /// <summary>Handles an exception from an observer: its connection is closed after the current call returns.</summary>
     public void OnObserverError(ConnectionDriver connection, Exception fault)
     {
-        _warnings.ReportFault(fault);
+        Warnings.ReportFault(fault);
         if (!connection.IsOver)
             _inbox.Post(_ => Guard(connection, (c, _) => c.Abort($"its observer failed: {fault.Message}")));
     }
@@ -209,14 +210,14 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _warnings.ReportFault(e);
+            Warnings.ReportFault(e);
         }
     }
 
     void IIceServerHost.Warn(string what)
     {
         _counters.ServerTrouble = what;
-        _warnings.Report(what);
+        Warnings.Report(what);
     }
 
     Task IIceServerHost.Delay(TimeSpan time) => Task.Delay(time, _time);
@@ -343,7 +344,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         catch (SocketException e)
         {
             // Out of memory or file descriptors. That is temporary, and an exception on this thread would end the process.
-            _warnings.ReportFault(e);
+            Warnings.ReportFault(e);
             Thread.Sleep(SocketErrorBackoff);
         }
 
@@ -429,7 +430,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
     /// <summary>Closes only the connection in which an internal error occurred.</summary>
     private void Fail(ConnectionDriver connection, Exception fault)
     {
-        _warnings.ReportFault(fault);
+        Warnings.ReportFault(fault);
         Try(_ => connection.Abort($"internal fault: {fault.Message}"));
     }
 
@@ -442,7 +443,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            _warnings.ReportFault(e);
+            Warnings.ReportFault(e);
         }
     }
 }

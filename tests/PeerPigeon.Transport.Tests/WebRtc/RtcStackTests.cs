@@ -24,6 +24,27 @@ public sealed class RtcStackTests
         Assert.Contains("port 0", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Second_local_peer_gets_one_warning_if_the_port_is_fixed(bool isFixed)
+    {
+        int port;
+        await using (var free = new WebRtc.RtcEndpoint(new() { Bind = IPAddress.Loopback }))
+            port = isFixed ? free.LocalEndPoint.Port : 0;
+        ConcurrentQueue<string> warnings = [];
+        await using var stack = new RtcStack(new() { Bind = IPAddress.Loopback, Port = port, Trouble = warnings.Enqueue });
+
+        // A second connection to the same peer opens another endpoint, which needs no warning.
+        foreach ((PeerId local, PeerId remote) in new[] { (Anna, Bert), (Anna, Bert), (Bert, Anna), (Bert, Anna) })
+            _ = new End(stack, local, remote);
+
+        if (isFixed)
+            Assert.Matches($@"^peer bbbbbbbb uses the random UDP port \d+, .* port {port} .* own process$", Assert.Single(warnings));
+        else
+            Assert.Empty(warnings);
+    }
+
     [Fact]
     public async Task Two_concurrent_links_between_the_same_peers_do_not_mix_messages()
     {
