@@ -140,7 +140,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
         {
             // SIPSorcery would accept another fingerprint in a renegotiation without a new handshake.
             if (_remoteFingerprint.Length > 0 && !NamesProvenCertificate(SDP.ParseSDPDescription(sdp)))
-                return "the SDP names another certificate than the one of this connection";
+                return "the SDP changes the certificate of this connection";
             SetDescriptionResultEnum result = _connection.setRemoteDescription(new RTCSessionDescriptionInit { type = type, sdp = sdp });
             return result == SetDescriptionResultEnum.OK ? null : $"SIPSorcery refuses the SDP: {result}";
         }

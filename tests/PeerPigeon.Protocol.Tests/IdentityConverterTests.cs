@@ -36,7 +36,7 @@ public sealed class IdentityConverterTests
 
     [Theory]
     [InlineData("\"a:b\"", typeof(NetworkName), "separates network and key")]
-    [InlineData("7", typeof(NetworkName), "written as a string")]
+    [InlineData("7", typeof(NetworkName), "must be a JSON string")]
     [InlineData("\"xyz\"", typeof(PeerId), "xyz")]
     public void Invalid_text_is_rejected_with_the_reason(string json, Type type, string said) =>
         Assert.Contains(said, Assert.Throws<JsonException>(() => JsonSerializer.Deserialize(json, type)).Message, StringComparison.Ordinal);

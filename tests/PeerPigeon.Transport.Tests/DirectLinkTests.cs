@@ -291,7 +291,7 @@ public sealed class DirectLinkTests
     }
 
     [Theory]
-    [InlineData("https://127.0.0.1:0", null, "TLS belongs to a proxy")]
+    [InlineData("https://127.0.0.1:0", null, "for TLS, use a proxy")]
     [InlineData("http://example.org:80", null, "IP address")]
     [InlineData("http://127.0.0.1:0", "http://example.org", "ws://")]
     public void Unusable_addresses_are_refused_with_the_remedy(string listen, string? advertise, string words)

@@ -18,10 +18,10 @@ public sealed class HubFaultTests
         await AssertBothAsync("wss", "does not trust its certificate", OperatingSystem.IsLinux() ? "SSL_CERT_FILE" : "its authority");
 
     [Fact]
-    public async Task Error_reports_a_server_without_TLS() => await AssertBothAsync("wss", tls: false, "if it speaks no TLS, use ws://");
+    public async Task Error_reports_a_server_without_TLS() => await AssertBothAsync("wss", tls: false, "if it does not use TLS, use ws://");
 
     [Fact]
-    public async Task Error_reports_a_server_that_requires_TLS() => await AssertBothAsync("ws", tls: true, "if it speaks TLS, use wss://");
+    public async Task Error_reports_a_server_that_requires_TLS() => await AssertBothAsync("ws", tls: true, "if it requires TLS, use wss://");
 
     [Fact]
     public async Task Error_reports_a_closed_port()

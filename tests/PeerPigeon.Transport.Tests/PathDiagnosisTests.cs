@@ -18,7 +18,7 @@ public sealed class PathDiagnosisTests
 
             Assert.EndsWith($"the TURN server turn.example (port 3478) {cause}", diagnosis.Cause, StringComparison.Ordinal);
             Assert.Contains(remedy, diagnosis.Remedy, StringComparison.Ordinal);
-            Assert.DoesNotContain("name a TURN server", diagnosis.Remedy, StringComparison.Ordinal);
+            Assert.DoesNotContain("configure a TURN server", diagnosis.Remedy, StringComparison.Ordinal);
         });
     }
 

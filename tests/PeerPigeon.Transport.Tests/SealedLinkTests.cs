@@ -105,7 +105,7 @@ public sealed class SealedLinkTests
             await caller.SendAsync(message, isOpen ? WebSocketMessageType.Text : WebSocketMessageType.Binary, true, default).InTime();
         }
 
-        Assert.Contains("changed on the way", await inbox.Closed.InTime(), StringComparison.Ordinal);
+        Assert.Contains("modified or dropped in transit", await inbox.Closed.InTime(), StringComparison.Ordinal);
         Assert.Equal(sent.Length - 1, inbox.Count);
     }
 

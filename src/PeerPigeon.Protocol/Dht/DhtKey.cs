@@ -72,9 +72,9 @@ public sealed class DhtKey : IEquatable<DhtKey>
         }
 
         if (name.AsSpan(1, PeerId.TextLength).ContainsAnyInRange('A', 'F'))
-            error = "key names its owner with capital letters; write it in lower case";
+            error = "key has an owner id with upper-case letters; use lower case";
         else if (name.Length == PrefixLength)
-            error = "key has an owner and no name; put one behind the '/'";
+            error = "key has an owner and no name; add one after the '/'";
         else
             key = new(network, name, owner, frozen: name[0] == FrozenMark);
         return error is null;
@@ -97,7 +97,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <exception cref="ArgumentException">The label is no key, or spelled as an owned one.</exception>
     public static DhtKey Plain(NetworkName network, string label) => Create(network, label) is { IsOwned: false } key
         ? key
-        : throw new ArgumentException("key is spelled as an owned one; ask for it as such", nameof(label));
+        : throw new ArgumentException("key has an owner prefix; use DhtKey.Owned for an owned key", nameof(label));
 
     /// <summary>A key that one peer may write.</summary>
     /// <param name="network">The network.</param>
@@ -133,8 +133,8 @@ public sealed class DhtKey : IEquatable<DhtKey>
         if (name.Length > MaxNameLength)
             return $"key of {name.Length} characters exceeds {MaxNameLength}; shorten it";
         if (name.AsSpan().IndexOfAnyInRange('\0', '\u001f') >= 0 || name.AsSpan().IndexOfAnyInRange('\u007f', '\u009f') >= 0)
-            return "key contains a control character; leave it out";
-        return NetworkName.IsWellFormed(name) ? null : "key contains half of a surrogate pair; leave it out";
+            return "key contains a control character; remove it";
+        return NetworkName.IsWellFormed(name) ? null : "key contains half of a surrogate pair; remove it";
     }
 
     private static PeerId Lower(PeerId id)

@@ -37,7 +37,7 @@ public sealed partial class DhtRecord
         var fields = new JsonFieldReader(json, Names, stackalloc JsonSlice[Names.Count]);
         DhtKey? key = ReadKey(ref fields, "key");
         if (fields.OptionalNetwork("networkName") is { } network && key is not null && network != key.Network)
-            fields.Refuse(RejectReason.BadNetworkName, "networkName is another network than the key's");
+            fields.Refuse(RejectReason.BadNetworkName, "networkName does not match the key's network");
         RawJson value = ExactNumbers.Restore(fields.Raw("value"), fields.Raw("numbers"));
         if (value.IsAbsent)
             fields.Refuse(RejectReason.MissingMember, "value is missing");

@@ -104,7 +104,7 @@ public sealed partial class DhtRecord
     {
         ArgumentNullException.ThrowIfNull(key);
         if (value.IsAbsent)
-            throw new ArgumentException("a record has a value; give null its JSON form, or delete the key", nameof(value));
+            throw new ArgumentException("a record needs a value; use JSON null, or delete the key", nameof(value));
         return Checked(new(key, value, publisher, timestamp)
         {
             Version = version,
@@ -148,11 +148,11 @@ public sealed partial class DhtRecord
         if (Version is < 1 or > JsonNumber.MaxSafeInteger)
             return new(RejectReason.BadNumber, $"version must be 1 to {JsonNumber.MaxSafeInteger}");
         if (Expires <= Timestamp || Expires > Timestamp + LifetimeMs || (IsTombstone && Expires != Timestamp + LifetimeMs))
-            return new(RejectReason.BadNumber, $"expires must be 1 to {LifetimeMs} ms after timestamp, of a tombstone exactly {LifetimeMs}");
+            return new(RejectReason.BadNumber, $"expires must be 1 to {LifetimeMs} ms after timestamp, and exactly {LifetimeMs} ms for a tombstone");
         if (Created < 0 || Created > Timestamp || (Created != Timestamp && (!Key.IsFrozen || IsTombstone)))
             return new(RejectReason.BadNumber, "created must be the timestamp; only a frozen key's value may be older");
         if (IsOwned && Key.IsFrozen != (Space == RecordSpace.Frozen))
-            return new(RejectReason.BadValue, "space frozen belongs to the keys that begin with '!', of those that have an owner");
+            return new(RejectReason.BadValue, "an owned key must have space frozen if and only if it begins with '!'");
         return IsTombstone || new JsonScanner(Value.Utf8.Span, MaxValueDepth).TryValue(depth: 0, out _)
             ? default
             : new(RejectReason.TooDeep, $"value is nested deeper than {MaxValueDepth}");

@@ -89,7 +89,7 @@ internal sealed record Causality(Dot Dot, long Clock)
             if (Dot.TryParse(text, out Dot dot))
                 dots.Add(dot);
             else
-                fields.Refuse(RejectReason.BadValue, $"{name} holds something other than dots");
+                fields.Refuse(RejectReason.BadValue, $"{name} must contain only dots");
         }
 
         return dots.DrainToImmutable();

@@ -273,7 +273,7 @@ public sealed class DocumentEntry
             if (PastVersion.TryParse(text, out PastVersion version))
                 past.Add(version);
             else
-                fields.Refuse(RejectReason.BadValue, "past holds something else than 'PEER TIME'");
+                fields.Refuse(RejectReason.BadValue, "past must contain only 'PEER TIME' entries");
         }
 
         return past.DrainToImmutable();
@@ -286,7 +286,7 @@ public sealed class DocumentEntry
             return null;
         if (value.TryGetString(out string? text))
             return text;
-        fields.Refuse(RejectReason.WrongType, $"{name} is no text");
+        fields.Refuse(RejectReason.WrongType, $"{name} is not a string");
         return null;
     }
 
@@ -301,15 +301,15 @@ public sealed class DocumentEntry
         if (Item.Length > MaxItemLength || !NetworkName.IsWellFormed(Item))
             return new(RejectReason.BadValue, $"item exceeds {MaxItemLength} characters, or contains half of a surrogate pair");
         if (Kind == DocumentKind.Document ? Item.Length > 0 : IsPrivate || (Key.IsOwned && Kind is not (DocumentKind.Part or DocumentKind.Removal)))
-            return new(RejectReason.BadValue, "a document has no item, and what merges no owner");
+            return new(RejectReason.BadValue, "a document cannot have an item, and a map, set or counter cannot be owned or private");
         if (Parts is < 0 or > MaxParts || (Parts > 0 && (Kind != DocumentKind.Document || IsDeleted)))
-            return new(RejectReason.BadValue, $"a document has at most {MaxParts} parts, and nothing else has any");
+            return new(RejectReason.BadValue, $"a document has at most {MaxParts} parts, and other kinds of entry have none");
         if (Key.IsFrozen && Life != 1)
-            return new(RejectReason.BadValue, "a frozen document has one life");
+            return new(RejectReason.BadValue, "life must be 1 for a frozen document");
         if (Key.IsOwned ? Key.IsFrozen && IsPrivate : IsPrivate)
-            return new(RejectReason.BadValue, "only a document with an owner can be private, and no frozen one");
+            return new(RejectReason.BadValue, "a private document must have an owner and must not be frozen");
         if (Past.Length > Kind switch { DocumentKind.Document => MaxPast, DocumentKind.Map or DocumentKind.Set => 1, _ => 0 })
-            return new(RejectReason.BadValue, $"a document names at most {MaxPast} versions before it, an item of a map or a set the first, and nothing else any");
+            return new(RejectReason.BadValue, $"past is limited to {MaxPast} versions for a document, one for a map or set entry, and none for other kinds");
         return IsDeleted || new JsonScanner(Value.Utf8.Span, MaxValueDepth).TryValue(depth: 0, out _)
             ? default
             : new(RejectReason.TooDeep, $"value is nested deeper than {MaxValueDepth}");

@@ -86,7 +86,7 @@ public sealed record DocumentMessage(
         message = null;
         if (json.Kind != RawJsonKind.Object)
         {
-            rejection = new(RejectReason.WrongType, "a message about documents is no object");
+            rejection = new(RejectReason.WrongType, "a document message must be an object");
             return false;
         }
 
@@ -95,7 +95,7 @@ public sealed record DocumentMessage(
         ImmutableArray<int> places = fields.Indices("places", MaxPlaces);
         ImmutableArray<ulong> numbers = [], without = [];
         if (step < 0 || !TryReadNumbers(fields.Raw("numbers"), out numbers) || !TryReadNumbers(fields.Raw("without"), out without))
-            fields.Refuse(RejectReason.BadValue, "the step is unknown, or numbers is not base64url of numbers");
+            fields.Refuse(RejectReason.BadValue, "the step is unknown, or numbers is not a base64url list of 64-bit integers");
         ImmutableArray<RawJson> entries = fields.Values("entries", MaxEntries), more = fields.Values("more", MaxEntries);
         long? now = fields.OptionalInteger("now");
         int? request = fields.OptionalInt("request");

@@ -138,7 +138,7 @@ public sealed class GossipFrame
     {
         ArgumentException.ThrowIfNullOrEmpty(subtype);
         if (content.IsAbsent)
-            throw new ArgumentException("a frame without content is dropped by every receiver; give null its JSON form", nameof(content));
+            throw new ArgumentException("a frame without content is dropped by every receiver; use JSON null", nameof(content));
 
         var layout = default(FrameLayout);
         var output = new JsonOutput(content.Utf8.Length + 512);
@@ -246,7 +246,7 @@ public sealed class GossipFrame
         byte[] utf8 = [.. Utf8.Span[..slice.Start], (byte)'"', .. Encoding.ASCII.GetBytes(id.ToString()), (byte)'"', .. Utf8.Span[slice.End..]];
         return DataFrameCodec.TryDecode(utf8, ProtocolLimits.Default, out DataFrame? frame, out Rejection rejection)
             ? frame.Gossip!
-            : throw new InvalidOperationException($"frame {Id} was read and cannot be read under another id: {rejection.Detail}");
+            : throw new InvalidOperationException($"frame {Id} cannot be decoded with its new id: {rejection.Detail}");
     }
 
     /// <summary>What a signature covers. The same for every re-serialisation of the frame, different for any other frame.</summary>

@@ -166,12 +166,12 @@ internal static class GossipFrameReader
         {
             PeerId peer = default;
             if (element.Kind != RawJsonKind.String)
-                rejection = new(RejectReason.WrongType, $"path holds a JSON {element.Kind}, not peer ids alone");
+                rejection = new(RejectReason.WrongType, $"path holds a JSON {element.Kind}, not a peer id");
             else if (count == limits.MaxPath)
                 rejection = new(RejectReason.PathTooLong, $"path has more than {limits.MaxPath} entries");
             else if (!JsonRules.TryPeer(element, text, out peer))
                 rejection = new(
-                    RejectReason.BadPeerId, $"path holds a text of {element.Length - 2} bytes, not {PeerId.TextLength} hexadecimal characters");
+                    RejectReason.BadPeerId, $"path holds a string of {element.Length - 2} bytes, not {PeerId.TextLength} hexadecimal characters");
             if (rejection.Reason != RejectReason.None)
                 return false;
             peers[count++] = peer;

@@ -8,7 +8,7 @@ internal abstract class TextConverter<T> : JsonConverter<T>
     where T : struct
 {
     public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        reader.TokenType == JsonTokenType.String ? Of(reader.GetString()!) : throw new JsonException($"a {typeof(T).Name} is written as a string");
+        reader.TokenType == JsonTokenType.String ? Of(reader.GetString()!) : throw new JsonException($"a {typeof(T).Name} must be a JSON string");
 
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());
 
@@ -56,7 +56,7 @@ internal sealed class IdentityTextConverter : Newtonsoft.Json.JsonConverter
         if (reader.TokenType == Newtonsoft.Json.JsonToken.Null && objectType != typeof(PeerId) && objectType != typeof(NetworkName))
             return null;
         if (reader.Value is not string text)
-            throw new Newtonsoft.Json.JsonSerializationException($"a {(isId ? nameof(PeerId) : nameof(NetworkName))} is written as a string");
+            throw new Newtonsoft.Json.JsonSerializationException($"a {(isId ? nameof(PeerId) : nameof(NetworkName))} must be a JSON string");
         try
         {
             return isId ? PeerId.Parse(text) : NetworkName.Parse(text);

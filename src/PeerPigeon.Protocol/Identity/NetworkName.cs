@@ -57,11 +57,11 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
         if (text.Length > MaxLength)
             error = $"network name of {text.Length} characters exceeds {MaxLength}; shorten it";
         else if (text.Contains(':', StringComparison.Ordinal))
-            error = $"network name '{text}' contains ':', which separates network and key in DHT keys; leave it out";
+            error = $"network name '{text}' contains ':', which separates network and key in DHT keys; remove it";
         else if (text.AsSpan().IndexOfAnyInRange('\0', '\u001f') >= 0 || text.AsSpan().IndexOfAnyInRange('\u007f', '\u009f') >= 0)
-            error = "network name contains a control character; leave it out";
+            error = "network name contains a control character; remove it";
         else if (!IsWellFormed(text))
-            error = "network name contains half of a surrogate pair; leave it out";
+            error = "network name contains half of a surrogate pair; remove it";
         else
             name = new(text);
         return error is null;

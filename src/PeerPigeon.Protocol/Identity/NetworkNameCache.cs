@@ -25,7 +25,7 @@ internal static class NetworkNameCache
 
         if (!NetworkName.TryParse(JsonText.ToText(body, escaped), out name, out error))
         {
-            error = "network name breaks the rule of 1 to 64 characters, no control character, no ':'";
+            error = "network name must have 1 to 64 characters, without control characters or ':'";
             return false;
         }
 

@@ -98,7 +98,7 @@ public static class CanonicalJson
         {
             if (i > 0 && order.Compare(fields[i], fields[i - 1]) == 0)
             {
-                rejection = new(RejectReason.DuplicateMember, "a name stands twice in one object");
+                rejection = new(RejectReason.DuplicateMember, "an object has a duplicate field");
                 return false;
             }
 
@@ -126,7 +126,7 @@ public static class CanonicalJson
         string text = JsonText.ToText(quoted[1..^1], escaped: true);
         if (!NetworkName.IsWellFormed(text))
         {
-            rejection = new(RejectReason.NotUtf8, "a text holds half of a surrogate pair");
+            rejection = new(RejectReason.NotUtf8, "a string contains half of a surrogate pair");
             return false;
         }
 

@@ -57,7 +57,7 @@ internal ref partial struct JsonFieldReader
                 ids.Add(id);
             else
                 Refuse(
-                    RejectReason.BadValue, $"{fieldName} holds something else than frame ids of {FrameId.TextLength} lower-case hexadecimal characters");
+                    RejectReason.BadValue, $"{fieldName} must contain only frame ids of {FrameId.TextLength} lower-case hexadecimal characters");
         }
 
         return ids.DrainToImmutable();
@@ -74,7 +74,7 @@ internal ref partial struct JsonFieldReader
             if (slice.Kind == RawJsonKind.Number && JsonNumber.TryInteger(slice.Of(_utf8), 0, int.MaxValue, out long value))
                 values.Add((int)value);
             else
-                Refuse(RejectReason.BadNumber, $"{fieldName} holds something else than integers from 0 to {int.MaxValue}");
+                Refuse(RejectReason.BadNumber, $"{fieldName} must contain only integers from 0 to {int.MaxValue}");
         }
 
         return values.DrainToImmutable();
@@ -105,7 +105,7 @@ internal ref partial struct JsonFieldReader
             if (value.Kind == RawJsonKind.Number && JsonNumber.TryInteger(value.Utf8.Span, 0, maxCount - 1, out long index))
                 indices.Add((int)index);
             else
-                Refuse(RejectReason.BadNumber, $"{fieldName} holds something else than integers from 0 to {maxCount - 1}");
+                Refuse(RejectReason.BadNumber, $"{fieldName} must contain only integers from 0 to {maxCount - 1}");
         }
 
         return indices.DrainToImmutable();
@@ -119,7 +119,7 @@ internal ref partial struct JsonFieldReader
             if (KnownMember.TryParse(text, out KnownMember one))
                 known.Add(one);
             else
-                Refuse(RejectReason.BadValue, $"{fieldName} holds something else than ID.INCARNATION.SEQUENCE");
+                Refuse(RejectReason.BadValue, $"{fieldName} must contain only ID.INCARNATION.SEQUENCE");
         }
 
         return known.DrainToImmutable();
@@ -135,7 +135,7 @@ internal ref partial struct JsonFieldReader
             if (HandedAnnouncement.TryRead(new(_source.Slice(at.Start, at.Length)), out HandedAnnouncement handed))
                 all.Add(handed);
             else
-                Refuse(RejectReason.BadValue, $"{fieldName} holds something else than announcements with what is left of their lease");
+                Refuse(RejectReason.BadValue, $"{fieldName} must contain only announcements with their remaining lease");
         }
 
         return all.DrainToImmutable();
@@ -151,7 +151,7 @@ internal ref partial struct JsonFieldReader
                 && url.Scheme is "ws" or "wss" && url.UserInfo.Length == 0 && url.Fragment.Length == 0)
                 urls.Add(url);
             else
-                Refuse(RejectReason.BadValue, $"{fieldName} holds something else than absolute ws or wss URLs");
+                Refuse(RejectReason.BadValue, $"{fieldName} must contain only absolute ws or wss URLs");
         }
 
         return urls.DrainToImmutable();

@@ -43,9 +43,9 @@ internal static class JsonFieldScan
         if (scanner.Fault != RejectReason.None || !scanner.AtEnd())
             rejection = JsonFaults.Describe(scanner, maxDepth);
         else if (fields > maxMembers)
-            rejection = new(RejectReason.TooManyMembers, $"{fields} members exceed {maxMembers}");
+            rejection = new(RejectReason.TooManyMembers, $"{fields} fields exceed {maxMembers}");
         else if (duplicate >= 0)
-            rejection = new(RejectReason.DuplicateMember, $"member {names[duplicate]} stands twice");
+            rejection = new(RejectReason.DuplicateMember, $"field {names[duplicate]} occurs twice");
         else
             rejection = default;
         return rejection.Reason == RejectReason.None;
@@ -55,7 +55,7 @@ internal static class JsonFieldScan
     {
         var scanner = new JsonScanner(utf8, maxDepth);
         return scanner.TryValue(depth: 0, out JsonSlice value) && scanner.AtEnd()
-            ? new(RejectReason.NotAnObject, $"a JSON {value.Kind} stands where an object must")
+            ? new(RejectReason.NotAnObject, $"expected an object, found a JSON {value.Kind}")
             : JsonFaults.Describe(scanner, maxDepth);
     }
 }

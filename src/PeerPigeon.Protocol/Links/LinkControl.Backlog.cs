@@ -33,7 +33,7 @@ public abstract partial record LinkControl
             if (BroadcastRange.Parse(text) is { } range)
                 ranges.Add(range);
             else
-                fields.Refuse(RejectReason.BadValue, "ranges holds something other than 'ORIGIN COUNT' or 'ORIGIN COUNT FIRST'");
+                fields.Refuse(RejectReason.BadValue, "ranges must contain only 'ORIGIN COUNT' or 'ORIGIN COUNT FIRST'");
         }
 
         return new(ranges.DrainToImmutable());

@@ -47,7 +47,7 @@ public sealed record IceServersData : SignalData
             Extra = fields.Extra(),
         };
         if (data.StunPorts.Any(port => port is < 1 or > ushort.MaxValue))
-            fields.Refuse(RejectReason.BadNumber, "stunPorts holds something else than ports from 1 to 65535");
+            fields.Refuse(RejectReason.BadNumber, "stunPorts must contain only ports from 1 to 65535");
         return fields.Done(ref data, out rejection);
     }
 

@@ -148,7 +148,7 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
             if (ticket is null)
             {
                 Emit(SignalKind.Answer, new DirectAnswer(offer.Attempt, Accepted: false) { Reason = DirectLinkTransport.UnreachableReason });
-                throw new IOException($"the offerer cannot be called ({reason})");
+                throw new IOException($"cannot connect to the offering peer ({reason})");
             }
 
             Emit(SignalKind.Answer, new DirectAnswer(offer.Attempt, Accepted: true)
@@ -168,13 +168,13 @@ internal sealed class DirectAttempt : ILinkAttempt, IDiagnosableAttempt
     private async Task<DirectLink> DialAsync(ImmutableArray<Uri> urls, string token)
     {
         (DirectLink? link, string reason, _) = await _transport.Dialer.DialAsync(urls, token, _handshake, _stopping);
-        return link ?? throw new IOException($"the answerer cannot be called ({reason})");
+        return link ?? throw new IOException($"cannot connect to the answering peer ({reason})");
     }
 
     private DirectTicket? Issue(DirectListener? listener) => listener is null
         ? null
         : listener.Issue(_handshake)
-            ?? throw new IOException($"{_transport.Options.MaxWaiting} handshakes wait already (max-waiting); try later or raise it");
+            ?? throw new IOException($"{_transport.Options.MaxWaiting} handshakes are already pending (max-waiting); try later or raise it");
 
     private static void Withdraw(DirectListener? listener, DirectTicket? ticket, DirectLink? taken)
     {

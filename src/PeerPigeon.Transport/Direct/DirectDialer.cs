@@ -25,7 +25,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
     {
         using var budget = new CancellationTokenSource(options.CallTimeout, time);
         using var calling = CancellationTokenSource.CreateLinkedTokenSource(budget.Token, stop);
-        var reason = "no URL to call";
+        var reason = "no URL to dial";
         var isFinal = false;
         DirectLink? winner = null;
         List<Task<(DirectLink? Link, string Reason, bool IsFinal)>> calls =
@@ -35,7 +35,7 @@ internal sealed class DirectDialer(DirectLinkOptions options, TimeProvider time,
             (DirectLink? link, string why, bool final) = await call;
             if (winner is not null)
             {
-                link?.Close("another way was faster");
+                link?.Close("another connection opened first");
             }
             else if (link is not null)
             {

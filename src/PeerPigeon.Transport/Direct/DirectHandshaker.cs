@@ -46,7 +46,7 @@ internal sealed class DirectHandshaker(
             answer = answer.WithKeyShare(ticket.Handshake.Key, share.Public, hello.Share).WithMembershipProof(ticket.Handshake.Members, hello.Share);
             if (!share.TryAgree(hello.Share!, Transcript(hello, answer), isCaller: false, out seal))
             {
-                ticket.Fail("the caller's share is no key");
+                ticket.Fail("the dialing peer sent an invalid key share");
                 await RefuseAsync(socket, DirectRefusal.WrongProof);
                 return null;
             }
@@ -60,7 +60,7 @@ internal sealed class DirectHandshaker(
         {
             counters.Refuse(DirectRefusal.HungUp);
             socket.Abort();
-            ticket.Fail("the caller hung up during the handshake");
+            ticket.Fail("the dialing peer disconnected during the handshake");
             return null;
         }
 

@@ -15,7 +15,7 @@ internal static class DirectLinkOptionsValidator
         {
             Require(
                 options.Advertise.Length <= MaxAdvertised,
-                $"advertise has {options.Advertise.Length} URLs, at most {MaxAdvertised} are called; leave some out");
+                $"advertise has {options.Advertise.Length} URLs, and the limit is {MaxAdvertised}; remove some");
             foreach (Uri url in options.Advertise)
             {
                 Require(url.IsAbsoluteUri && url.Scheme is "ws" or "wss" && url.Query.Length == 0 && url.UserInfo.Length == 0,
@@ -43,7 +43,7 @@ internal static class DirectLinkOptionsValidator
     private static void CheckListen(Uri listen)
     {
         Require(listen.IsAbsoluteUri && listen.Scheme is "http" && listen.PathAndQuery is "/",
-            $"listen URL '{listen}' must be http://IP:PORT or http://localhost:PORT; TLS belongs to a proxy, whose wss URL is advertised");
+            $"listen URL '{listen}' must be http://IP:PORT or http://localhost:PORT; for TLS, use a proxy and advertise its wss URL");
         Require(!HostText.IsPort(listen.Host), $"listen URL '{listen.OriginalString}' has a port in place of its address; write http://IP:PORT");
         bool isAddress = IPAddress.TryParse(listen.DnsSafeHost, out _);
         Require(isAddress || listen.Host is "localhost", $"listen URL '{listen}' must name an IP address or localhost, not a host name");

@@ -17,7 +17,7 @@ internal static class HttpFault
     private static string TrustRemedy =>
         OperatingSystem.IsWindows() ? "add the certificate of its authority to the Trusted Root Certification Authorities of Windows"
         : OperatingSystem.IsMacOS() ? "trust the certificate of its authority in Keychain Access"
-        : "name the certificate of its authority in SSL_CERT_FILE";
+        : "set SSL_CERT_FILE to the certificate of its authority";
 
     /// <summary>The cause under an exception of <see cref="HttpClient"/>, and what to do about it where that is known.</summary>
     public static string Cause(Exception fault, Uri asked) => Innermost(fault) switch
@@ -25,9 +25,9 @@ internal static class HttpFault
         AuthenticationException tls when tls.Message.Contains("certificate", StringComparison.OrdinalIgnoreCase) =>
             $"this machine does not trust its certificate ({tls.Message[(tls.Message.LastIndexOf(": ", StringComparison.Ordinal) + 1)..].Trim()});"
                 + $" check that it is for {asked.IdnHost}, and {TrustRemedy}",
-        AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it speaks no TLS, use ws:// or http://",
+        AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it does not use TLS, use ws:// or http://",
         HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } when asked.Scheme is "ws" or "http" =>
-            "it closed the connection without an answer; if it speaks TLS, use wss:// or https://",
+            "it closed the connection without a response; if it requires TLS, use wss:// or https://",
         // The outer message of a socket error also includes the address.
         System.Net.Sockets.SocketException when fault is HttpRequestException => fault.Message,
         Exception inner => inner.Message,

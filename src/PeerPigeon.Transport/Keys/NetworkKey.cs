@@ -117,7 +117,7 @@ public sealed class NetworkKey
         error = meeting is null || messages.Count == 0 || check is null
             ? isPart ? $"the network key is incomplete; {CopyAgain}" : $"the text is not a network key; {Remedy}"
             : messages.Count > MaxMessageKeys
-                ? $"the network key has {messages.Count} message keys, at most {MaxMessageKeys} are understood; remove the last ones"
+                ? $"the network key has {messages.Count} message keys, and the limit is {MaxMessageKeys}; {CopyAgain}"
                 : null;
         if (error is not null)
             return false;

@@ -35,7 +35,7 @@ internal sealed class MemoryHandshakes(InMemoryNetwork network)
         if (!MemorySignal.IsOffer(offer) || !MemorySignal.TryGetAttempt(offer, out string? id))
             Refuse(attempt, "the offer is not a memory-offer with an attempt");
         else if (!_pairs.TryGetValue(id, out Pair? pair) || pair.Answerer is not null)
-            Refuse(attempt, $"attempt {id} is unknown, over, or taken up before");
+            Refuse(attempt, $"attempt {id} is unknown, expired or already answered");
         else if (!Matches(pair.Offerer.Handshake, attempt.Handshake))
             Refuse(attempt, $"attempt {id} was made for other peers or another network");
         else

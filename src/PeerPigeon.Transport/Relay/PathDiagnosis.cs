@@ -73,7 +73,7 @@ internal static class PathDiagnosis
     private static (string Cause, string Remedy) ExplainTurn(TurnFault? fault)
     {
         if (fault is null)
-            return ("", "name a TURN server (--ice-server, peerpigeon.webrtc.ice-servers)");
+            return ("", "configure a TURN server (--ice-server, peerpigeon.webrtc.ice-servers)");
         string server = $"; the TURN server {fault.Server.Host} (port {fault.Server.Port})";
         return fault switch
         {

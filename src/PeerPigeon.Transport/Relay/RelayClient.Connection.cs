@@ -56,7 +56,7 @@ internal sealed partial class RelayClient
         public void SendControl(byte[] frame)
         {
             if (socket.TrySend(new(frame, IsBinary: true)) == SendOutcome.Full)
-                Close("the hub does not read");
+                Close("the send queue to the hub is full");
         }
 
         void ISocketReceiver.OnMessage(ReadOnlyMemory<byte> payload, bool isBinary)

@@ -98,7 +98,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         if (frame.Payload.Length > _limits.MaxMessageBytes)
         {
             throw new ArgumentException(
-                $"frame of {frame.Payload.Length} bytes exceeds the largest, {_limits.MaxMessageBytes}; split it", nameof(frame));
+                $"frame of {frame.Payload.Length} bytes exceeds the limit of {_limits.MaxMessageBytes}; split it", nameof(frame));
         }
 
         if (_closing)
@@ -257,8 +257,8 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
                 default:
                     if (!TryTake(kind, out byte[]? payload, out bool isBinary))
                     {
-                        await RefuseAsync(NotSealedCode, "a message was changed on the way, or left out");
-                        return (NotSealedCode, "a message was changed on the way, or left out");
+                        await RefuseAsync(NotSealedCode, "a message was modified or dropped in transit");
+                        return (NotSealedCode, "a message was modified or dropped in transit");
                     }
 
                     Interlocked.Add(ref _bytesIn, payload.Length);

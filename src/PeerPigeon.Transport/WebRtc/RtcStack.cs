@@ -49,7 +49,7 @@ public sealed class RtcStack : IRtcStack
         catch (SocketException e)
         {
             throw new IOException(
-                $"UDP {new IPEndPoint(_options.Bind, _options.Port)} for WebRTC links cannot be bound: {e.Message}; choose another address or port, or port 0 to take any", e);
+                $"UDP {new IPEndPoint(_options.Bind, _options.Port)} for WebRTC links cannot be bound: {e.Message}; choose another address or port, or port 0 for any free port", e);
         }
     }
 

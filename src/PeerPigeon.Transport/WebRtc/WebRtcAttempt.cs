@@ -224,7 +224,7 @@ internal sealed class WebRtcAttempt : ILinkAttempt, IDiagnosableAttempt, IRtcObs
                 reason,
                 reason == WebRtcRefusal.MissingProof
                     ? $"{_handshake.Remote} must prove its key and did not"
-                    : $"the proof of {_handshake.Remote} does not hold");
+                    : $"the identity proof of {_handshake.Remote} is invalid");
         return refusal is null;
     }
 

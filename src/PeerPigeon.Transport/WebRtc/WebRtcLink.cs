@@ -130,7 +130,7 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
         lock (_renegotiations)
         {
             if (_renegotiations.Count >= MaxRenegotiations)
-                return $"{MaxRenegotiations} renegotiations wait already";
+                return $"{MaxRenegotiations} renegotiations are already pending";
             // Register first, because the answer may arrive before Answer returns.
             _renegotiations.Add(answered);
         }

@@ -137,7 +137,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
             _attempts[attempt] = 0;
         else
             attempt.FailLater(
-                WebRtcRefusal.TooManyAttempts, $"{Options.MaxAttempts} handshakes are under way already (max-attempts); try later or raise it");
+                WebRtcRefusal.TooManyAttempts, $"{Options.MaxAttempts} handshakes are already in progress (peerpigeon.webrtc.attempts); try later or raise it");
         return attempt;
     }
 }

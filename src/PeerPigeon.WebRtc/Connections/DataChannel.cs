@@ -55,7 +55,7 @@ public sealed class DataChannel
                     return;
                 case DataSend.TooLarge:
                     throw new ArgumentException(
-                        $"a message of {message.Length:N0} bytes exceeds the {MaxMessageBytes:N0} that the other side takes; split it",
+                        $"a message of {message.Length:N0} bytes exceeds the {MaxMessageBytes:N0} that the remote peer accepts; split it",
                         nameof(message));
                 case DataSend.Closed:
                     throw new IOException($"channel \"{Label}\" is closed");

@@ -259,7 +259,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         }
 
         if (Ice.State == IceState.Failed)
-            Abort(Ice.Failure ?? "no way to the other side");
+            Abort(Ice.Failure ?? "no path to the remote peer");
         else if (_records?.State == RecordState.Closed)
             Abort(_records.Failure ?? "closed by the other side");
         else if (_closeDeadline != WebRtc.Deadline.None && BufferedBytes == 0)

@@ -9,7 +9,7 @@ internal sealed class FingerprintVerifier(DtlsFingerprint expected)
     /// <summary>The error text if another certificate was presented, otherwise null.</summary>
     public string? Mismatch => Presented is null || Presented.Equals(expected)
         ? null
-        : $"DTLS handshake refused: the other side's certificate is {Presented}, its description promised {expected}";
+        : $"DTLS handshake refused: the other side's certificate is {Presented}, but its description specifies {expected}";
 
     public bool Accepts(ReadOnlySpan<byte> certificate)
     {

@@ -37,6 +37,6 @@ internal static class RtcOptionsValidator
     private static void Within(RtcOptions options, string name, double value, double min, double max)
     {
         if (value < min || value > max)
-            throw new ArgumentException($"{name} {value:0.###} is not {min:0.###} to {max:0.###}", nameof(options));
+            throw new ArgumentException($"{name} {value:0.###} must be from {min:0.###} to {max:0.###}", nameof(options));
     }
 }

@@ -28,7 +28,7 @@ internal sealed class TurnUdpTransport(IPAddress local) : ITurnTransport
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
         {
-            ended($"no UDP port of its own: {e.Message}");
+            ended($"the dedicated UDP socket failed: {e.Message}");
         }
     }
 

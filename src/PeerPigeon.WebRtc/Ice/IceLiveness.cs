@@ -109,7 +109,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
         }
         else if (now >= consent.LostAt)
         {
-            Fail($"nothing was heard from {pair.Path} for {(now - consent.LastReceived) / 1000} ms, and {consent.Unanswered} checks were not answered");
+            Fail($"nothing was received from {pair.Path} for {(now - consent.LastReceived) / 1000} ms, and {consent.Unanswered} checks were not answered");
         }
         else if (State == IceState.Connected && now >= consent.SilentAt)
         {

@@ -57,7 +57,7 @@ internal static class IceMessages
                 writer.Unknown([answer.Unknown]);
                 break;
             default:
-                throw new UnreachableException($"no answer is made of error {answer.Error}");
+                throw new UnreachableException($"unexpected STUN error {answer.Error}");
         }
 
         writer.Text(StunAttribute.Software, Software);

@@ -24,7 +24,7 @@ public sealed record IceServer(params string[] Urls)
         {
             var address = IceServerAddress.Parse(url);
             if (address.IsTurn && (string.IsNullOrEmpty(Username) || string.IsNullOrEmpty(Credential)))
-                throw new FormatException($"ICE server \"{url}\" needs a Username and a Credential: TURN servers relay for known users only");
+                throw new FormatException($"ICE server \"{url}\" needs a Username and a Credential: TURN servers require authentication");
             if (address.IsTurn && System.Text.Encoding.UTF8.GetByteCount(Username!) > MaxUsernameBytes)
                 throw new FormatException($"ICE server \"{url}\" has a Username of more than {MaxUsernameBytes} bytes, which STUN cannot carry");
             yield return address;
@@ -61,7 +61,7 @@ internal sealed record IceServerAddress(bool IsTurn, string Host, int Port, bool
         int colon = url.IndexOf(':', StringComparison.Ordinal);
         string scheme = colon < 0 ? "" : url[..colon].ToLowerInvariant();
         if (scheme is "stuns")
-            throw new FormatException($"ICE server \"{url}\" asks STUN over TLS, which tells nothing about the UDP socket; use stun:");
+            throw new FormatException($"ICE server \"{url}\" uses STUN over TLS, which cannot discover a UDP address; use stun:");
         if (scheme is not ("turn" or "turns" or "stun"))
             throw new FormatException($"ICE server \"{url}\" must begin with stun:, turn: or turns:");
         bool isTls = scheme == "turns";
@@ -71,11 +71,11 @@ internal sealed record IceServerAddress(bool IsTurn, string Host, int Port, bool
         string query = question < 0 ? "" : rest[(question + 1)..].ToLowerInvariant();
         bool isTcp = query == "transport=tcp";
         if (!isTcp && query is not ("" or "transport=udp"))
-            throw new FormatException($"ICE server \"{url}\" has \"?{query}\"; only ?transport=udp and ?transport=tcp are known");
+            throw new FormatException($"ICE server \"{url}\" has \"?{query}\"; only ?transport=udp and ?transport=tcp are supported");
         if (isTls && query == "transport=udp")
             throw new FormatException($"ICE server \"{url}\" asks for TURN over DTLS, which is not supported; omit the transport to use TLS");
         if (isTcp && scheme == "stun")
-            throw new FormatException($"ICE server \"{url}\" asks STUN over TCP, which tells nothing about the UDP socket; omit the transport");
+            throw new FormatException($"ICE server \"{url}\" uses STUN over TCP, which cannot discover a UDP address; omit the transport");
 
         string authority = question < 0 ? rest : rest[..question];
         int last = authority.LastIndexOf(':');

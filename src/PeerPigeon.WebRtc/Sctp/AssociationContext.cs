@@ -34,7 +34,7 @@ internal sealed class AssociationContext(SctpOptions options, ControlQueue contr
     public void SetPeer(in SctpPeer peer) => _peer = peer;
 
     /// <summary>Ends the association because the other side did what the protocol forbids.</summary>
-    public void AbortForViolation(string what) => Abort(ErrorCause.ProtocolViolation, what, $"the other side broke the protocol: {what}");
+    public void AbortForViolation(string what) => Abort(ErrorCause.ProtocolViolation, what, $"the other side violated the protocol: {what}");
 
     /// <summary>Ends the association at once and tells the other side.</summary>
     /// <param name="cause">One of <see cref="ErrorCause"/>.</param>

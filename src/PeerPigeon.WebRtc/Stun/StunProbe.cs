@@ -88,7 +88,7 @@ internal sealed class StunProbe(UdpAddress server, RandomFill random)
             return 0;
         if (_attempts >= MaxAttempts)
         {
-            Fail($"did not answer {MaxAttempts} requests; check its address and that UDP may pass");
+            Fail($"did not answer {MaxAttempts} requests; check its address and that the firewall allows UDP");
             Start(now);
             Deadline = now + RetryDelay;
             return 0;

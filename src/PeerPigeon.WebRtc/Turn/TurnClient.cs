@@ -235,7 +235,7 @@ internal sealed class TurnClient
     {
         if (!message.TryGetXorAddress(StunAttribute.XorRelayedAddress, out var relayed))
         {
-            Fail("an allocation without an address; it may not be a TURN server");
+            Fail("returned an allocation without an address; it may not be a TURN server");
             return;
         }
 
@@ -296,7 +296,7 @@ internal sealed class TurnClient
         // If an allocation existed, the credentials were valid, and the server may have lost its users only temporarily.
         bool wereValid = State != TurnState.Allocating;
         Fail(
-            $"user \"{_auth.Username}\" or the credential was refused ({error}); check Username and Credential of the ICE server{(wereValid ? "" : ", which is not asked again with these")}",
+            $"user \"{_auth.Username}\" or the credential was refused ({error}); check Username and Credential of the ICE server{(wereValid ? "" : ", which are not retried")}",
             wereValid ? TurnRemedy.RetryWithBackoff : TurnRemedy.Credentials);
     }
 
@@ -311,7 +311,7 @@ internal sealed class TurnClient
         else if (request.Peer is { } peer)
             TurnPeers.Refuse(now, request.Method, peer);
         else
-            Fail($"did not answer; check its address, and that {(_isStream ? "TCP" : "UDP")} may pass");
+            Fail($"did not answer; check its address, and that the firewall allows {(_isStream ? "TCP" : "UDP")}");
     }
 
     private void ClearState()

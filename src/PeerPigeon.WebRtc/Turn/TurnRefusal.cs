@@ -10,15 +10,15 @@ internal readonly record struct TurnRefusal(string Reason, TurnRemedy Remedy)
     public static TurnRefusal Of(int code, string username, UdpAddress alternate) => code switch
     {
         StunError.TryAlternate when alternate.Port != 0 => new(
-            $"is overloaded and names {alternate} instead (300), which cannot be used either; configure another one",
+            $"is overloaded and redirects to {alternate} (300), which cannot be used either; configure another one",
             TurnRemedy.AnotherServer),
         StunError.TryAlternate => new("is overloaded and names no other server (300); configure another one", TurnRemedy.RetryWithBackoff),
-        StunError.Forbidden => new("forbids allocations to us (403); check its access rules", TurnRemedy.RetryWithBackoff),
+        StunError.Forbidden => new("forbids allocations for this client (403); check its access rules", TurnRemedy.RetryWithBackoff),
         StunError.AllocationMismatch => new(
             "still holds an allocation of this port for another user (437); use another local port or wait ten minutes",
             TurnRemedy.AnotherPort),
         StunError.AllocationQuotaReached => new(
-            $"user \"{username}\" has as many allocations as allowed (486); close some or raise the server's user-quota",
+            $"user \"{username}\" has reached the allocation quota (486); close some or raise the server's user-quota",
             TurnRemedy.WaitForCapacity),
         StunError.InsufficientCapacity => new("has no more relay ports (508); use another server or widen its port range", TurnRemedy.WaitForCapacity),
         _ => new($"refused an allocation with error {code}", TurnRemedy.RetryWithBackoff),

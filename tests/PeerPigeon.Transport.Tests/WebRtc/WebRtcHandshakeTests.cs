@@ -79,7 +79,7 @@ public sealed class WebRtcHandshakeTests
         else
             pair.Answer(tampered);
 
-        Assert.Contains("does not hold", await (ofTheAnswer ? pair.B : pair.A).Failed, StringComparison.Ordinal);
+        Assert.Contains("is invalid", await (ofTheAnswer ? pair.B : pair.A).Failed, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class WebRtcHandshakeTests
         await using var pair = new RtcPair();
         pair.Answer(pair.Offer(), pair.OfA with { Network = NetworkName.Parse("work") });
 
-        Assert.Contains("does not hold", await pair.A.Failed, StringComparison.Ordinal);
+        Assert.Contains("is invalid", await pair.A.Failed, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -232,7 +232,7 @@ public sealed class WebRtcHandshakeTests
         var second = new RtcSide();
         pair.TransportB.Offer(pair.OfB, second);
 
-        Assert.Contains("max-attempts", await second.Failed, StringComparison.Ordinal);
+        Assert.Contains("peerpigeon.webrtc.attempts", await second.Failed, StringComparison.Ordinal);
         Assert.Equal(1, pair.TransportB.Counters.Attempts);
     }
 }

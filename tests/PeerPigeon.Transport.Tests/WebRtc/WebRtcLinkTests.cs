@@ -143,11 +143,11 @@ public sealed class WebRtcLinkTests
         var session = Assert.IsAssignableFrom<IRenegotiable>(a);
         List<string> answers = [];
         for (var i = 0; i < 8; i++)
-            Assert.DoesNotContain("wait already", session.Renegotiate("v=0 nonsense", _ => answers.Add("refused")), StringComparison.Ordinal);
+            Assert.DoesNotContain("are already pending", session.Renegotiate("v=0 nonsense", _ => answers.Add("refused")), StringComparison.Ordinal);
 
         for (var i = 0; i < 8; i++)
             Assert.Null(session.Renegotiate(pair.StackB.Last.Sdp, _ => answers.Add("answered")));
-        Assert.Equal("8 renegotiations wait already", session.Renegotiate(pair.StackB.Last.Sdp, _ => answers.Add("one too many")));
+        Assert.Equal("8 renegotiations are already pending", session.Renegotiate(pair.StackB.Last.Sdp, _ => answers.Add("one too many")));
         pair.StackA.Last.Run();
 
         Assert.Equal(Enumerable.Repeat("answered", 8), answers);

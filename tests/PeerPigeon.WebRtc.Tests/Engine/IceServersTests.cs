@@ -92,7 +92,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
         Run(24 * 3_600 * Second);
 
         Assert.Equal((asked, Deadline.None), (_asked.Count, _servers!.Due));
-        Assert.Contains("which is not asked again with these", Assert.Single(_trouble), StringComparison.Ordinal);
+        Assert.Contains("which are not retried", Assert.Single(_trouble), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
 
         Assert.Equal((1, 1), (_turn.Log.Count, _other.Log.Count));
         Assert.Contains(
-            "TURN server 127.0.0.2:3478: is overloaded and names 127.0.0.1:3478 instead (300)", Assert.Single(_trouble), StringComparison.Ordinal);
+            "TURN server 127.0.0.2:3478: is overloaded and redirects to 127.0.0.1:3478 (300)", Assert.Single(_trouble), StringComparison.Ordinal);
     }
 
     [Theory]

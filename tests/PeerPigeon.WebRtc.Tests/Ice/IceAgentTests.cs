@@ -230,7 +230,7 @@ public sealed class IceAgentTests
         world.Run(TimeSpan.FromSeconds(33));
         b.IsDead = true;
         Assert.True(world.Run(TimeSpan.FromSeconds(15), () => a.Agent.State == IceState.Failed));
-        Assert.Contains("nothing was heard from 10.0.0.2:5000", a.Agent.Failure, StringComparison.Ordinal);
+        Assert.Contains("nothing was received from 10.0.0.2:5000", a.Agent.Failure, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class IceServerTests
     [InlineData("", "must begin with stun:, turn: or turns:")]
     [InlineData("example.org", "must begin with stun:, turn: or turns:")]
     [InlineData("http://example.org", "must begin with stun:, turn: or turns:")]
-    [InlineData("stuns:example.org", "asks STUN over TLS")]
+    [InlineData("stuns:example.org", "uses STUN over TLS")]
     [InlineData("turns:example.org?transport=udp", "TURN over DTLS")]
     [InlineData("stun:", "no usable host; write stun:host")]
     [InlineData("stun://example.org", "no usable host")]

@@ -218,7 +218,7 @@ public sealed class TurnClientTests
 
         long[] pauses = [.. world.Sent.Zip(world.Sent.Skip(1), (a, b) => (b - a) / 1_000)];
         Assert.Equal([250, 500, 1_000, 2_000, 2_000, 2_000, 2_000], pauses);
-        Assert.Contains("UDP may pass", world.Client.Failure, StringComparison.Ordinal);
+        Assert.Contains("the firewall allows UDP", world.Client.Failure, StringComparison.Ordinal);
     }
 
     [Fact]
