@@ -1,5 +1,5 @@
 namespace PeerPigeon.WebRtc;
 
 /// <summary>Fills a span with cryptographically secure random bytes, or with seeded ones in a simulation.</summary>
-/// <remarks>Called only on the endpoint's thread.</remarks>
+/// <remarks>It must be thread-safe: it is called on the endpoint's thread and on threads that create or negotiate connections.</remarks>
 public delegate void RandomFill(Span<byte> bytes);

@@ -18,7 +18,7 @@ public enum DocumentKind
     /// <summary>A counter: an entry for each writer's own sum.</summary>
     Counter,
 
-    /// <summary>A part of a document that is too large for one entry. It is kept as long as the document names it.</summary>
+    /// <summary>A part of a document that is too large for one entry. It is kept as long as the document refers to it.</summary>
     Part,
 
     /// <summary>A compact record of deletions: which of one writer's creations have been removed.</summary>

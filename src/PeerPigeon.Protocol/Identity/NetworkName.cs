@@ -25,7 +25,7 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
     /// <summary>The shared global network, to which peers of other networks fall back.</summary>
     public static NetworkName Global => default;
 
-    /// <summary>The namespace in which 1.1.3's hubs meet; reserved, no native peer may join it.</summary>
+    /// <summary>The reserved network in which PeerPigeon 1.1.3 hubs connect to each other. Peers cannot join it.</summary>
     public static NetworkName HubMesh { get; } = new("pigeonhub-mesh");
 
     /// <summary>The name as the user specified it.</summary>
@@ -44,7 +44,7 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
     /// <exception cref="FormatException"><paramref name="wireName"/> is not a network name.</exception>
     public NetworkName KnownAs(string wireName) => new(Value, Parse(wireName).Value);
 
-    /// <summary>Reads a name; null and the empty string mean <see cref="Global"/>, as in 1.1.3.</summary>
+    /// <summary>Parses a name; null and the empty string mean <see cref="Global"/>, as in 1.1.3.</summary>
     /// <param name="text">The text to parse.</param>
     /// <param name="name">The parsed name, or <see cref="Global"/> on failure.</param>
     /// <param name="error">The error message; null on success.</param>
@@ -67,7 +67,7 @@ public readonly struct NetworkName : IEquatable<NetworkName>, IComparable<Networ
         return error is null;
     }
 
-    /// <summary>Reads a name; null and the empty string mean <see cref="Global"/>.</summary>
+    /// <summary>Parses a name; null and the empty string mean <see cref="Global"/>.</summary>
     /// <exception cref="FormatException">The text is not a network name; the message says why.</exception>
     public static NetworkName Parse(string? text) =>
         TryParse(text, out NetworkName name, out string? error) ? name : throw new FormatException(error);

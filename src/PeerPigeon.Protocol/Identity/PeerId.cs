@@ -37,7 +37,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         _upperLow = (uint)(upper >> 8);
     }
 
-    /// <summary>Reads 40 hexadecimal characters of either case.</summary>
+    /// <summary>Parses 40 hexadecimal characters of either case.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out PeerId id)
     {
         Span<byte> utf8 = stackalloc byte[TextLength];
@@ -54,7 +54,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         return TryParse(utf8, out id);
     }
 
-    /// <summary>Reads 40 hexadecimal ASCII characters of either case.</summary>
+    /// <summary>Parses 40 hexadecimal ASCII characters of either case.</summary>
     public static bool TryParse(ReadOnlySpan<byte> utf8, out PeerId id)
     {
         id = default;
@@ -76,7 +76,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         return true;
     }
 
-    /// <summary>Reads 40 hexadecimal characters of either case.</summary>
+    /// <summary>Parses 40 hexadecimal characters of either case.</summary>
     /// <exception cref="FormatException">The text is not a peer id.</exception>
     public static PeerId Parse(string text)
     {
@@ -86,7 +86,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
             : throw new FormatException($"peer id '{Clip(text)}' of {text.Length} characters must be {TextLength} hexadecimal characters");
     }
 
-    /// <summary>The id made of 20 bytes, spelled in lower case.</summary>
+    /// <summary>Creates a lower-case id from 20 bytes.</summary>
     /// <exception cref="ArgumentException"><paramref name="bytes"/> is not 20 bytes long.</exception>
     public static PeerId FromBytes(ReadOnlySpan<byte> bytes) => bytes.Length == ByteLength
         ? Read(bytes, upper: 0)
@@ -108,7 +108,7 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         BinaryPrimitives.WriteUInt32BigEndian(bytes[16..], _low);
     }
 
-    /// <summary>Writes the 40 characters as ASCII, in the spelling in which the id was read.</summary>
+    /// <summary>Writes the 40 characters as ASCII, preserving their letter case.</summary>
     public void Format(Span<byte> utf8)
     {
         Span<byte> bytes = stackalloc byte[ByteLength];
@@ -176,10 +176,10 @@ public readonly struct PeerId : IEquatable<PeerId>, IComparable<PeerId>
         return (int)(mixed >> 32) ^ (int)_upperLow;
     }
 
-    /// <summary>Equality of bytes and spelling.</summary>
+    /// <summary>Equality of bytes and letter case.</summary>
     public static bool operator ==(PeerId left, PeerId right) => left.Equals(right);
 
-    /// <summary>Inequality of bytes or spelling.</summary>
+    /// <summary>Inequality of bytes or letter case.</summary>
     public static bool operator !=(PeerId left, PeerId right) => !left.Equals(right);
 
     /// <summary>Ordinal order of the text.</summary>

@@ -29,9 +29,9 @@ public sealed class DirectLinkTransport : ILinkTransport
     private bool _disposed;
 
     /// <summary>Checks the options; binds nothing yet.</summary>
-    /// <param name="options">Addresses and bounds.</param>
+    /// <param name="options">Addresses and limits.</param>
     /// <param name="verifier">Checks the remotes' proofs.</param>
-    /// <param name="time">Drives time-outs; null for the system's.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
     /// <param name="random">Fills a span with unguessable bytes; null for the operating system's source.</param>
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
     public DirectLinkTransport(DirectLinkOptions options, ISignatureVerifier verifier, TimeProvider? time = null, Action<Span<byte>>? random = null)

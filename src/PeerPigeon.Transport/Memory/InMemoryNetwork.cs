@@ -21,8 +21,8 @@ public sealed class InMemoryNetwork
     private volatile InMemoryNetworkOptions _options;
 
     /// <summary>Creates an empty network.</summary>
-    /// <param name="time">Drives every delivery and time-out.</param>
-    /// <param name="seed">Decides latencies and faults.</param>
+    /// <param name="time">The clock for all deliveries and timeouts.</param>
+    /// <param name="seed">The seed for random latencies and faults.</param>
     /// <param name="options">The initial options; null for the defaults.</param>
     public InMemoryNetwork(TimeProvider time, ulong seed, InMemoryNetworkOptions? options = null)
     {
@@ -91,7 +91,7 @@ public sealed class InMemoryNetwork
     /// <summary>Cuts two sets of peers off from each other, both ways, until the result is disposed.</summary>
     public IDisposable Partition(IEnumerable<PeerId> side, IEnumerable<PeerId> otherSide) => Add(new(this, side, otherSide, bothWays: true));
 
-    /// <summary>Lets nothing through from the first set to the second, until the result is disposed; the other way stays open.</summary>
+    /// <summary>Drops all traffic from the first set to the second until the result is disposed. The opposite direction stays open.</summary>
     public IDisposable PartitionOneWay(IEnumerable<PeerId> from, IEnumerable<PeerId> to) => Add(new(this, from, to, bothWays: false));
 
     /// <summary>Ends every partition.</summary>

@@ -46,7 +46,7 @@ public sealed class InMemoryNetworkCounters
     /// <summary>Handshakes between a pair that cannot link, or across a partition.</summary>
     public long HandshakesBlocked => Volatile.Read(ref HandshakesBlockedCount);
 
-    /// <summary>Attempts that ended by their time-out.</summary>
+    /// <summary>Attempts that ended by their timeout.</summary>
     public long HandshakesTimedOut => Volatile.Read(ref HandshakesTimedOutCount);
 
     /// <summary>Attempts refused: unknown or foreign offer, missing proof, an answer that declines.</summary>

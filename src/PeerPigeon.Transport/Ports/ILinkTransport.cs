@@ -46,7 +46,7 @@ public interface ILinkTransport : IAsyncDisposable
     ILinkAttempt Answer(LinkHandshake handshake, RawJson offer, ILinkAttemptObserver observer);
 }
 
-/// <summary>One handshake, on either side. It ends by itself: opened, failed, or failed by its own time-out.</summary>
+/// <summary>One handshake, on either side. It ends by itself: opened, failed, or failed by its own timeout.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILinkAttempt : IDisposable
 {

@@ -11,7 +11,7 @@ internal sealed class HubHttpClient : IDisposable
 
     /// <param name="maxBytes">The longest answer that is read.</param>
     /// <param name="proxy">The proxy; null for the environment's.</param>
-    /// <param name="time">Drives time-outs.</param>
+    /// <param name="time">Drives timeouts.</param>
     public HubHttpClient(int maxBytes, IWebProxy? proxy, TimeProvider time)
     {
         _proxy = new(proxy);

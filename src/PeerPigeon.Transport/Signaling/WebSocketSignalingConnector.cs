@@ -57,8 +57,8 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     private readonly HubListReader _lists;
 
     /// <summary>Creates a connector; no connection is opened yet.</summary>
-    /// <param name="options">Bounds; null for the defaults.</param>
-    /// <param name="time">Drives time-outs; null for the system's.</param>
+    /// <param name="options">Timeouts and limits; null for the defaults.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
     public WebSocketSignalingConnector(WebSocketSignalingOptions? options = null, TimeProvider? time = null)
     {
         _options = options ?? new();

@@ -5,7 +5,7 @@ namespace PeerPigeon.Transport;
 /// <summary>The WebRTC implementation that links use. Shared by all links of a process; thread-safe.</summary>
 public interface IRtcStack : IAsyncDisposable
 {
-    /// <summary>A fresh connection; nothing happens before <see cref="IRtcConnection.Offer"/> or <see cref="IRtcConnection.Answer"/>.</summary>
+    /// <summary>Creates a connection, which is idle until <see cref="IRtcConnection.Offer"/> or <see cref="IRtcConnection.Answer"/>.</summary>
     /// <param name="observer">Receives its events. Calls are sequential, never from within a member of the connection, and must not block.</param>
     /// <param name="local">The local peer; each one has its own UDP socket.</param>
     /// <param name="remote">The remote peer; two connections to the same peer must not share a socket.</param>
@@ -42,7 +42,7 @@ public interface IRtcConnection : IDisposable
     void AddCandidate(string candidate, string? ufrag);
 
     /// <summary>Queues a message.</summary>
-    /// <returns><see cref="SendOutcome.Full"/> when more than the connection's send limit would wait.</returns>
+    /// <returns><see cref="SendOutcome.Full"/> if the message would exceed the connection's send limit.</returns>
     SendOutcome TrySend(ReadOnlyMemory<byte> message, bool isBinary);
 
     /// <summary>Returns bytes to the receive window after a message of this length has been processed.</summary>

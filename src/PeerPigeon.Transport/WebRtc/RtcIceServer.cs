@@ -3,13 +3,13 @@ using System.Globalization;
 
 namespace PeerPigeon.Transport;
 
-/// <summary>A STUN or TURN server, written as RFC 7064 and RFC 7065 have it, with the TURN user before an <c>@</c>.</summary>
+/// <summary>A STUN or TURN server, in the URI format of RFC 7064 and RFC 7065, with the TURN credentials before an <c>@</c>.</summary>
 /// <param name="IsTurn">True for a TURN server, false for a STUN server.</param>
-/// <param name="Host">Name or address.</param>
-/// <param name="Port">Default 3478.</param>
+/// <param name="Host">The host name or IP address.</param>
+/// <param name="Port">The port. In a URL it defaults to 3478, or to 5349 for TLS.</param>
 /// <param name="IsTcp">Whether the server is reached by TCP; TURN only.</param>
-/// <param name="Username">TURN only.</param>
-/// <param name="Password">TURN only. Never logged.</param>
+/// <param name="Username">The TURN user name; null for STUN.</param>
+/// <param name="Password">The TURN password; null for STUN. Never logged.</param>
 public sealed record RtcIceServer(bool IsTurn, string Host, int Port, bool IsTcp, string? Username, string? Password)
 {
     private const int DefaultPort = 3478;

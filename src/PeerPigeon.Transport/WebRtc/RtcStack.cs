@@ -21,7 +21,7 @@ public sealed class RtcStack : IRtcStack
 
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
     /// <param name="options">The options for every endpoint; a fixed port applies only to the first.</param>
-    /// <param name="time">Null for the system's.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
     /// <exception cref="OpenSslMissingException"><see cref="RtcStackOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
     /// <exception cref="IOException">The address is in use or does not belong to this machine.</exception>
     public RtcStack(RtcStackOptions? options = null, TimeProvider? time = null)

@@ -9,7 +9,7 @@ namespace PeerPigeon.Transport;
 /// <summary>The bind address and ICE servers of an <see cref="IRtcStack"/>.</summary>
 public sealed record RtcStackOptions
 {
-    /// <summary>Address of the one UDP socket that carries all links. Default every address of this machine, IPv4 and IPv6.</summary>
+    /// <summary>The local address of the UDP sockets. Default: every address of this machine, IPv4 and IPv6.</summary>
     public IPAddress Bind { get; init; } = IPAddress.IPv6Any;
 
     /// <summary>The UDP port; 0 (default) picks a free one. Set it to open the port in a firewall.</summary>

@@ -16,7 +16,7 @@ public sealed record WebRtcLinkOptions
     public int MaxFrameBytes { get; init; } = ProtocolLimits.Default.MaxFrameBytes;
 
     /// <summary>Bytes that may be accepted and not yet acknowledged on one link, <see cref="LinkCost"/> included. Default 4 MiB.</summary>
-    /// <remarks>What is under way counts too, so a link carries at most this much per round trip: 40 MB/s at 100 ms.</remarks>
+    /// <remarks>Data in flight counts too, so a link carries at most this much per round trip.</remarks>
     public long SendLimit { get; init; } = 4 << 20;
 
     /// <summary>Candidates of one remote that wait for its answer. Default 64; more are dropped and counted.</summary>

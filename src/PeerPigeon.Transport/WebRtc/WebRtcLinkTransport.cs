@@ -24,9 +24,9 @@ public sealed class WebRtcLinkTransport : ILinkTransport
 
     /// <summary>Creates the transport. It takes ownership of the stack.</summary>
     /// <param name="stack">Where connections come from.</param>
-    /// <param name="options">Bounds.</param>
+    /// <param name="options">Timeouts and limits.</param>
     /// <param name="verifier">Checks the remotes' proofs.</param>
-    /// <param name="time">Drives time-outs; null for the system's.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
     /// <param name="random">Fills a span with unguessable bytes; null for the operating system's source.</param>
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
     public WebRtcLinkTransport(

@@ -31,7 +31,7 @@ public interface IPeerConnectionObserver
 }
 
 /// <summary>A local ICE candidate in the form of RTCIceCandidateInit.</summary>
-/// <param name="Candidate">As in a description, <c>candidate:…</c>.</param>
+/// <param name="Candidate">The SDP attribute, <c>candidate:…</c>.</param>
 /// <param name="Mid">The id of the media section.</param>
 /// <param name="MLineIndex">The zero-based index of the media section.</param>
 /// <param name="Ufrag">The ICE username fragment of the local description.</param>

@@ -94,7 +94,7 @@ public sealed class PeerConnection : IDisposable
     }
 
     /// <summary>Adds a remote ICE candidate; an unusable one is ignored.</summary>
-    /// <param name="candidate">As in a description, <c>candidate:…</c>.</param>
+    /// <param name="candidate">The SDP attribute, <c>candidate:…</c>.</param>
     /// <param name="ufrag">The candidate's ICE username fragment, if known. A candidate of another description is ignored.</param>
     public void AddCandidate(string candidate, string? ufrag)
     {

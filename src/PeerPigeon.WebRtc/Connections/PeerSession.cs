@@ -27,7 +27,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private bool _isOver;
 
     /// <summary>Nothing happens before <see cref="SetRemoteDescription"/>.</summary>
-    /// <param name="options">Bounds.</param>
+    /// <param name="options">Timeouts and limits.</param>
     /// <param name="ice">The agent, owned by the session from now on.</param>
     /// <param name="newRecords">Makes the record layer that accepts one certificate only.</param>
     /// <param name="random">For SCTP.</param>

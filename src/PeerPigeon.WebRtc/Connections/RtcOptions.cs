@@ -6,13 +6,13 @@ namespace PeerPigeon.WebRtc;
 /// <summary>Options of a WebRTC endpoint: its socket, ICE servers, limits and timeouts.</summary>
 public sealed record RtcOptions
 {
-    /// <summary>Address of the one UDP socket. Default: every interface, IPv4 and IPv6.</summary>
+    /// <summary>The local address of the UDP socket. Default: every interface, IPv4 and IPv6.</summary>
     public IPAddress Bind { get; init; } = IPAddress.IPv6Any;
 
-    /// <summary>Its port; 0 (default) picks one.</summary>
+    /// <summary>The UDP port; 0 (default) picks a free one.</summary>
     public int Port { get; init; }
 
-    /// <summary>Whether loopback addresses are offered: for peers of one machine. Default false; always when bound to one.</summary>
+    /// <summary>Whether to offer loopback candidates, for peers on the same machine. Default false; implied by a loopback bind address.</summary>
     public bool IncludeLoopback { get; init; }
 
     /// <summary>STUN and TURN servers. Default none.</summary>
@@ -42,7 +42,7 @@ public sealed record RtcOptions
     /// <summary>The resolver for <c>.local</c> names; null for multicast DNS.</summary>
     internal IMdnsResolver? NameResolver { get; init; }
 
-    /// <summary>Which system calls move datagrams. Default: the fastest that works here.</summary>
+    /// <summary>The system calls to use for UDP. Default: the fastest that the system supports.</summary>
     public DatagramSocketKind Sockets { get; init; } = DatagramSocketKind.Segmented;
 
     /// <summary>The implementation of DTLS. Default: OpenSSL where it loads, otherwise the managed one.</summary>
@@ -61,14 +61,14 @@ public sealed record RtcOptions
     /// <summary>The buffered amount at which <see cref="IPeerConnectionObserver.OnBufferedLow"/> is called. Default 256 KiB.</summary>
     public long LowWater { get; init; } = 256 << 10;
 
-    /// <summary>Bytes of one connection that may be received and not released, default 4 MiB.</summary>
+    /// <summary>The maximum number of received and unreleased bytes per connection. Default 4 MiB; at least twice the largest message.</summary>
     public int ReceiveWindow { get; init; } = 4 << 20;
 
     /// <summary>The largest incoming message, in bytes. Default 262,144.</summary>
     public int MaxMessageBytes { get; init; } = 262_144;
 
     /// <summary>
-    /// The largest SCTP packet, in bytes, 512 to 8,192. Default 1,188: with DTLS around it 1,225, which fits every path of the internet.
+    /// The largest SCTP packet, in bytes: a multiple of 4 from 512 to 8,192. The default, 1,188, fits the minimum IPv6 MTU.
     /// </summary>
     public int MaxPacketBytes { get; init; } = 1188;
 
@@ -78,12 +78,12 @@ public sealed record RtcOptions
     /// <summary>The maximum number of concurrent channels per connection. Default 256.</summary>
     public int MaxChannels { get; init; } = 256;
 
-    /// <summary>How long it may take from the remote description to an open transport. Default 30 s.</summary>
+    /// <summary>The timeout from applying the remote description to an established connection. Default 30 s.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a graceful close waits for queued messages to be acknowledged. Default 2 s.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long the other side may leave data unacknowledged and be silent before it counts as dead. Default 4.5 s.</summary>
+    /// <summary>How long the remote peer may stay silent while data is unacknowledged before the connection closes. Default 4.5 s.</summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(4.5);
 }

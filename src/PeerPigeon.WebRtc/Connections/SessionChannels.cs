@@ -20,7 +20,7 @@ internal sealed class SessionChannels : IDataChannelObserver
     private readonly DataChannels _channels;
     private readonly bool _opensAtOnce;
 
-    /// <param name="options">Bounds.</param>
+    /// <param name="options">Timeouts and limits.</param>
     /// <param name="remote">See <see cref="Remote"/>.</param>
     /// <param name="random">For SCTP.</param>
     /// <param name="observer">Receives channel events and messages.</param>

@@ -1,6 +1,6 @@
 namespace PeerPigeon.WebRtc;
 
-/// <summary>The implementation of DTLS that encrypts data channels. Peers with different ones connect to each other.</summary>
+/// <summary>The implementation of DTLS that encrypts data channels. Peers with different implementations interoperate.</summary>
 public enum DtlsProvider
 {
     /// <summary>OpenSSL where it loads, otherwise the managed implementation.</summary>
@@ -9,6 +9,6 @@ public enum DtlsProvider
     /// <summary>The machine's OpenSSL, version 3 or later.</summary>
     OpenSsl,
 
-    /// <summary>BouncyCastle for the handshake and .NET's AES-GCM for records. It needs nothing but .NET.</summary>
+    /// <summary>BouncyCastle for the handshake and .NET's AES-GCM for records. It needs no native library.</summary>
     Managed,
 }

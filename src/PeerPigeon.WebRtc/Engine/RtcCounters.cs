@@ -9,7 +9,7 @@ public sealed class RtcCounters
     /// <summary>Datagrams given to the socket.</summary>
     public long DatagramsOut { get; internal set; }
 
-    /// <summary>Datagrams dropped because no connection expects anything from there.</summary>
+    /// <summary>Datagrams dropped because their source address belongs to no connection.</summary>
     public long Strangers { get; internal set; }
 
     /// <summary>Remote candidates' <c>.local</c> names that mDNS did not resolve.</summary>

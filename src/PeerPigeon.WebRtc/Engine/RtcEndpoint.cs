@@ -15,9 +15,9 @@ public sealed class RtcEndpoint : IAsyncDisposable
     private bool _isDisposed;
 
     /// <summary>Binds the socket and starts the thread.</summary>
-    /// <param name="options">Addresses and bounds; null for the defaults.</param>
-    /// <param name="time">Drives every time-out; null for the system's.</param>
-    /// <param name="random">Null for the operating system's source.</param>
+    /// <param name="options">Addresses and limits; null for the defaults.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
+    /// <param name="random">The random source; null for the operating system's.</param>
     /// <exception cref="OpenSslMissingException"><see cref="RtcOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="FormatException">An ICE server's URL cannot be used.</exception>
@@ -28,7 +28,7 @@ public sealed class RtcEndpoint : IAsyncDisposable
         _engine.Start();
     }
 
-    /// <summary>What the socket is bound to.</summary>
+    /// <summary>The local address and port of the socket.</summary>
     public IPEndPoint LocalEndPoint => _engine.Local.ToEndPoint();
 
     /// <summary>The implementation of DTLS in use; never <see cref="DtlsProvider.Auto"/>.</summary>

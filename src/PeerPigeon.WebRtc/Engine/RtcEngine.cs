@@ -79,7 +79,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
 
     public RtcWarningLog Warnings { get; }
 
-    /// <summary>What the socket is bound to.</summary>
+    /// <summary>The local address and port of the socket.</summary>
     public UdpAddress Local => _socket.Local;
 
     /// <summary>The fingerprint of the local certificate.</summary>
