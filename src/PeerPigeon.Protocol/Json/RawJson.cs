@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
 using Newtonsoft.Json.Linq;
 
@@ -119,6 +120,12 @@ public readonly struct RawJson : IEquatable<RawJson>
 
         return !value.IsAbsent;
     }
+
+    /// <summary>The value of a field; null if it is absent or not a string.</summary>
+    internal string? StringField(string name) => TryGetMember(name, out RawJson value) && value.TryGetString(out string? text) ? text : null;
+
+    /// <summary>The decoded value of a field; null if it is absent or not a base64url string.</summary>
+    internal byte[]? Base64UrlField(string name) => StringField(name) is { } text && Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : null;
 
     /// <inheritdoc />
     public bool Equals(RawJson other) => Utf8.Span.SequenceEqual(other.Utf8.Span);

@@ -22,8 +22,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
     public string? Need { get; init; }
 
     /// <summary>Whether data is of this type; <see cref="TryRead"/> then says whether it is sound.</summary>
-    public static bool Matches(RawJson data) =>
-        data.TryGetMember("type", out RawJson type) && type.TryGetString(out string? text) && text == TypeName;
+    public static bool Matches(RawJson data) => data.StringField("type") == TypeName;
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out DirectOffer? offer, out Rejection rejection)
@@ -78,8 +77,7 @@ public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
     public ImmutableArray<PeerId> Try { get; init; } = [];
 
     /// <summary>Whether data is of this type; <see cref="TryRead"/> then says whether it is sound.</summary>
-    public static bool Matches(RawJson data) =>
-        data.TryGetMember("type", out RawJson type) && type.TryGetString(out string? text) && text == TypeName;
+    public static bool Matches(RawJson data) => data.StringField("type") == TypeName;
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out DirectAnswer? answer, out Rejection rejection)

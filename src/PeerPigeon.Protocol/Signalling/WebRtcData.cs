@@ -34,8 +34,7 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     public string? Proof { get; init; }
 
     /// <summary>Whether data names this type; <see cref="TryRead"/> then says whether it is sound.</summary>
-    public static bool Matches(RawJson data, string type) =>
-        data.TryGetMember("type", out RawJson name) && name.TryGetString(out string? text) && text == type;
+    public static bool Matches(RawJson data, string type) => data.StringField("type") is { } text && text == type;
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out SessionDescription? description, out Rejection rejection)

@@ -145,26 +145,23 @@ internal sealed record DirectHello(
     public static bool TryRead(ReadOnlyMemory<byte> utf8, [NotNullWhen(true)] out DirectHello? hello)
     {
         hello = null;
-        if (!RawJson.TryParse(utf8, Limits, out RawJson raw, out _) || raw.Kind != RawJsonKind.Object || Text(raw, "type") != TypeName)
+        if (!RawJson.TryParse(utf8, Limits, out RawJson raw, out _) || raw.Kind != RawJsonKind.Object || raw.StringField("type") != TypeName)
             return false;
-        if (Text(raw, "role") is not { } role || Text(raw, "token") is not { } token
-            || Text(raw, "nonce") is not { Length: >= ProtocolLimits.MinTokenLength and <= ProtocolLimits.MaxTokenLength } nonce
+        if (raw.StringField("role") is not { } role || raw.StringField("token") is not { } token
+            || raw.StringField("nonce") is not { Length: >= ProtocolLimits.MinTokenLength and <= ProtocolLimits.MaxTokenLength } nonce
             || !Base64Url.IsValid(nonce)
-            || !PeerId.TryParse(Text(raw, "from"), out PeerId from) || !PeerId.TryParse(Text(raw, "to"), out PeerId to)
-            || Text(raw, "network") is not { } name || !NetworkName.TryParse(name, out NetworkName network, out _))
+            || !PeerId.TryParse(raw.StringField("from"), out PeerId from) || !PeerId.TryParse(raw.StringField("to"), out PeerId to)
+            || raw.StringField("network") is not { } name || !NetworkName.TryParse(name, out NetworkName network, out _))
             return false;
-        hello = new(role, token, nonce, from, to, network, Text(raw, "key"), Text(raw, "signature"))
+        hello = new(role, token, nonce, from, to, network, raw.StringField("key"), raw.StringField("signature"))
         {
-            Share = Text(raw, "share"), ShareSignature = Text(raw, "shareSignature"), Member = Text(raw, "member"),
+            Share = raw.StringField("share"), ShareSignature = raw.StringField("shareSignature"), Member = raw.StringField("member"),
         };
         return true;
     }
 
     // Only the nonce could contain a line feed, and TryRead rejects that, so different hellos never sign the same bytes.
     private byte[] SignedBytes() => Encoding.UTF8.GetBytes($"peerpigeon-direct-hello/1\n{Role}\n{Token}\n{Nonce}\n{From}\n{To}\n{Network.WireName}");
-
-    private static string? Text(RawJson raw, string member) =>
-        raw.TryGetMember(member, out RawJson value) && value.TryGetString(out string? text) ? text : null;
 
     private static bool TryDecode(string? text, [NotNullWhen(true)] out byte[]? bytes)
     {

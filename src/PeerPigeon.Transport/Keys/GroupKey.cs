@@ -80,7 +80,7 @@ public sealed class GroupKey : IDisposable
     public bool TryOpen(RawJson content, out RawJson message)
     {
         message = default;
-        return LegacyEnvelope.Text(content, "groupId") == GroupId && LegacyEnvelope.TryOpen(
+        return content.StringField("groupId") == GroupId && LegacyEnvelope.TryOpen(
             content, point => CurvePoint.TryAgree(_pair, point, out byte[]? secret) ? [secret] : [], out message);
     }
 

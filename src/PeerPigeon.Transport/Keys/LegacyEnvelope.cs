@@ -54,8 +54,8 @@ internal static class LegacyEnvelope
         message = default;
         if (!content.TryGetMember("encrypted", out RawJson encrypted) || encrypted.Kind != RawJsonKind.True
             || !content.TryGetMember("data", out RawJson data)
-            || Text(data, "sender") is not { } sender || !LegacyKeyFormat.TryRead(sender, out byte[]? point)
-            || Bytes(data, "iv") is not { Length: NonceBytes } nonce || Bytes(data, "ciphertext") is not { Length: >= TagBytes } sealedBytes)
+            || data.StringField("sender") is not { } sender || !LegacyKeyFormat.TryRead(sender, out byte[]? point)
+            || data.Base64UrlField("iv") is not { Length: NonceBytes } nonce || data.Base64UrlField("ciphertext") is not { Length: >= TagBytes } sealedBytes)
             return false;
         foreach (byte[] secret in agree(point))
         {
@@ -74,11 +74,4 @@ internal static class LegacyEnvelope
 
         return false;
     }
-
-    /// <summary>The value of a JSON field, if it is a string.</summary>
-    public static string? Text(RawJson json, string member) =>
-        json.TryGetMember(member, out RawJson value) && value.TryGetString(out string? text) ? text : null;
-
-    private static byte[]? Bytes(RawJson json, string member) =>
-        Text(json, member) is { } text && Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : null;
 }

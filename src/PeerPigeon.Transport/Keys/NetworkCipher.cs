@@ -139,8 +139,7 @@ public sealed class NetworkCipher : IDisposable
     public bool TryOpen(RawJson encrypted, string bound, out RawJson message)
     {
         message = default;
-        return encrypted.TryGetMember("sealed", out RawJson value) && value.TryGetString(out string? text) && Base64Url.IsValid(text)
-            && TryOpen(Base64Url.DecodeFromChars(text), bound, out byte[]? opened)
+        return encrypted.Base64UrlField("sealed") is { } bytes && TryOpen(bytes, bound, out byte[]? opened)
             && RawJson.TryParse(opened, ProtocolLimits.Default, out message, out _);
     }
 
@@ -150,10 +149,7 @@ public sealed class NetworkCipher : IDisposable
     /// <summary>Whether JSON was encrypted with the newest message key, and so stays readable when the others are dropped.</summary>
     internal bool UsesNewestKey(RawJson encrypted)
     {
-        if (!encrypted.TryGetMember("sealed", out RawJson value) || !value.TryGetString(out string? text) || !Base64Url.IsValid(text))
-            return false;
-        byte[] bytes = Base64Url.DecodeFromChars(text);
-        if (bytes.Length < Overhead)
+        if (encrypted.Base64UrlField("sealed") is not { } bytes || bytes.Length < Overhead)
             return false;
         using DerivedKey derived = new(_secrets[0].Secret, bytes.AsSpan(0, SaltBytes));
         return bytes.AsSpan().StartsWith(derived.Head);

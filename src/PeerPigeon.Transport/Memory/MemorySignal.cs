@@ -28,21 +28,15 @@ internal static class MemorySignal
         return RawJson.From(data);
     }
 
-    public static bool IsOffer(RawJson data) => TryGetText(data, "type", out string? type) && type == OfferType;
+    public static bool IsOffer(RawJson data) => data.StringField("type") == OfferType;
 
     public static bool TryGetAttempt(RawJson data, [NotNullWhen(true)] out string? attempt) =>
-        TryGetText(data, "attempt", out attempt) || TryGetText(data, "session", out attempt);
+        (attempt = data.StringField("attempt") ?? data.StringField("session")) is not null;
 
     /// <summary>Whether an answer of any type declines the offer, and the reason.</summary>
     public static bool Declines(RawJson data, out string reason)
     {
-        reason = TryGetText(data, "reason", out string? text) ? text : "no reason given";
-        return data.Kind == RawJsonKind.Object && data.TryGetMember("accepted", out RawJson accepted) && accepted.Kind == RawJsonKind.False;
-    }
-
-    private static bool TryGetText(RawJson data, string member, [NotNullWhen(true)] out string? text)
-    {
-        text = null;
-        return data.Kind == RawJsonKind.Object && data.TryGetMember(member, out RawJson value) && value.TryGetString(out text);
+        reason = data.StringField("reason") ?? "no reason given";
+        return data.TryGetMember("accepted", out RawJson accepted) && accepted.Kind == RawJsonKind.False;
     }
 }

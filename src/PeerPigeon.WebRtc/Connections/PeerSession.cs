@@ -46,9 +46,6 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>The ICE agent.</summary>
     public IceAgent Ice { get; }
 
-    /// <summary>Datagrams that were neither STUN nor DTLS, or could not be processed.</summary>
-    public long Ignored { get; private set; }
-
     /// <summary>Bytes of payload queued or not yet acknowledged.</summary>
     public long BufferedBytes => _channels?.Association.BufferedBytes ?? 0;
 
@@ -107,8 +104,6 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             >= 20 and <= 63 => ReceiveRecord(now, path, datagram),
             _ => false,
         };
-        if (!taken)
-            Ignored++;
         Advance(now);
         return taken;
     }

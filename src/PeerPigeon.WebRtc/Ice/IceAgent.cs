@@ -94,11 +94,10 @@ internal sealed partial class IceAgent
         }
     }
 
-    /// <summary>When checking fails if no pair has succeeded; sooner if nothing is left to try.</summary>
+    /// <summary>When checking fails if no pair has succeeded.</summary>
     private long CheckingDeadline => _liveness.SearchingSince == WebRtc.Deadline.None
         ? WebRtc.Deadline.None
-        : _liveness.SearchingSince
-            + WebRtc.Deadline.Micros(_remotes.IsComplete && !_pairs.IsAnyUndecided ? _options.PacTimeout : _options.CheckingTimeout);
+        : _liveness.SearchingSince + WebRtc.Deadline.Micros(_options.CheckingTimeout);
 
     /// <summary>Adds a local candidate. A relayed candidate is also a new base.</summary>
     /// <returns>False for a duplicate or if the limit is reached; do not signal it then.</returns>
@@ -144,13 +143,6 @@ internal sealed partial class IceAgent
             return;
         _isDeadlineStale = true;
         PairNewRemotes();
-    }
-
-    /// <summary>The other side has no more candidates, until it restarts.</summary>
-    public void EndOfRemoteCandidates()
-    {
-        _remotes.Complete();
-        _isDeadlineStale = true;
     }
 
     /// <summary>Dequeues a <c>.local</c> name to resolve by mDNS; pass the result to <see cref="OnResolved"/>.</summary>
@@ -387,7 +379,6 @@ internal sealed partial class IceAgent
 
     private void SwitchRole()
     {
-        Counters.RoleConflicts++;
         _role.Switch();
         _checks.EndNomination();
         _pairs.UpdatePriority();
@@ -433,7 +424,6 @@ internal sealed partial class IceAgent
         bool useCandidate = IsControlling && pair != _selection.Previous && (pair == _checks.Nominating || pair.IsNominated);
         pair.AddTransaction(new(new(id), now, useCandidate, IsControlling));
         _checks.OnSent(now, pair);
-        Counters.ChecksSent++;
         return IceMessages.WriteCheck(datagram, id, pair.Session, _role, useCandidate, _locals.ReflexivePriority(pair.Path));
     }
 

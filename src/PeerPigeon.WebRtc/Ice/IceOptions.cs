@@ -28,11 +28,6 @@ internal sealed record IceOptions
     /// <summary>Without a working pair for so long the agent fails.</summary>
     public TimeSpan CheckingTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// The earliest time to fail once no candidate is left to try, since the remote peer may still reach us (the PAC timer of RFC 8863).
-    /// </summary>
-    public TimeSpan PacTimeout { get; init; } = TimeSpan.FromSeconds(10);
-
     /// <summary>The mean time between consent checks, varied by a fifth (RFC 7675).</summary>
     public TimeSpan ConsentInterval { get; init; } = TimeSpan.FromSeconds(5);
 
@@ -110,7 +105,7 @@ internal enum IceState
     Closed,
 }
 
-/// <summary>An ICE agent's counters of checks sent, role conflicts, and input that was invalid or over a limit.</summary>
+/// <summary>An ICE agent's counters of input that was invalid or over a limit.</summary>
 internal sealed class IceCounters
 {
     public long IgnoredCandidates { get; set; }
@@ -120,8 +115,4 @@ internal sealed class IceCounters
     public long DroppedAnswers { get; set; }
 
     public long IgnoredMessages { get; set; }
-
-    public long RoleConflicts { get; set; }
-
-    public long ChecksSent { get; set; }
 }

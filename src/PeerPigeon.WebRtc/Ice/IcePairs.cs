@@ -13,9 +13,6 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
 
     public Dictionary<IcePath, IcePair>.ValueCollection All => _pairs.Values;
 
-    /// <summary>Whether a pair may still turn out to work.</summary>
-    public bool IsAnyUndecided => _pairs.Values.Any(pair => pair.IsUndecided);
-
     /// <summary>From now on pairs can be made.</summary>
     public void Begin(IceSession session) => Session = session;
 

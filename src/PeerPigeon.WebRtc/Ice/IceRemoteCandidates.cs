@@ -15,15 +15,11 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     private readonly List<IceCandidate> _named = [];
     private readonly Queue<string> _names = new();
     private string? _ufrag;
-    private bool _allSignalled;
     private int _signalled;
     private int _reflexive;
 
     /// <summary>Those with an address.</summary>
     public Dictionary<UdpAddress, IceCandidate>.ValueCollection Known => _known.Values;
-
-    /// <summary>Whether signalling brings no more, and no name waits to be resolved.</summary>
-    public bool IsComplete => _allSignalled && _names.Count == 0;
 
     /// <summary>Takes a candidate that was signalled; before <see cref="Begin"/> it waits.</summary>
     /// <returns>False if it is unusable or the limit is reached.</returns>
@@ -55,9 +51,6 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     }
 
     public bool Contains(UdpAddress address) => _known.ContainsKey(address);
-
-    /// <summary>Records the end-of-candidates indication.</summary>
-    public void Complete() => _allSignalled = true;
 
     /// <summary>The user name of the other side is known; candidates that belong to another one are ignored.</summary>
     public void Begin(string ufrag)
@@ -125,7 +118,7 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
         _early.Clear();
         _named.Clear();
         _names.Clear();
-        (_ufrag, _allSignalled, _signalled, _reflexive) = (null, false, 0, 0);
+        (_ufrag, _signalled, _reflexive) = (null, 0, 0);
     }
 
     private void Take(IceCandidate candidate)

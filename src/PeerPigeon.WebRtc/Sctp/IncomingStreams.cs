@@ -118,8 +118,6 @@ internal sealed class IncomingStreams(
         if (context.IsOver)
             return;
         window.Deliver(message.Length);
-        statistics.MessagesReceived++;
-        statistics.BytesReceived += message.Length;
         observer.OnMessage(id, ppid, message);
     }
 }

@@ -125,12 +125,8 @@ internal sealed class SctpAssociation
     public void Receive(long now, ReadOnlySpan<byte> packet)
     {
         if (_context.IsOver || !Accepts(packet))
-        {
-            Statistics.PacketsRefused++;
             return;
-        }
 
-        Statistics.PacketsReceived++;
         _sacks.BeginPacket();
         bool isLivenessProof = false;
         var chunks = new ChunkReader(packet[PacketWriter.HeaderBytes..]);

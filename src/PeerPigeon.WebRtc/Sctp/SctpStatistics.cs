@@ -6,23 +6,8 @@ internal sealed class SctpStatistics
     /// <summary>Packets built.</summary>
     public long PacketsSent { get; set; }
 
-    /// <summary>Packets taken, after tag and checksum were found right.</summary>
-    public long PacketsReceived { get; set; }
-
-    /// <summary>Packets thrown away: too short, wrong tag, wrong checksum, nothing to do with this association.</summary>
-    public long PacketsRefused { get; set; }
-
-    /// <summary>Messages whose last byte was put into a packet.</summary>
-    public long MessagesSent { get; set; }
-
     /// <summary>Payload bytes put into packets for the first time.</summary>
     public long BytesSent { get; set; }
-
-    /// <summary>Messages handed to the observer.</summary>
-    public long MessagesReceived { get; set; }
-
-    /// <summary>Payload bytes handed to the observer.</summary>
-    public long BytesReceived { get; set; }
 
     /// <summary>Chunks sent again.</summary>
     public long Retransmissions { get; set; }
@@ -49,9 +34,6 @@ internal sealed class SctpStatistics
 
     /// <summary>Answers dropped because <see cref="SctpOptions.PendingControl"/> was reached.</summary>
     public long ControlOverLimit { get; set; }
-
-    /// <summary>Sends refused because the buffer was full.</summary>
-    public long SendsRefused { get; set; }
 
     /// <summary>Microseconds, the latest smoothed round trip.</summary>
     public long SmoothedRoundTrip { get; set; }

@@ -26,7 +26,6 @@ internal sealed class SendQueue(SctpOptions options, AssociationContext context,
             return SctpSend.TooLarge;
         if (buffer.IsFullFor(bytes.Length) && ppid != PayloadProtocol.Dcep)
         {
-            statistics.SendsRefused++;
             buffer.OnRefused();
             return SctpSend.Full;
         }
@@ -90,7 +89,6 @@ internal sealed class SendQueue(SctpOptions options, AssociationContext context,
         if (message.Unsent > 0)
             return;
         Current = null;
-        statistics.MessagesSent++;
     }
 
     /// <summary>A message was given up: what is not sent of it never will be.</summary>

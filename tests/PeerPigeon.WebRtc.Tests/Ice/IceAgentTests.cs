@@ -343,10 +343,8 @@ public sealed class IceAgentTests
         var a = world.Add("a", isControlling: true, "10.0.0.1:5000");
         var b = world.Add("b", isControlling: false, "10.0.0.2:5000");
         world.Introduce(a, b);
-        a.Agent.EndOfRemoteCandidates();
-        Assert.True(world.Run(TimeSpan.FromSeconds(11), () => a.Agent.State == IceState.Failed));
+        Assert.False(world.Run(TimeSpan.FromSeconds(29), () => a.Agent.State == IceState.Failed));
+        Assert.True(world.Run(TimeSpan.FromSeconds(2), () => a.Agent.State == IceState.Failed));
         Assert.Contains("1 local and 1 remote candidates", a.Agent.Failure, StringComparison.Ordinal);
-        Assert.Equal(IceState.Checking, b.Agent.State);
-        Assert.True(world.Run(TimeSpan.FromSeconds(20), () => b.Agent.State == IceState.Failed));
     }
 }
