@@ -70,7 +70,7 @@ public sealed record ProtocolLimits
     public int MaxPath { get; init => field = Positive(value, nameof(MaxPath)); } = 64;
 
     /// <summary>Largest <c>ttl</c> that is taken.</summary>
-    /// <value>Hops, default 64. 1.1.3 starts at 40; a larger one asks others to carry a frame farther than anybody would.</value>
+    /// <value>Hops, default 64. 1.1.3 starts at 40; no peer needs a larger one.</value>
     public int MaxTtl { get; init => field = Positive(value, nameof(MaxTtl)); } = 64;
 
     /// <summary>Length of a frame id, a <c>type</c> and a <c>subtype</c>.</summary>

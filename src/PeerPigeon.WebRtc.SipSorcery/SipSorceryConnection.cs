@@ -45,7 +45,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
         // On a wildcard address SIPSorcery receives from loopback, but never offers it.
         if (offerLoopback)
             Announce(new($"candidate:1 1 udp 1 127.0.0.1 {_connection.GetRtpChannel().RTPPort} typ host", "0", 0, _ufrag));
-        _ = TellAsync();
+        _ = DispatchEventsAsync();
     }
 
     public long BufferedBytes => (long)(_channel?.bufferedAmount ?? 0);
@@ -212,7 +212,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
             End($"connection {state}");
     }
 
-    private void Later(Action told) => _events.Writer.TryWrite(told);
+    private void Later(Action callback) => _events.Writer.TryWrite(callback);
 
     private void End(string reason)
     {
@@ -239,13 +239,13 @@ internal sealed class SipSorceryConnection : IRtcConnection
         }
     }
 
-    private async Task TellAsync()
+    private async Task DispatchEventsAsync()
     {
-        await foreach (Action told in _events.Reader.ReadAllAsync())
+        await foreach (Action callback in _events.Reader.ReadAllAsync())
         {
             if (_isOver)
                 return;
-            told();
+            callback();
         }
     }
 

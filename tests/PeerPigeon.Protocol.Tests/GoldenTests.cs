@@ -9,7 +9,7 @@ public class GoldenTests
     public static TheoryData<string> FrameLines => [.. Golden.Frames().Distinct()];
 
     [Theory, MemberData(nameof(SignalLines))]
-    public void Signalling_of_1_1_3_is_understood_and_written_again_whole(string line)
+    public void Signaling_of_1_1_3_is_understood_and_written_again_whole(string line)
     {
         SignalMessage message = Golden.Signal(line);
 

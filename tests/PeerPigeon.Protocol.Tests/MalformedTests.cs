@@ -122,7 +122,7 @@ public class MalformedTests
     };
 
     [Theory, MemberData(nameof(Signals))]
-    public void Signalling_is_refused_with_its_reason(string text, RejectReason reason)
+    public void Signaling_is_refused_with_its_reason(string text, RejectReason reason)
     {
         Assert.False(SignalCodec.TryDecode(Golden.Utf8(text), ProtocolLimits.Default, out SignalMessage? message, out Rejection rejection));
         AssertReason(reason, rejection);

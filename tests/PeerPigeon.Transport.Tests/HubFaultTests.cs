@@ -42,14 +42,14 @@ public sealed class HubFaultTests
         301, "https://hub.example/p2p/",
         "answered 301 instead of opening a WebSocket; it redirects to https://hub.example/p2p/, use that address")]
     [InlineData(502, null, "answered 502 instead of opening a WebSocket; the server behind a proxy may be down")]
-    public async Task Error_gives_a_hint_when_the_response_is_not_from_a_hub(int status, string? location, string said)
+    public async Task Error_gives_a_hint_when_the_response_is_not_from_a_hub(int status, string? location, string expected)
     {
         await using WebApplication other = await StartAsync(tls: false, status, location);
         using var connector = new WebSocketSignalingConnector();
 
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(
             () => connector.ConnectAsync(new(new(other.Urls.First()), "/elsewhere"), Self, default).InTime());
-        Assert.Contains(said, refused.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -71,14 +71,14 @@ public sealed class HubFaultTests
         }
     }
 
-    private static Task AssertBothAsync(string scheme, params string[] said) => AssertBothAsync(scheme, tls: true, said);
+    private static Task AssertBothAsync(string scheme, params string[] expected) => AssertBothAsync(scheme, tls: true, expected);
 
-    private static async Task AssertBothAsync(string scheme, bool tls, params string[] said)
+    private static async Task AssertBothAsync(string scheme, bool tls, params string[] expected)
     {
         await using WebApplication server = await StartAsync(tls, 404, null);
         UriBuilder hub = new(server.Urls.First()) { Scheme = scheme };
         foreach (string message in await BothAsync(hub.Uri))
-            Assert.All(said, part => Assert.Contains(part, message, StringComparison.Ordinal));
+            Assert.All(expected, part => Assert.Contains(part, message, StringComparison.Ordinal));
     }
 
     private static async Task<string[]> BothAsync(Uri hub)

@@ -47,7 +47,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <summary>Whether only the owner writes here.</summary>
     public bool IsOwned => Owner is not null;
 
-    /// <summary>Whether the first value stays.</summary>
+    /// <summary>Whether the key is write-once.</summary>
     public bool IsFrozen { get; }
 
     /// <summary>The key as it is stored and sent: <c>{network}:{name}</c>.</summary>
@@ -93,8 +93,8 @@ public sealed class DhtKey : IEquatable<DhtKey>
         return false;
     }
 
-    /// <summary>A key that everybody may write.</summary>
-    /// <exception cref="ArgumentException">The label is no key, or spelled as an owned one.</exception>
+    /// <summary>A key that any peer may write.</summary>
+    /// <exception cref="ArgumentException">The label is invalid, or has an owner prefix.</exception>
     public static DhtKey Plain(NetworkName network, string label) => Create(network, label) is { IsOwned: false } key
         ? key
         : throw new ArgumentException("key has an owner prefix; use DhtKey.Owned for an owned key", nameof(label));
@@ -103,7 +103,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <param name="network">The network.</param>
     /// <param name="owner">The id derived from the owner's key, which differs from the peer's id if that was set explicitly.</param>
     /// <param name="label">The name without owner.</param>
-    /// <param name="frozen">Whether the first value stays.</param>
+    /// <param name="frozen">Whether the key is write-once.</param>
     /// <exception cref="ArgumentException">The label is empty, too long or unusable.</exception>
     public static DhtKey Owned(NetworkName network, PeerId owner, string label, bool frozen = false)
     {

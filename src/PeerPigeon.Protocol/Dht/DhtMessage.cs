@@ -81,7 +81,7 @@ public abstract record DhtMessage
     }
 
     /// <summary>Parses a <see cref="DataFrameKind.Dht"/> frame. For an unknown message type it returns true and a null message.</summary>
-    /// <remarks><c>from</c> and the frame's <c>timestamp</c> decide nothing in 1.1.3 and are not looked at.</remarks>
+    /// <remarks><c>from</c> and the frame's <c>timestamp</c> are ignored, as in 1.1.3.</remarks>
     public static bool TryRead(RawJson frame, out DhtMessage? message, out Rejection rejection)
     {
         message = null;

@@ -46,7 +46,7 @@ public sealed partial class DhtRecord
     /// supersedes.
     /// </summary>
     /// <param name="timestamp">Milliseconds since 1970, later than <see cref="Timestamp"/>.</param>
-    /// <exception cref="ArgumentException">The timestamp is not later, or breaks its bound.</exception>
+    /// <exception cref="ArgumentException">The timestamp is not later, or is out of range.</exception>
     public DhtRecord Renew(long timestamp)
     {
         if (timestamp <= Timestamp)

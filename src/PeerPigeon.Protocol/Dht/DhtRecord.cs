@@ -51,21 +51,21 @@ public sealed partial class DhtRecord
     /// <summary>The value; absent in a tombstone.</summary>
     public RawJson Value { get; }
 
-    /// <summary>Whether this says that the value was deleted.</summary>
+    /// <summary>Whether the record is a tombstone.</summary>
     public bool IsTombstone => Value.IsAbsent;
 
-    /// <summary>Who wrote it: a claim, until the signature is checked.</summary>
+    /// <summary>The writer's id, which is unverified until the signature is checked.</summary>
     public PeerId Publisher { get; }
 
     /// <summary>When it was written or renewed; see also <see cref="Written"/>.</summary>
     /// <value>Milliseconds since 1970 by the publisher's clock.</value>
     public long Timestamp { get; }
 
-    /// <summary>When its value was first written: of a frozen key the earliest stays. Elsewhere the same as <see cref="Timestamp"/>.</summary>
+    /// <summary>When the value was first written. For a frozen key the earliest wins; for other keys it equals <see cref="Timestamp"/>.</summary>
     public long Created { get; private init; }
 
     /// <summary>
-    /// Counts the changes of this key, from 1; what 1.1.3 wrote has 1. Of a renewal it says when the value was written: <see cref="Written"/>.
+    /// The key's change count, from 1; always 1 for legacy records. In a renewal it encodes <see cref="Written"/>.
     /// </summary>
     public long Version { get; private init; }
 
@@ -85,13 +85,13 @@ public sealed partial class DhtRecord
     /// <summary>Creates an unsigned record.</summary>
     /// <param name="key">The key. A record with a frozen key is labelled frozen.</param>
     /// <param name="value">Not absent, nested at most 28 deep.</param>
-    /// <param name="publisher">Who writes.</param>
+    /// <param name="publisher">The writer's id.</param>
     /// <param name="timestamp">Milliseconds since 1970.</param>
     /// <param name="version">From 1.</param>
     /// <param name="lifetime">Milliseconds, 1 to <see cref="LifetimeMs"/>.</param>
     /// <param name="space">The label of a key that is not frozen.</param>
     /// <param name="created">When the value was first written, if a frozen key is republished.</param>
-    /// <exception cref="ArgumentException">One of these breaks its bound; the message says which.</exception>
+    /// <exception cref="ArgumentException">An argument is out of range; the message names it.</exception>
     public static DhtRecord Create(
         DhtKey key,
         RawJson value,
@@ -115,7 +115,7 @@ public sealed partial class DhtRecord
     }
 
     /// <summary>Creates an unsigned tombstone.</summary>
-    /// <exception cref="ArgumentException">The timestamp or the version breaks its bound.</exception>
+    /// <exception cref="ArgumentException">The timestamp or the version is out of range.</exception>
     public static DhtRecord Tombstone(DhtKey key, PeerId publisher, long timestamp, long version = 1)
     {
         ArgumentNullException.ThrowIfNull(key);

@@ -78,8 +78,8 @@ public abstract partial record RecordMessage
 
     /// <summary>The response to <see cref="Store"/>.</summary>
     /// <param name="Request">The request.</param>
-    /// <param name="Kept">Positions of those that are held now, as durably as the answerer holds anything.</param>
-    /// <param name="Refused">Positions of those that are not.</param>
+    /// <param name="Kept">The indices of the records that the responder has stored.</param>
+    /// <param name="Refused">The indices of the records that it refused.</param>
     /// <param name="Records">Newer ones that the answerer holds instead.</param>
     public sealed record Stored(
         long Request, ImmutableArray<int> Kept, ImmutableArray<int> Refused, ImmutableArray<RawJson> Records) : RecordMessage(Request)
@@ -171,7 +171,7 @@ public abstract partial record RecordMessage
     /// <summary>
     /// Several messages in one frame, sharing one signature. Sent only to peers that declare <see cref="Capabilities.DhtBatches"/>.
     /// </summary>
-    /// <param name="Messages">Each as it would stand alone; none is a batch.</param>
+    /// <param name="Messages">The encoded messages; batches cannot be nested.</param>
     public sealed record Batch(ImmutableArray<RawJson> Messages) : RecordMessage(0)
     {
         private protected override void Write(ref JsonOutput output)

@@ -51,7 +51,7 @@ public sealed class DocumentEntry
         (Key, Value, Writer, Time, Life) = (key, value, writer, time, life);
     }
 
-    /// <summary>Its network and its name there, which says who may write it.</summary>
+    /// <summary>Its network and name. The name determines write access.</summary>
     public DhtKey Key { get; }
 
     /// <summary>The kind of entry.</summary>
@@ -63,10 +63,10 @@ public sealed class DocumentEntry
     /// <summary>The value; absent if it was deleted.</summary>
     public RawJson Value { get; }
 
-    /// <summary>Whether this says that it was deleted.</summary>
+    /// <summary>Whether the entry is a tombstone.</summary>
     public bool IsDeleted => Value.IsAbsent;
 
-    /// <summary>Who wrote it: a claim, until the signature is checked.</summary>
+    /// <summary>The writer's id, which is unverified until the signature is checked.</summary>
     public PeerId Writer { get; }
 
     /// <summary>The time of the write.</summary>
@@ -98,7 +98,7 @@ public sealed class DocumentEntry
     /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
     public FrameSignature? Signature { get; private init; }
 
-    /// <summary>Where it is stored: whatever has the same slot takes its place. Concurrent versions of a document have a slot each.</summary>
+    /// <summary>Its storage slot; an entry with the same slot replaces it. Concurrent versions of a document have a slot each.</summary>
     public DocumentSlot Slot => new(Causality is null ? Key.Stored : VersionedKey(Key.Stored, Id), Kind, Item);
 
     /// <summary>A hash of the content, excluding the signature.</summary>
@@ -117,15 +117,15 @@ public sealed class DocumentEntry
     /// <summary>Creates an unsigned entry.</summary>
     /// <param name="key">Its name.</param>
     /// <param name="value">The value; absent: it is deleted.</param>
-    /// <param name="writer">Who writes.</param>
+    /// <param name="writer">The writer's id.</param>
     /// <param name="time">Milliseconds since 1970.</param>
     /// <param name="life">From 1, and no more than <paramref name="time"/> + 1.</param>
     /// <param name="isPrivate">Whether the value is encrypted for selected readers.</param>
     /// <param name="kind">The kind of entry.</param>
     /// <param name="item">The item's name within a map, set or counter.</param>
     /// <param name="parts">The number of parts that hold the value; 0 if it is inline.</param>
-    /// <param name="past">Who wrote the versions before, the last one first.</param>
-    /// <exception cref="ArgumentException">One of these breaks its bound; the message says which.</exception>
+    /// <param name="past">The previous versions, newest first.</param>
+    /// <exception cref="ArgumentException">An argument is out of range; the message names it.</exception>
     public static DocumentEntry Create(
         DhtKey key, RawJson value, PeerId writer, long time, long life = 1, bool isPrivate = false,
         DocumentKind kind = DocumentKind.Document, string item = "", int parts = 0,

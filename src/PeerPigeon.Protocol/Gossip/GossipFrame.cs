@@ -16,13 +16,13 @@ public sealed class GossipFrame
     /// <summary>The <c>ttl</c> of a new frame.</summary>
     public const int InitialTtl = 40;
 
-    /// <summary>Bytes by which a frame grows at most until its last hop: each relay adds its id to the path.</summary>
+    /// <summary>Bytes by which a frame grows at most until its last hop: each forwarder adds its id to the path.</summary>
     public const int MaxWayBytes = (InitialTtl - 1) * (PeerId.TextLength + 3);
 
     /// <summary>The <c>type</c> of every gossip frame.</summary>
     public const string TypeName = "gossip";
 
-    // Room for a signature, also a shared one, and for the ids that relays add.
+    // Room for a signature, also a shared one, and for the ids that forwarders add.
     private static readonly int MaxUnsignedBytes = ProtocolLimits.Default.MaxFrameBytes - MaxWayBytes - 1024;
 
     private readonly FrameLayout _layout;
@@ -64,7 +64,7 @@ public sealed class GossipFrame
     /// <summary>Hops so far, 0 from a neighbour; an origin that starts higher than 40 counts as 0.</summary>
     public int Hops => Math.Max(0, InitialTtl - Ttl);
 
-    /// <summary>Whether a relay may pass it on: 1.1.3 sends nothing whose <c>ttl</c> would be 0.</summary>
+    /// <summary>Whether it may be forwarded: 1.1.3 sends nothing whose <c>ttl</c> would be 0.</summary>
     public bool CanForward => Ttl > 1;
 
     /// <summary>The origin and every peer that forwarded it, in order.</summary>
@@ -75,7 +75,7 @@ public sealed class GossipFrame
         ? null
         : field ??= FrameSignature.Read(new(Utf8.Slice(_layout.Signature.Start, _layout.Signature.Length)), mayShare: true);
 
-    /// <summary>Whether it has a <see cref="Signature"/> to verify. A <c>sig</c> of another form is none.</summary>
+    /// <summary>Whether it has a <see cref="Signature"/> to verify. A <c>sig</c> in an unknown format does not count.</summary>
     public bool IsSigned => Signature is not null;
 
     /// <summary>
@@ -103,7 +103,7 @@ public sealed class GossipFrame
     internal bool HasCommittedNumbers =>
         !NumberCommitment.IsIn(Id) || (IdAt(_layout.Salt) is { } salt && salt != Id && NumberCommitment.IdOf(Content, salt) == Id);
 
-    /// <summary>The frame as a value of its own, in memory of its own: to be kept, or handed on inside another frame.</summary>
+    /// <summary>Copies the frame as a JSON value, to store it or embed it in another frame.</summary>
     public RawJson ToJson() => new(Utf8.Trim(" \t\r\n"u8).ToArray());
 
     /// <summary>Creates and encodes a new frame.</summary>
@@ -256,7 +256,7 @@ public sealed class GossipFrame
     /// </code>
     /// each as its length in four bytes (big-endian) and its bytes; <c>to</c> and <c>message</c> are empty if there is none, <c>timestamp</c> is
     /// decimal. <c>form</c> is <c>canonical</c>: the hash is over the RFC 8785 text. Content that has none (a number beyond double, half a surrogate
-    /// pair, a name that stands twice) is hashed as it stands, <c>form</c> being <c>raw</c>: such a signature holds only as long as nobody
+    /// pair, a duplicate field) is hashed unchanged, <c>form</c> being <c>raw</c>: such a signature holds only as long as nobody
     /// re-serialises the frame. If there is a <c>bridge</c> field, the form and hash of its value are appended in the same way. <c>ttl</c> and
     /// <c>path</c> change in transit and are not covered.
     /// </remarks>

@@ -20,7 +20,7 @@ public abstract record RouteNotice
         private protected override void Write(ref JsonOutput output) => output.Text("message"u8, Message.ToString());
     }
 
-    /// <summary>The message was handed to its addressee, who is no native peer and acknowledges nothing: <c>{"message":…,"handed":…}</c>.</summary>
+    /// <summary>The message was handed to a legacy addressee, which sends no acknowledgement: <c>{"message":…,"handed":…}</c>.</summary>
     /// <param name="Message">The <see cref="GossipFrame.Message"/>.</param>
     /// <param name="To">The addressee.</param>
     public sealed record Handed(FrameId Message, PeerId To) : RouteNotice
@@ -34,7 +34,7 @@ public abstract record RouteNotice
 
     /// <summary>The peer that a route search looked for is the sender or its neighbour: <c>{"search":…,"found":…}</c>.</summary>
     /// <param name="Search">The id of the frame that asked.</param>
-    /// <param name="Peer">Who was looked for.</param>
+    /// <param name="Peer">The peer that was searched for.</param>
     public sealed record Found(FrameId Search, PeerId Peer) : RouteNotice
     {
         private protected override void Write(ref JsonOutput output)

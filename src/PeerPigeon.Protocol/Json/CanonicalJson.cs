@@ -14,7 +14,7 @@ public static class CanonicalJson
     /// <summary>Writes the canonical text.</summary>
     /// <param name="value">Any value that is not absent.</param>
     /// <param name="output">Receives the text; untouched when refused.</param>
-    /// <param name="rejection">BadNumber: not finite as a double. NotUtf8: half of a surrogate pair. DuplicateMember: a name stands twice.</param>
+    /// <param name="rejection">BadNumber: not finite as a double. NotUtf8: half of a surrogate pair. DuplicateMember: a duplicate field.</param>
     public static bool TryWrite(RawJson value, IBufferWriter<byte> output, out Rejection rejection)
     {
         ArgumentNullException.ThrowIfNull(output);

@@ -8,9 +8,9 @@ namespace PeerPigeon.Protocol;
 /// Writes and applies the <c>numbers</c> field of a frame or record, which preserves exact numbers (docs/protocol.md, "Exact numbers").
 /// </summary>
 /// <remarks>
-/// A legacy peer parses what it relays and writes it again, which rounds every number to a double. It leaves strings alone, so the numbers
+/// A legacy peer parses what it forwards and writes it again, which rounds every number to a double. It leaves strings alone, so the numbers
 /// that it would change are repeated in a string: <c>0:1.10,3:9007199254740993</c>. A position counts the numbers and nulls of the value
-/// in canonical order, which no relay changes. Nulls count because JavaScript writes one for a number beyond the range of a double.
+/// in canonical order, which no forwarder changes. Nulls count because JavaScript writes one for a number beyond the range of a double.
 /// </remarks>
 internal static class ExactNumbers
 {

@@ -24,7 +24,7 @@ public readonly struct RawJson : IEquatable<RawJson>
     /// <param name="utf8">One value, white space around it allowed.</param>
     /// <param name="limits">Its bounds of size and depth.</param>
     /// <param name="value">The value, or nothing.</param>
-    /// <param name="rejection">Why not.</param>
+    /// <param name="rejection">The reason for a failure.</param>
     public static bool TryParse(ReadOnlyMemory<byte> utf8, ProtocolLimits limits, out RawJson value, out Rejection rejection)
     {
         ArgumentNullException.ThrowIfNull(limits);
@@ -61,7 +61,7 @@ public readonly struct RawJson : IEquatable<RawJson>
         return new(JsonTokens.Write(token));
     }
 
-    /// <summary>The same, but what JSON has no number for is refused, and not turned into null.</summary>
+    /// <summary>Like <see cref="From"/>, but rejects NaN and infinities instead of writing null.</summary>
     /// <exception cref="ArgumentException">It is nested deeper than a frame may carry, or holds NaN, an
     /// infinity or something else that JSON has no form for.</exception>
     public static RawJson FromFinite(JToken token)

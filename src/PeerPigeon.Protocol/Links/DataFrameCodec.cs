@@ -11,10 +11,10 @@ public static class DataFrameCodec
     private static readonly JsonFieldNames BinaryNames = new("type", "size");
 
     /// <summary>Reads one frame; never throws, whatever the bytes.</summary>
-    /// <param name="utf8">The frame. It is referred to from then on, so its buffer must not be used again.</param>
-    /// <param name="limits">The bounds.</param>
+    /// <param name="utf8">The frame. The result refers to it, so its buffer must not be reused.</param>
+    /// <param name="limits">The size and depth limits.</param>
     /// <param name="frame">The frame, or null.</param>
-    /// <param name="rejection">Why not.</param>
+    /// <param name="rejection">The reason for a failure.</param>
     public static bool TryDecode(
         ReadOnlyMemory<byte> utf8, ProtocolLimits limits, [NotNullWhen(true)] out DataFrame? frame, out Rejection rejection)
     {

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>The last frame on a link that is closed to make room.</summary>
-/// <param name="From">Who evicts.</param>
-/// <param name="Reason">Why; <see cref="CloserPeer"/> in 1.1.3.</param>
+/// <param name="From">The evicting peer.</param>
+/// <param name="Reason">The reason; <see cref="CloserPeer"/> in 1.1.3.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EvictionNotice(PeerId From, string Reason)
 {

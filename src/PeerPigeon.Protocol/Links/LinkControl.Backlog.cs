@@ -41,7 +41,7 @@ public abstract partial record LinkControl
 }
 
 /// <summary>Consecutive broadcasts of one origin.</summary>
-/// <param name="Origin">Who sent them.</param>
+/// <param name="Origin">The peer that sent them.</param>
 /// <param name="Count">How many, at least 1.</param>
 /// <param name="First">The sequence number of the first; null if the origin does not number its broadcasts.</param>
 internal readonly record struct BroadcastRange(PeerId Origin, long Count, long? First)

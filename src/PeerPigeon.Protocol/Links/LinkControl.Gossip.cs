@@ -14,7 +14,7 @@ public abstract partial record LinkControl
 {
     /// <summary>Frames that the sender has.</summary>
     /// <param name="Ids">At most <see cref="ProtocolLimits.MaxFrameIds"/>.</param>
-    /// <param name="Hops">For each id how many links it had passed to the sender, 0 at its origin; empty: not said.</param>
+    /// <param name="Hops">The hop count of each frame at the sender, 0 at its origin; empty if omitted.</param>
     /// <param name="Ages">For each id how long ago it was accepted in this network, milliseconds; empty: just now.</param>
     public sealed record Have(ImmutableArray<FrameId> Ids, ImmutableArray<int> Hops, ImmutableArray<int> Ages) : LinkControl
     {
@@ -27,7 +27,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>Asks for frames that the other side said it has.</summary>
+    /// <summary>Requests frames that the neighbour announced.</summary>
     /// <param name="Ids">At most <see cref="ProtocolLimits.MaxFrameIds"/>.</param>
     /// <param name="Grafts">Whether further frames of their origins are to be sent in full.</param>
     public sealed record Want(ImmutableArray<FrameId> Ids, bool Grafts) : LinkControl

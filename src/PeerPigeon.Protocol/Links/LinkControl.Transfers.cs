@@ -20,7 +20,7 @@ public abstract partial record LinkControl
     /// <summary>Begins a transfer, or continues it on this link.</summary>
     internal sealed record TransferOpen(string Id, string? Name, string? MimeType, long? Size) : Transfer(Id)
     {
-        /// <summary>Whether the sender can seek. It then waits to hear which part the receiver already has.</summary>
+        /// <summary>Whether the sender can seek. It then waits for the receiver to report which part it already has.</summary>
         public bool IsRestartable { get; init; }
 
         /// <summary>Whether the sender no longer has the beginning, so that a receiver which does not know the id has to refuse.</summary>
@@ -43,8 +43,8 @@ public abstract partial record LinkControl
 
     /// <summary>The receiver has the bytes before an offset.</summary>
     /// <param name="Id">The transfer.</param>
-    /// <param name="Offset">Where to go on.</param>
-    /// <param name="Sha256">Of those bytes, if they are left from another transfer: the sender compares them with its own.</param>
+    /// <param name="Offset">The offset at which to resume.</param>
+    /// <param name="Sha256">The hash of those bytes, if they are left from another transfer: the sender compares them with its own.</param>
     internal sealed record TransferAccept(string Id, long Offset, string? Sha256) : Transfer(Id)
     {
         private protected override void Write(ref JsonOutput output)
@@ -96,7 +96,7 @@ public abstract partial record LinkControl
         }
     }
 
-    /// <summary>Either side gives the transfer up.</summary>
+    /// <summary>Either side aborts the transfer.</summary>
     internal sealed record TransferAbort(string Id, string Reason) : Transfer(Id)
     {
         private protected override void Write(ref JsonOutput output)

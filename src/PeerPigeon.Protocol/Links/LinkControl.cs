@@ -17,7 +17,7 @@ public abstract partial record LinkControl
 
     /// <summary>The first frame on a link.</summary>
     /// <param name="Agent">The sender's software name and version.</param>
-    /// <param name="Capabilities">What it understands: <see cref="Protocol.Capabilities"/>.</param>
+    /// <param name="Capabilities">Its capabilities: <see cref="Protocol.Capabilities"/>.</param>
     /// <param name="Links">Links that it has now, in this network.</param>
     /// <param name="MaxPeers">Links that it wants at most.</param>
     public sealed record Hello(string Agent, ImmutableArray<string> Capabilities, int Links, int MaxPeers) : LinkControl
@@ -55,7 +55,7 @@ public abstract partial record LinkControl
     }
 
     /// <summary>The last frame on a link that is closed on purpose.</summary>
-    /// <param name="Reason">Why.</param>
+    /// <param name="Reason">The reason for closing.</param>
     public sealed record Goodbye(string Reason) : LinkControl
     {
         private protected override void Write(ref JsonOutput output)

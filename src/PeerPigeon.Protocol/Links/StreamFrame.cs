@@ -80,7 +80,7 @@ public abstract record StreamFrame(string StreamId)
         private protected override void Write(ref JsonOutput output) => output.Integer("totalChunks"u8, TotalChunks);
     }
 
-    /// <summary>The stream is given up; from a sender, or, between native peers, from a receiver.</summary>
+    /// <summary>Aborts the stream. Between native peers, the receiver can send it too.</summary>
     /// <param name="StreamId">Its name.</param>
     /// <param name="Reason">A human-readable reason.</param>
     public sealed record Abort(string StreamId, string Reason) : StreamFrame(StreamId)

@@ -9,7 +9,7 @@ public static class WrappedSignal
     /// <c>{"type":"signaling","data":{"type":"renegotiation-answer","data":{…},"timestamp":…},"fromPeerId":…,"timestamp":…}</c>.
     /// </summary>
     /// <param name="answer">The description.</param>
-    /// <param name="from">Who answers.</param>
+    /// <param name="from">The answering peer.</param>
     /// <param name="timestamp">Milliseconds since the Unix epoch.</param>
     public static byte[] RenegotiationAnswer(SessionDescription answer, PeerId from, long timestamp)
     {

@@ -29,17 +29,17 @@ public abstract record MemberNotice
         Sequence = sequence;
     }
 
-    /// <summary>Which run of the member: its clock when it joined, milliseconds since 1970, or more.</summary>
+    /// <summary>Identifies the member's run: at least its join time, in milliseconds since 1970.</summary>
     public long Incarnation { get; }
 
-    /// <summary>Which announcement of that run, from 1.</summary>
+    /// <summary>The announcement's number within that run, from 1.</summary>
     public long Sequence { get; }
 
     /// <summary>The origin is alive, and will announce itself again before <paramref name="Lease"/> expires.</summary>
     /// <param name="Incarnation">The origin's incarnation.</param>
     /// <param name="Sequence">The announcement's sequence number.</param>
     /// <param name="Lease">Milliseconds, 1 to <see cref="MaxLease"/>.</param>
-    /// <param name="Capabilities">What it understands.</param>
+    /// <param name="Capabilities">Its capabilities.</param>
     /// <param name="Agent">Its software name and version, if given.</param>
     public sealed record Alive(
         long Incarnation, long Sequence, long Lease, ImmutableArray<string> Capabilities, string? Agent = null) : MemberNotice(Incarnation, Sequence)
@@ -89,7 +89,7 @@ public abstract record MemberNotice
     }
 
     /// <summary>The origin leaves on purpose.</summary>
-    /// <param name="Incarnation">Which run.</param>
+    /// <param name="Incarnation">The origin's incarnation.</param>
     /// <param name="Sequence">Greater than that of its last announcement.</param>
     public sealed record Gone(long Incarnation, long Sequence) : MemberNotice(Incarnation, Sequence)
     {

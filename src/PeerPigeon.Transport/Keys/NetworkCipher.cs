@@ -143,7 +143,7 @@ public sealed class NetworkCipher : IDisposable
             && RawJson.TryParse(opened, ProtocolLimits.Default, out message, out _);
     }
 
-    /// <summary>From when on the newest message key is used, if that is still to come.</summary>
+    /// <summary>The start time of the newest message key, if it is in the future.</summary>
     internal DateTimeOffset? NewestKeyDue => _secrets.Length > 1 && _secrets[0].From > _time.GetUtcNow() ? _secrets[0].From : null;
 
     /// <summary>Whether JSON was encrypted with the newest message key, and so stays readable when the others are dropped.</summary>

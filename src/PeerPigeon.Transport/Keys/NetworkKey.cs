@@ -189,7 +189,7 @@ public sealed class NetworkKey
 
 /// <summary>One message key of a network.</summary>
 /// <param name="Secret">32 random bytes.</param>
-/// <param name="From">From when on it is used to encrypt.</param>
+/// <param name="From">The time from which it encrypts.</param>
 internal sealed record MessageSecret(byte[] Secret, DateTimeOffset From)
 {
     /// <summary>A description without the secret.</summary>

@@ -14,7 +14,7 @@ public interface ISignalingConnector
     /// <exception cref="SignalingException">The hub is unreachable, refuses, or times out.</exception>
     Task<ISignalingConnection> ConnectAsync(Uri hub, PeerId self, CancellationToken stop);
 
-    /// <summary>The networks that a hub lists, unlisted ones left out, by name. Needs no connection.</summary>
+    /// <summary>The hub's listed networks, sorted by name. Needs no connection.</summary>
     /// <param name="hub">ws, wss, http or https. The list is requested below its path, and then at the root.</param>
     /// <param name="stop">Cancels the operation.</param>
     /// <exception cref="SignalingException">The hub is unreachable, times out, or has no list, like a 1.1.3 hub.</exception>

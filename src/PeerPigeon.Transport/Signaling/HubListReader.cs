@@ -34,12 +34,12 @@ internal sealed class HubListReader(WebSocketSignalingOptions options, TimeProvi
 
     private static NetworkListing ReadOne(JsonElement item)
     {
-        string text = (item.TryGetProperty("name", out JsonElement member) ? member.GetString() : null)
+        string text = (item.TryGetProperty("name", out JsonElement field) ? field.GetString() : null)
             ?? throw new FormatException("a network without a name");
         return NetworkName.TryParse(text, out NetworkName name, out string? error)
             ? new(name, Count(item, "peers"), Count(item, "active"), Count(item, "fallback"))
             : throw new FormatException(error);
     }
 
-    private static int Count(JsonElement item, string member) => item.TryGetProperty(member, out JsonElement count) ? count.GetInt32() : 0;
+    private static int Count(JsonElement item, string field) => item.TryGetProperty(field, out JsonElement count) ? count.GetInt32() : 0;
 }

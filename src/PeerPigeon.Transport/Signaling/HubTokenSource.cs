@@ -5,7 +5,7 @@ namespace PeerPigeon.Transport;
 /// <param name="read">Returns the current token.</param>
 internal sealed class HubTokenSource(IReadOnlyCollection<Uri> allowedHubs, Func<CancellationToken, ValueTask<string?>> read)
 {
-    /// <summary>The token for a hub; null: there is none, or it is another hub's.</summary>
+    /// <summary>The token for a hub; null if there is none, or the hub may not receive it.</summary>
     /// <exception cref="SignalingException">The token is not a valid header value. The message does not quote it.</exception>
     public async ValueTask<string?> ReadAsync(Uri hub, CancellationToken stop)
     {

@@ -105,8 +105,8 @@ public sealed class WebSocketSignalingConnector : ISignalingConnector, IRelayCon
     private async Task<OpenSocket> OpenAsync(
         Uri hub, Uri address, (TimeSpan Interval, TimeSpan Timeout) keepAlive, HubTokenSource? tokens, CancellationToken stop)
     {
-        using var patience = new CancellationTokenSource(_options.ConnectTimeout, _time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
+        using var timeout = new CancellationTokenSource(_options.ConnectTimeout, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         try
         {
             string? token = tokens is null ? null : await tokens.ReadAsync(hub, either.Token);

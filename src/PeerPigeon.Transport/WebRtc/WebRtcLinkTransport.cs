@@ -52,7 +52,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     /// <summary>The open links, for status pages; each also counts frames (<see cref="ILinkStatistics"/>).</summary>
     public IReadOnlyCollection<ILink> Links => [.. _links.Keys];
 
-    /// <summary>The implementation of DTLS, as the setting names it; null with another stack than the built-in one.</summary>
+    /// <summary>The implementation of DTLS, as the setting names it; null with a custom stack.</summary>
     internal string? Dtls => (_stack as RtcStack)?.Dtls.ToString().ToLowerInvariant();
 
     internal WebRtcLinkOptions Options { get; }
@@ -96,7 +96,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
         await _stack.DisposeAsync();
     }
 
-    /// <summary>The endpoints of a local peer; null on another stack than ours.</summary>
+    /// <summary>The endpoints of a local peer; null with a custom stack.</summary>
     internal PeerEndpoints? EndpointsOf(PeerId local) => (_stack as RtcStack)?.EndpointsOf(local);
 
     internal IRtcConnection Connect(WebRtcAttempt attempt, LinkHandshake handshake) =>

@@ -19,7 +19,7 @@ public enum WebRtcRefusal
     /// <summary>The certificate of the connection is not the one that was signed for.</summary>
     WrongCertificate,
 
-    /// <summary>The channel has another name than <c>messages</c>.</summary>
+    /// <summary>The channel's label is not <c>messages</c>.</summary>
     WrongChannel,
 
     /// <summary>Too many handshakes were under way.</summary>
@@ -28,13 +28,13 @@ public enum WebRtcRefusal
     /// <summary>The connection did not open in time.</summary>
     Timeout,
 
-    /// <summary>The stack gave the connection up before it opened.</summary>
+    /// <summary>The connection failed before it opened.</summary>
     Broken,
 
     /// <summary>A candidate belongs to another description of the remote; ignored.</summary>
     StaleCandidate,
 
-    /// <summary>More candidates came before the answer than may wait; ignored.</summary>
+    /// <summary>Too many candidates arrived before the answer; the excess is ignored.</summary>
     TooManyCandidates,
 
     /// <summary>An answer of another attempt; ignored.</summary>

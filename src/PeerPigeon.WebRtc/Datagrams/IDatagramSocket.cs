@@ -9,7 +9,7 @@ internal interface IDatagramSocket : IDisposable
     /// <summary>The most datagrams that one <see cref="Send"/> takes. At least 1.</summary>
     int MaxSegments { get; }
 
-    /// <summary>Datagrams that could not be sent: the socket's buffer was full, or there is no way to the address.</summary>
+    /// <summary>Datagrams that could not be sent: the socket's buffer was full, or there is no route to the address.</summary>
     long DroppedSends { get; }
 
     /// <summary>

@@ -26,10 +26,10 @@ internal sealed class IceServers : IDisposable
     private volatile TurnFault? _turnFault;
 
     /// <exception cref="FormatException">A URL cannot be used; the message names it.</exception>
-    public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IIceServerHost port)
+    public IceServers(ImmutableArray<IceServer> servers, UdpAddress local, RandomFill random, IIceServerHost host)
     {
-        (_local, _random, _host) = (local, random, port);
-        _resolver = new(local, port);
+        (_local, _random, _host) = (local, random, host);
+        _resolver = new(local, host);
         foreach (IceServer server in servers)
         {
             foreach (IceServerAddress address in server.Parse())
@@ -114,7 +114,7 @@ internal sealed class IceServers : IDisposable
         Update(now);
     }
 
-    /// <summary>Takes a datagram if it is a server's.</summary>
+    /// <summary>Handles a datagram if it comes from a STUN or TURN server.</summary>
     public bool Receive(long now, UdpAddress from, Span<byte> datagram)
     {
         // STUN comes first and matches by transaction id, because one address and port often serve both STUN and TURN.

@@ -17,8 +17,8 @@ internal interface IEndpointServer
 
 /// <summary>Resolves the host names of STUN and TURN servers in the background, and delivers the result on the endpoint's thread.</summary>
 /// <param name="local">Where the endpoint is bound.</param>
-/// <param name="port">The endpoint.</param>
-internal sealed class ServerResolver(UdpAddress local, IIceServerHost port)
+/// <param name="host">The endpoint.</param>
+internal sealed class ServerResolver(UdpAddress local, IIceServerHost host)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
 
@@ -29,7 +29,7 @@ internal sealed class ServerResolver(UdpAddress local, IIceServerHost port)
     public async Task ResolveAsync(IEndpointServer server, UdpAddress? failed, Action<long, IPEndPoint> found)
     {
         while (!server.IsRemoved && !await TryResolveAsync(server, failed, found))
-            await port.Delay(RetryAfter);
+            await host.Delay(RetryAfter);
     }
 
     /// <summary>Tries once.</summary>
@@ -39,7 +39,7 @@ internal sealed class ServerResolver(UdpAddress local, IIceServerHost port)
         string trouble;
         try
         {
-            if (Choose(await port.ResolveAsync(address.Host), failed?.ToIP()) is { } usable)
+            if (Choose(await host.ResolveAsync(address.Host), failed?.ToIP()) is { } usable)
             {
                 Deliver(server, new(usable, address.Port), found);
                 return true;
@@ -53,12 +53,12 @@ internal sealed class ServerResolver(UdpAddress local, IIceServerHost port)
         }
 
         if (!server.IsQuiet)
-            port.Warn(trouble);
+            host.Warn(trouble);
         return false;
     }
 
     /// <summary>Calls <paramref name="found"/> on the endpoint's thread, unless the server is removed by then.</summary>
-    public void Deliver(IEndpointServer server, IPEndPoint where, Action<long, IPEndPoint> found) => port.Post(now =>
+    public void Deliver(IEndpointServer server, IPEndPoint where, Action<long, IPEndPoint> found) => host.Post(now =>
     {
         if (!server.IsRemoved)
             found(now, where);
@@ -67,7 +67,7 @@ internal sealed class ServerResolver(UdpAddress local, IIceServerHost port)
     // IPv4 comes first where the machine has it: many names have an IPv6 address that cannot be reached, and only IPv4 is usually translated.
     private IPAddress? Choose(IPAddress[] all, IPAddress? failed) => all
         .Where(ip => ip.AddressFamily == AddressFamily.InterNetwork || (ip.AddressFamily == AddressFamily.InterNetworkV6 && !local.IsIPv4))
-        .OrderBy(ip => ip.AddressFamily == AddressFamily.InterNetworkV6 != port.IsIPv6Only)
+        .OrderBy(ip => ip.AddressFamily == AddressFamily.InterNetworkV6 != host.IsIPv6Only)
         .ThenBy(ip => ip.Equals(failed))
         .FirstOrDefault();
 }

@@ -76,10 +76,10 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     /// <summary>Asks the server for an allocation, the first or another one.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="where">The server's resolved address.</param>
-    /// <param name="port">Posts the dedicated transport's events to the endpoint's thread.</param>
+    /// <param name="host">Posts the dedicated transport's events to the endpoint's thread.</param>
     /// <param name="onMessage">Receives the messages of a dedicated transport.</param>
     /// <param name="changed">Called when the dedicated transport has failed.</param>
-    public void Begin(long now, IPEndPoint where, IIceServerHost port, Action<long, byte[]> onMessage, Action<long> changed)
+    public void Begin(long now, IPEndPoint where, IIceServerHost host, Action<long, byte[]> onMessage, Action<long> changed)
     {
         _transport?.Dispose();
         _transport = Address.IsTcp ? new TurnConnection(Address.IsTls ? Address.Host : null)
@@ -92,7 +92,7 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
             return;
         TurnClient client = Client;
         Ended = link.RunAsync(
-            where, message => port.Post(then => OnMessage(then, message)), reason => port.Post(then => OnTransportClosed(then, reason)));
+            where, message => host.Post(then => OnMessage(then, message)), reason => host.Post(then => OnTransportClosed(then, reason)));
 
         void OnMessage(long then, byte[] message)
         {
@@ -177,12 +177,12 @@ internal sealed class TurnRelay(int number, IceServer server, IceServerAddress a
     }
 
     /// <summary>Sends what the client has written.</summary>
-    public void Send(ReadOnlySpan<byte> message, IIceServerHost port)
+    public void Send(ReadOnlySpan<byte> message, IIceServerHost host)
     {
         if (_transport is { } link)
             link.Send(message);
         else
-            port.Send(Client!.Server, message);
+            host.Send(Client!.Server, message);
     }
 
     /// <inheritdoc />

@@ -170,7 +170,7 @@ internal sealed partial class IceAgent
         _liveness.Restart();
     }
 
-    /// <summary>Nothing is sent or answered any more.</summary>
+    /// <summary>Closes the agent, which stops checks and responses.</summary>
     public void Close()
     {
         ResetSession();

@@ -33,7 +33,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
     /// <summary>The first check need not wait.</summary>
     public void Begin(long now) => _nextAt = Math.Min(_nextAt, now);
 
-    /// <summary>Forgets all, for a restart.</summary>
+    /// <summary>Clears the state for an ICE restart.</summary>
     public void Clear()
     {
         _triggered.Clear();
@@ -67,7 +67,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         Trigger(pair);
     }
 
-    /// <summary>Nominates nothing any more, for now.</summary>
+    /// <summary>Ends the current nomination.</summary>
     public void EndNomination() => Nominating = null;
 
     /// <summary>The next triggered check.</summary>
@@ -94,7 +94,7 @@ internal sealed class IceCheckList(IceOptions options, IcePairs pairs)
         return next;
     }
 
-    /// <summary>A check is sent, for whatever reason; its answer is waited for.</summary>
+    /// <summary>Records a sent check and schedules its retransmission.</summary>
     public void OnSent(long now, IcePair pair)
     {
         if (pair.State is IcePairState.Waiting or IcePairState.Frozen or IcePairState.Failed)

@@ -11,7 +11,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
     /// <summary>The reason why <see cref="State"/> is failed.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Since when a pair is looked for; none before the other side's credentials are known.</summary>
+    /// <summary>When checking began; none before the other side's credentials are known.</summary>
     public long SearchingSince { get; private set; } = Deadline.None;
 
     /// <summary>Counts the times that another pair came into use, or that the one in use recovered.</summary>
@@ -100,7 +100,7 @@ internal sealed class IceLiveness(IceSelection selection, IceConsent consent)
         }
     }
 
-    /// <summary>Looks how long <paramref name="pair"/>, the one in use, has been silent.</summary>
+    /// <summary>Checks how long <paramref name="pair"/>, the one in use, has been silent.</summary>
     public void OnDeadline(long now, IcePair pair)
     {
         if (now >= consent.LostAt && selection.Previous is not null)

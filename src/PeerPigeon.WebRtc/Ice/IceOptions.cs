@@ -96,7 +96,7 @@ internal enum IceState
     /// <summary>There is a pair that works.</summary>
     Connected,
 
-    /// <summary>There was one, and it went silent; it may come back.</summary>
+    /// <summary>The selected pair went silent, but may recover.</summary>
     Disconnected,
 
     /// <summary>Nothing worked, or it was silent for too long. Only a restart helps.</summary>

@@ -13,10 +13,10 @@ internal sealed class IcePairs(IceOptions options, IceLocalCandidates locals, Ic
 
     public Dictionary<IcePath, IcePair>.ValueCollection All => _pairs.Values;
 
-    /// <summary>From now on pairs can be made.</summary>
+    /// <summary>Sets the credentials, which enables pairing.</summary>
     public void Begin(IceSession session) => Session = session;
 
-    /// <summary>Forgets all, for a restart.</summary>
+    /// <summary>Clears the state for an ICE restart.</summary>
     public void Clear()
     {
         _pairs.Clear();

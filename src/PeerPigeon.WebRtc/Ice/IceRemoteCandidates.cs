@@ -15,24 +15,24 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
     private readonly List<IceCandidate> _named = [];
     private readonly Queue<string> _names = new();
     private string? _ufrag;
-    private int _signalled;
+    private int _signaled;
     private int _reflexive;
 
-    /// <summary>Those with an address.</summary>
+    /// <summary>The candidates whose address is known.</summary>
     public Dictionary<UdpAddress, IceCandidate>.ValueCollection Known => _known.Values;
 
     /// <summary>Takes a candidate that was signalled; before <see cref="Begin"/> it waits.</summary>
     /// <returns>False if it is unusable or the limit is reached.</returns>
     public bool Add(IceCandidate candidate)
     {
-        if (candidate.Protocol != "udp" || candidate.Component != 1 || _signalled >= options.MaxRemoteCandidates
+        if (candidate.Protocol != "udp" || candidate.Component != 1 || _signaled >= options.MaxRemoteCandidates
             || (candidate.HostName is null && !IsTriable(candidate.Address)))
         {
             counters.IgnoredCandidates++;
             return false;
         }
 
-        _signalled++;
+        _signaled++;
         if (_ufrag is null)
             _early.Add(candidate);
         else
@@ -118,7 +118,7 @@ internal sealed class IceRemoteCandidates(IceOptions options, IceLocalCandidates
         _early.Clear();
         _named.Clear();
         _names.Clear();
-        (_ufrag, _signalled, _reflexive) = (null, 0, 0);
+        (_ufrag, _signaled, _reflexive) = (null, 0, 0);
     }
 
     private void Take(IceCandidate candidate)

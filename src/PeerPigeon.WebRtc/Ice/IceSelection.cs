@@ -11,10 +11,10 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
     /// <summary>Whether no pair is ever nominated: each side uses the best pair that works, and may change it at any time.</summary>
     public bool IsRoaming { get; set; }
 
-    /// <summary>The one of this session; null before one works.</summary>
+    /// <summary>The selected pair of this session; null before one works.</summary>
     public IcePair? Selected { get; private set; }
 
-    /// <summary>The one from before a restart, until another is nominated.</summary>
+    /// <summary>The pair from before a restart, until another is nominated.</summary>
     public IcePair? Previous { get; private set; }
 
     /// <summary>Where application datagrams go.</summary>
@@ -73,7 +73,7 @@ internal sealed class IceSelection(IceOptions options, IceRole role, IcePairs pa
         return true;
     }
 
-    /// <summary>The pair in use went silent. Every pair is tried again, as the way may have changed; the first that works is used.</summary>
+    /// <summary>The pair in use went silent. Every pair is tried again, as the route may have changed; the first that works is used.</summary>
     public void RecheckAll()
     {
         if (InUse == Previous)

@@ -63,7 +63,7 @@ internal sealed class AbandonedMessages(OutstandingData sent, SendQueue queue, S
     public void Retransmit() => IsPending = _isOutstanding;
 
     /// <summary>Writes FORWARD-TSN, if there is room: <code>new cumulative TSN 4 | (stream 2, sequence number 2) …</code></summary>
-    /// <returns>Whether it did.</returns>
+    /// <returns>Whether the chunk was written.</returns>
     public bool Write(ref PacketWriter writer)
     {
         if (writer.Remaining < 8 + (4 * _skipped.Count))

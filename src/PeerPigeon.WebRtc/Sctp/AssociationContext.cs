@@ -33,10 +33,10 @@ internal sealed class AssociationContext(SctpOptions options, ControlQueue contr
 
     public void SetPeer(in SctpPeer peer) => _peer = peer;
 
-    /// <summary>Ends the association because the other side did what the protocol forbids.</summary>
+    /// <summary>Aborts the association because of a protocol violation by the peer.</summary>
     public void AbortForViolation(string what) => Abort(ErrorCause.ProtocolViolation, what, $"the other side violated the protocol: {what}");
 
-    /// <summary>Ends the association at once and tells the other side.</summary>
+    /// <summary>Ends the association immediately and sends ABORT.</summary>
     /// <param name="cause">One of <see cref="ErrorCause"/>.</param>
     /// <param name="reason">The text sent to the peer.</param>
     /// <param name="failure">The reason reported to the owner; null if the owner requested the abort.</param>
@@ -76,7 +76,7 @@ internal sealed class AssociationContext(SctpOptions options, ControlQueue contr
     }
 
     /// <summary>Ends the association without sending anything.</summary>
-    /// <param name="failure">Why, or null if it was closed in order or by this side.</param>
+    /// <param name="failure">The failure reason; null after a graceful or local close.</param>
     public void End(string? failure)
     {
         if (IsOver)

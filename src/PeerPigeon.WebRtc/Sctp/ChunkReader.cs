@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace PeerPigeon.WebRtc;
 
-/// <summary>Reads the chunks of a packet one after the other; stops at the first whose length makes no sense.</summary>
+/// <summary>Reads the chunks of a packet one after the other; stops at the first with an invalid length.</summary>
 internal ref struct ChunkReader(ReadOnlySpan<byte> chunks)
 {
     // Offsets instead of spans: reloading a span that was just stored is slow, and this runs for every packet.

@@ -71,7 +71,7 @@ internal sealed class CongestionWindow
     /// <summary>Bytes that may be in flight now.</summary>
     public int Bytes => Math.Min(_ceiling, (int)_window);
 
-    /// <summary>Microseconds, the least round trip of late; 0 while unknown.</summary>
+    /// <summary>The minimum recent round-trip time in microseconds; 0 while unknown.</summary>
     public long LeastDelay => _queue.BaseDelay;
 
     private bool IsSlowStart => _threshold == Unlimited;
@@ -88,7 +88,7 @@ internal sealed class CongestionWindow
     }
 
     /// <summary>
-    /// Losses were seen: until the round ends no more goes out than arrives, or what was lost would be poured into a full queue again.
+    /// Applies packet conservation until the round ends, so that retransmissions do not overflow a full queue again.
     /// </summary>
     public void Conserve(int inFlight) => (_ceiling, _isConserving) = (Math.Max(_floor, Math.Min(_ceiling, inFlight)), true);
 

@@ -80,7 +80,7 @@ internal sealed class DataReceiver(
         Drain();
     }
 
-    /// <summary>Gives memory back that is not in use.</summary>
+    /// <summary>Releases unused memory.</summary>
     public void Trim()
     {
         received.Trim();

@@ -48,7 +48,7 @@ internal sealed class DataSender
     /// <summary>Sets the peer's initial receive window.</summary>
     public void Begin(uint peerWindow) => _sent.PeerWindow = peerWindow;
 
-    /// <returns>False if the SACK is older than the last one, or makes no sense.</returns>
+    /// <returns>False if the SACK is older than the last one, or malformed.</returns>
     public bool OnSack(long now, ReadOnlySpan<byte> body)
     {
         int inFlight = _sent.BytesInFlight;
@@ -118,7 +118,7 @@ internal sealed class DataSender
         return true;
     }
 
-    /// <summary>Gives memory back that is not in use.</summary>
+    /// <summary>Releases unused memory.</summary>
     public void Trim()
     {
         _sent.Chunks.Trim();

@@ -21,6 +21,6 @@ internal interface ISctpObserver
     void OnBufferedLow();
 
     /// <summary>The association has ended. Called once.</summary>
-    /// <param name="failure">Why, or null if it was closed in order or by this side.</param>
+    /// <param name="failure">The failure reason; null after a graceful or local close.</param>
     void OnClosed(string? failure);
 }

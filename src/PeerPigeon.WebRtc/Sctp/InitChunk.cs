@@ -126,7 +126,7 @@ internal ref struct InitChunk
         }
     }
 
-    // The two high bits say what to do with what is not known: go on or stop, report or not. Addresses and the like are known, and not needed.
+    // The two high bits of an unknown type select whether to continue and whether to report it. Address parameters are known, but unused.
     private bool TakeUnknown(ParameterReader parameter)
     {
         if ((parameter.Type & 0x4000) != 0 && Unrecognized.IsEmpty && parameter.Whole.Length <= MaxUnrecognizedBytes)

@@ -22,7 +22,7 @@ internal sealed class LossDetection(OutstandingData sent, SctpPath path)
     /// <summary>A chunk is acknowledged for the first time.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="chunk">As it was sent last.</param>
-    /// <param name="wasLost">Whether it was taken for lost.</param>
+    /// <param name="wasLost">Whether it was declared lost.</param>
     /// <param name="result">The result of the SACK that is being processed.</param>
     public void OnArrived(long now, in SentChunk chunk, bool wasLost, ref SackResult result)
     {

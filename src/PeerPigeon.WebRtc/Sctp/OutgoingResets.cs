@@ -28,7 +28,7 @@ internal sealed class OutgoingResets(
     /// <param name="now">Microseconds.</param>
     /// <param name="lastTsn">The last TSN that was sent.</param>
     /// <param name="writer">The packet being built.</param>
-    /// <returns>Whether it did.</returns>
+    /// <returns>Whether the chunk was written.</returns>
     public bool Write(long now, uint lastTsn, ref PacketWriter writer)
     {
         if (!context.IsOpen)

@@ -65,7 +65,7 @@ internal sealed class OutstandingData
         chunk.CountsPacket = false;
     }
 
-    /// <summary>A chunk in flight is taken for lost.</summary>
+    /// <summary>A chunk in flight is declared lost.</summary>
     public void MarkLost(uint tsn, ref SentChunk chunk)
     {
         RemoveFromFlight(tsn, ref chunk);
@@ -73,7 +73,7 @@ internal sealed class OutstandingData
         Lost.Add(tsn);
     }
 
-    /// <summary>Everything in flight is taken for lost.</summary>
+    /// <summary>Everything in flight is declared lost.</summary>
     public void MarkAllLost()
     {
         while (InFlight.Count > 0)

@@ -59,7 +59,7 @@ internal sealed class PeerLiveness(SctpOptions options, RandomFill random, Assoc
     }
 
     /// <summary>Writes a heartbeat, if there is room: <code>parameter 1, length 20 | sent 8 | nonce 8</code></summary>
-    /// <returns>Whether it did.</returns>
+    /// <returns>Whether the chunk was written.</returns>
     public bool Write(long now, ref PacketWriter writer)
     {
         if (writer.Remaining < 8 + InfoBytes)

@@ -80,7 +80,7 @@ internal sealed class ReceivedTsns(SctpOptions options)
         return _chunks.Contains(first) && _chunks[first].Begins && _chunks[last].Ends;
     }
 
-    /// <summary>Gives memory back while there is nothing in it.</summary>
+    /// <summary>Releases the buffer if it is empty.</summary>
     public void Trim()
     {
         _chunks.Trim();

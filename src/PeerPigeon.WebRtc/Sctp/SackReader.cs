@@ -25,7 +25,7 @@ internal struct SackResult
 internal sealed class SackReader(OutstandingData sent, SendBuffer buffer, LossDetection losses, SctpStatistics statistics)
 {
     /// <summary>Reads a SACK.</summary>
-    /// <returns>False if it is older than the last one, or makes no sense.</returns>
+    /// <returns>False if it is older than the last one, or malformed.</returns>
     public bool TryRead(long now, ReadOnlySpan<byte> body, out SackResult result)
     {
         result = default;

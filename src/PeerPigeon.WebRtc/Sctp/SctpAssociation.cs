@@ -118,7 +118,7 @@ internal sealed class SctpAssociation
     /// <summary>Starts a graceful shutdown, after the queued messages.</summary>
     public void Shutdown(long now) => _shutdown.Begin(now, _sender.IsDrained);
 
-    /// <summary>Closes at once and tells the other side; the packet waits in <see cref="Poll"/>.</summary>
+    /// <summary>Closes immediately and queues an ABORT for <see cref="Poll"/>.</summary>
     public void Abort(string reason) => _context.Abort(ErrorCause.UserAbort, reason, null);
 
     /// <summary>Takes one packet. End a batch of them with <see cref="EndReceive"/>.</summary>
@@ -262,7 +262,7 @@ internal sealed class SctpAssociation
             case ChunkType.Pad:
                 return true;
             default:
-                // The two high bits say what to do with what is not known: go on or stop, report or not.
+                // The two high bits of an unknown type select whether to continue and whether to report it.
                 if ((type & 0x40) != 0)
                     _control.ReportUnknown(type, flags, body);
                 return (type & 0x80) != 0;

@@ -68,14 +68,14 @@ internal sealed record SctpOptions
 
     /// <summary>Microseconds before the first retransmission while nothing is known of the path. Default 300 ms.</summary>
     /// <remarks>
-    /// RFC 9260 section 16 says 1 s, which a link would wait for each lost packet of its handshake. Over a longer way an
+    /// RFC 9260 section 16 says 1 s, which a link would wait for each lost packet of its handshake. On a slower path an
     /// INIT goes out twice, without harm.
     /// </remarks>
     public long RtoInitial { get; init; } = 300_000;
 
     /// <summary>Microseconds, least retransmission timeout. Default 40 ms: 200 ms cost most of the throughput under loss.</summary>
     /// <remarks>
-    /// RFC 9260 section 16 says 1 s, which leaves room for delayed acknowledgements; these are waited for apart
+    /// RFC 9260 section 16 says 1 s, which leaves room for delayed acknowledgements; here they are allowed for separately
     /// (<see cref="AckDelay"/>, <see cref="BrowserAckDelay"/>).
     /// </remarks>
     public long RtoMin { get; init; } = 40_000;

@@ -12,7 +12,7 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationContext conte
     /// <summary>Whether SHUTDOWN or SHUTDOWN-ACK has to go out.</summary>
     public bool IsPending { get; private set; }
 
-    /// <summary>This side wants to end. What is queued goes out first.</summary>
+    /// <summary>Starts a local shutdown. Queued data is sent first.</summary>
     /// <param name="now">Microseconds.</param>
     /// <param name="isDrained">Whether nothing is queued or unacknowledged.</param>
     public void Begin(long now, bool isDrained)
@@ -46,7 +46,7 @@ internal sealed class SctpShutdown(SctpOptions options, AssociationContext conte
     /// <summary>Schedules SHUTDOWN again, to acknowledge data that arrived after it.</summary>
     public void Repeat() => IsPending = true;
 
-    /// <summary>The other side wants to end.</summary>
+    /// <summary>Handles the peer's SHUTDOWN.</summary>
     public void OnShutdown(long now, bool isDrained)
     {
         if (context.State == SctpState.ShutdownSent)

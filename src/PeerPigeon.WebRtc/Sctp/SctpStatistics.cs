@@ -29,7 +29,7 @@ internal sealed class SctpStatistics
     /// </summary>
     public long ChunksOverLimit { get; set; }
 
-    /// <summary>Chunks that made no sense: fields out of range, fragments without a beginning.</summary>
+    /// <summary>Malformed chunks: fields out of range, fragments without a beginning.</summary>
     public long ChunksRefused { get; set; }
 
     /// <summary>Answers dropped because <see cref="SctpOptions.PendingControl"/> was reached.</summary>

@@ -15,7 +15,7 @@ internal sealed class SendBuffer(SctpOptions options, ISctpObserver observer)
 
     public int Messages { get; private set; }
 
-    /// <summary>Whether a message of <paramref name="bytes"/> is too much. An empty buffer takes any.</summary>
+    /// <summary>Whether a message of <paramref name="bytes"/> exceeds the limit. An empty buffer accepts any size.</summary>
     public bool IsFullFor(int bytes) => (Bytes > 0 && Bytes + bytes > options.SendLimit) || Messages >= options.SendMessages;
 
     /// <summary>Records a refused send, so that the observer is notified when the buffer is low again.</summary>
@@ -60,7 +60,7 @@ internal sealed class SendBuffer(SctpOptions options, ISctpObserver observer)
         observer.OnBufferedLow();
     }
 
-    /// <summary>Gives memory back that is not in use.</summary>
+    /// <summary>Releases unused memory.</summary>
     public void Trim()
     {
         if (_spares.Count <= SpareMessagesWhileIdle)

@@ -91,7 +91,7 @@ internal sealed class SendQueue(SctpOptions options, AssociationContext context,
         Current = null;
     }
 
-    /// <summary>A message was given up: what is not sent of it never will be.</summary>
+    /// <summary>Discards the unsent part of an abandoned message.</summary>
     public void Drop(OutMessage message)
     {
         if (Current == message)

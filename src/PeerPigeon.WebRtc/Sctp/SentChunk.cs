@@ -6,7 +6,7 @@ internal enum ChunkState : byte
     /// <summary>On its way.</summary>
     InFlight,
 
-    /// <summary>Taken for lost; waits to be sent again.</summary>
+    /// <summary>Declared lost; awaits retransmission.</summary>
     Lost,
 
     /// <summary>Reported in a gap block.</summary>

@@ -51,7 +51,7 @@ internal sealed class TsnRanges(int limit)
             _runs[0].First = tsn + 1;
     }
 
-    /// <summary>Gives memory back while there is nothing in it.</summary>
+    /// <summary>Releases the buffer if it is empty.</summary>
     public void Trim()
     {
         if (Count == 0)

@@ -44,7 +44,7 @@ internal sealed class TsnRing<T>(uint first)
     /// <summary>Begins again, empty, at <paramref name="first"/>. Only while empty.</summary>
     public void MoveTo(uint first) => First = first;
 
-    /// <summary>Gives memory back while there is nothing in it.</summary>
+    /// <summary>Releases the buffer if it is empty.</summary>
     public void Trim()
     {
         if (Count == 0 && _items.Length > Smallest)

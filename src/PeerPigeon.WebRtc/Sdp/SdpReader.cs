@@ -16,7 +16,7 @@ internal sealed class SdpReader
     private Transport _section;
     private SdpMedia? _current;
 
-    /// <summary>Reads all of it.</summary>
+    /// <summary>Parses the whole description.</summary>
     /// <returns>What is wrong, or null.</returns>
     public string? Read(string sdp)
     {
@@ -40,7 +40,7 @@ internal sealed class SdpReader
         return _id is null ? "the o= line is missing" : null;
     }
 
-    /// <summary>What was read.</summary>
+    /// <summary>The parsed description.</summary>
     public SdpSession Result() => new() { Id = _id!, Version = _version, Media = _media.ToImmutable(), Bundle = _bundle };
 
     private string? Line(char kind, ReadOnlySpan<char> value) => kind switch

@@ -24,7 +24,7 @@ internal sealed class TurnStream
         return _buffer.AsMemory(_end);
     }
 
-    /// <summary>So many bytes were read.</summary>
+    /// <summary>Records the number of bytes read.</summary>
     public void Advance(int bytes) => _end += bytes;
 
     /// <summary>The next whole message; valid until <see cref="GetReadBuffer"/>.</summary>

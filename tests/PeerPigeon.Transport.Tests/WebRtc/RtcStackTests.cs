@@ -8,7 +8,7 @@ namespace PeerPigeon.Transport.Tests;
 /// <summary>The real stack on loopback: sockets, DTLS and all.</summary>
 public sealed class RtcStackTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
     private static readonly PeerId Anna = PeerId.Parse(new string('a', 40));
     private static readonly PeerId Bert = PeerId.Parse(new string('b', 40));
 
@@ -57,7 +57,7 @@ public sealed class RtcStackTests
             a.Connection.Offer("messages");
         }
 
-        await Task.WhenAll(ends.SelectMany(pair => (Task[])[pair.A.Opened.Task, pair.B.Opened.Task])).WaitAsync(Patience);
+        await Task.WhenAll(ends.SelectMany(pair => (Task[])[pair.A.Opened.Task, pair.B.Opened.Task])).WaitAsync(WaitLimit);
         for (var round = 0; round < 20; round++)
         {
             for (var i = 0; i < ends.Count; i++)
@@ -75,7 +75,7 @@ public sealed class RtcStackTests
         }
 
         ends[1].A.Connection.Close();
-        await ends[1].B.Closed.Task.WaitAsync(Patience);
+        await ends[1].B.Closed.Task.WaitAsync(WaitLimit);
         Assert.Equal(SendOutcome.Sent, ends[0].A.Connection.TrySend("still"u8.ToArray(), isBinary: false));
         await Guard.Until(() => ends[0].B.Messages.Contains("still"));
     }
@@ -89,8 +89,8 @@ public sealed class RtcStackTests
         (a.Other, b.Other) = (b, a);
         a.Connection.Offer("messages");
 
-        Assert.Contains("certificate", await b.Closed.Task.WaitAsync(Patience), StringComparison.Ordinal);
-        await a.Closed.Task.WaitAsync(Patience);
+        Assert.Contains("certificate", await b.Closed.Task.WaitAsync(WaitLimit), StringComparison.Ordinal);
+        await a.Closed.Task.WaitAsync(WaitLimit);
         Assert.False(a.Opened.Task.IsCompleted || b.Opened.Task.IsCompleted);
 
         static string Forge(string sdp)

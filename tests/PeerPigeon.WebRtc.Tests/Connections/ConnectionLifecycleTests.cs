@@ -86,9 +86,9 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
             }
         });
 
-        await endpoint.DisposeAsync().AsTask().WaitAsync(Side.Patience);
+        await endpoint.DisposeAsync().AsTask().WaitAsync(Side.WaitLimit);
 
-        await flood.WaitAsync(Side.Patience);
+        await flood.WaitAsync(Side.WaitLimit);
         Assert.Equal(DataSend.Closed, atA.TrySend(new byte[1], isBinary: true));
         stop.Cancel();
     }
@@ -126,9 +126,9 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
 
         await echo.SendAsync(new byte[64], isBinary: true);
 
-        await answered.Task.WaitAsync(Side.Patience);
+        await answered.Task.WaitAsync(Side.WaitLimit);
         await stop.CancelAsync();
-        await flood.WaitAsync(Side.Patience);
+        await flood.WaitAsync(Side.WaitLimit);
     }
 
     [Fact]
@@ -153,7 +153,7 @@ public sealed class ConnectionLifecycleTests : IAsyncLifetime
         a.Connection.TryOffer(out _);
 
         await b.ClosedAsync();
-        await _one.DisposeAsync().AsTask().WaitAsync(Side.Patience);
+        await _one.DisposeAsync().AsTask().WaitAsync(Side.WaitLimit);
         Assert.Null(_one.Counters.LastFault);
     }
 

@@ -89,7 +89,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
             await atA.SendAsync(chunk, isBinary: true);
         }
 
-        await reading.WaitAsync(Side.Patience);
+        await reading.WaitAsync(Side.WaitLimit);
         Assert.Equal(sent.GetHashAndReset(), received.GetHashAndReset());
         Assert.True(a.Lows > 0, "the sender was never told that there is room again");
     }
@@ -118,7 +118,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
         Assert.False(blocked.IsCompleted);
         Assert.True(taken <= Loopback.ReceiveWindow + Loopback.SendLimit + chunk.Length, $"{taken} bytes were taken");
         a.Connection.Dispose();
-        await Assert.ThrowsAsync<IOException>(() => blocked.WaitAsync(Side.Patience));
+        await Assert.ThrowsAsync<IOException>(() => blocked.WaitAsync(Side.WaitLimit));
     }
 
     [Fact]

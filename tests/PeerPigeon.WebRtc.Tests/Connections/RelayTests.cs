@@ -51,7 +51,7 @@ public sealed class RelayTests
         using var coturn = new Coturn("-u", "earlier:secret");
         using var crashed = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
         {
-            ReceiveTimeout = (int)Side.Patience.TotalMilliseconds
+            ReceiveTimeout = (int)Side.WaitLimit.TotalMilliseconds
         };
         crashed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         int port = ((IPEndPoint)crashed.LocalEndPoint!).Port;

@@ -8,7 +8,7 @@ namespace PeerPigeon.WebRtc.Tests;
 internal sealed class Side : IPeerConnectionObserver
 {
     /// <summary>Guards against a hang; no test depends on it.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     private readonly Channel<(DataChannel Channel, byte[] Bytes, bool IsBinary)> _messages = Channel.CreateUnbounded<(DataChannel, byte[], bool)>();
     private readonly Channel<DataChannel> _opened = Channel.CreateUnbounded<DataChannel>();
@@ -50,10 +50,10 @@ internal sealed class Side : IPeerConnectionObserver
     /// <summary>Polls until a condition is true; for state that an endpoint's thread changes without notification.</summary>
     public static async Task Settle(Func<bool> isTrue, [CallerArgumentExpression(nameof(isTrue))] string condition = "")
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(WaitLimit);
         while (!isTrue())
         {
-            Assert.False(patience.IsCancellationRequested, $"not within {Patience.TotalSeconds:0} s: {condition}");
+            Assert.False(patience.IsCancellationRequested, $"not within {WaitLimit.TotalSeconds:0} s: {condition}");
             await Task.Yield();
         }
     }
@@ -72,7 +72,7 @@ internal sealed class Side : IPeerConnectionObserver
     /// <summary>The first candidate that contains a text.</summary>
     public async Task<string> CandidateAsync(string part)
     {
-        await foreach (string candidate in _candidates.Reader.ReadAllAsync().WithCancellation(new CancellationTokenSource(Patience).Token))
+        await foreach (string candidate in _candidates.Reader.ReadAllAsync().WithCancellation(new CancellationTokenSource(WaitLimit).Token))
         {
             if (candidate.Contains(part, StringComparison.Ordinal))
                 return candidate;
@@ -81,14 +81,14 @@ internal sealed class Side : IPeerConnectionObserver
         throw new InvalidOperationException("unreachable: the channel of candidates never ends");
     }
 
-    public async Task<DataChannel> OpenedAsync() => await _opened.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    public async Task<DataChannel> OpenedAsync() => await _opened.Reader.ReadAsync().AsTask().WaitAsync(WaitLimit);
 
     public async Task<(DataChannel Channel, byte[] Bytes, bool IsBinary)> MessageAsync() =>
-        await _messages.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        await _messages.Reader.ReadAsync().AsTask().WaitAsync(WaitLimit);
 
-    public async Task<DataChannel> ChannelClosedAsync() => await _closedChannels.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    public async Task<DataChannel> ChannelClosedAsync() => await _closedChannels.Reader.ReadAsync().AsTask().WaitAsync(WaitLimit);
 
-    public Task<string> ClosedAsync() => _closed.Task.WaitAsync(Patience);
+    public Task<string> ClosedAsync() => _closed.Task.WaitAsync(WaitLimit);
 
     void IPeerConnectionObserver.OnDescription(bool isOffer, string sdp)
     {

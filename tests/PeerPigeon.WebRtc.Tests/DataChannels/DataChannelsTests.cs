@@ -109,7 +109,7 @@ public sealed class DataChannelsTests
         pair.Run();
         Assert.Equal(streams, pair.Server.Channels.Statistics.OpensRefused);
         // On its own thread, so that an infinite loop does not hang the test.
-        Assert.Null(await Task.Run(() => pair.Server.Channels.Open(new("mine"))).WaitAsync(Side.Patience));
+        Assert.Null(await Task.Run(() => pair.Server.Channels.Open(new("mine"))).WaitAsync(Side.WaitLimit));
         Assert.Equal(0, pair.Server.Channels.Count);
     }
 

@@ -12,13 +12,13 @@ public sealed class PlainDatagramSocketTests() : DatagramSocketTests(DatagramSoc
         using var socket = (PlainDatagramSocket)DatagramSockets.Bind(new(IPAddress.Loopback, 0), DatagramSocketKind.Plain);
         var nobody = new NoSink();
         socket.Wake();
-        Assert.Equal(1, await socket.WakeSocket.ReceiveAsync(new byte[1]).WaitAsync(Side.Patience));
+        Assert.Equal(1, await socket.WakeSocket.ReceiveAsync(new byte[1]).WaitAsync(Side.WaitLimit));
         Assert.Equal(0, socket.Receive(nobody, 1_000));
 
         Task<int> waiting = Task.Run(() => socket.Receive(nobody, -1));
         socket.Wake();
 
-        Assert.Equal(0, await waiting.WaitAsync(Side.Patience));
+        Assert.Equal(0, await waiting.WaitAsync(Side.WaitLimit));
     }
 
     [Theory]

@@ -135,7 +135,7 @@ public sealed class ManagedDtlsTests
     [Theory, InlineData(true), InlineData(false)]
     public async Task An_endpoint_exchanges_data_with_the_default_provider_under_packet_loss(bool managedOffers)
     {
-        var options = new RtcOptions { Bind = IPAddress.Loopback, SilenceTimeout = Side.Patience };
+        var options = new RtcOptions { Bind = IPAddress.Loopback, SilenceTimeout = Side.WaitLimit };
         await using var managed = new RtcEndpoint(options with { Dtls = DtlsProvider.Managed, WrapSocket = LossyDatagramSocket.FivePercent });
         await using var other = new RtcEndpoint(options);
         (Side a, Side b) = managedOffers ? (new Side(managed), new Side(other)) : (new(other), new(managed));

@@ -5,7 +5,7 @@ namespace PeerPigeon.WebRtc.Tests;
 
 public class EndpointTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(30);
 
     // Steps through the moments after the start by microseconds; at some of them the thread is between two reads of its inbox.
     [Fact]
@@ -18,7 +18,7 @@ public class EndpointTests
             while (Stopwatch.GetTimestamp() < until)
                 Thread.SpinWait(1);
 
-            await endpoint.DisposeAsync().AsTask().WaitAsync(Patience);
+            await endpoint.DisposeAsync().AsTask().WaitAsync(WaitLimit);
         }
     }
 }

@@ -17,7 +17,7 @@ public sealed class FaultySystemTests
         (DataChannel channel, _) = await Side.ConnectAsync(new(other), new(deaf));
 
         Assert.True(channel.IsOpen);
-        await deaf.DisposeAsync().AsTask().WaitAsync(Side.Patience);
+        await deaf.DisposeAsync().AsTask().WaitAsync(Side.WaitLimit);
     }
 
     [Fact]

@@ -170,7 +170,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
     {
         using var server = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
         {
-            ReceiveTimeout = (int)Side.Patience.TotalMilliseconds
+            ReceiveTimeout = (int)Side.WaitLimit.TotalMilliseconds
         };
         server.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         var turn = new FakeTurn(UdpAddress.From((IPEndPoint)server.LocalEndPoint!))
@@ -188,7 +188,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
         {
             int length = server.ReceiveFrom(buffer, ref from);
             server.SendTo(turn.Take(buffer.AsSpan(0, length))!, from);
-            Assert.True(_posted.TryTake(out var action, Side.Patience), "no answer was taken");
+            Assert.True(_posted.TryTake(out var action, Side.WaitLimit), "no answer was taken");
             action(_now);
         }
 
@@ -269,7 +269,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
             _servers.Dispose();
 
             var stream = new TurnStream();
-            for (int count; (count = await client.ReceiveAsync(stream.GetReadBuffer()).AsTask().WaitAsync(Side.Patience)) > 0;)
+            for (int count; (count = await client.ReceiveAsync(stream.GetReadBuffer()).AsTask().WaitAsync(Side.WaitLimit)) > 0;)
             {
                 stream.Advance(count);
                 while (stream.TryTake(out var message))
@@ -278,7 +278,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
 
             Assert.Equal(["Refresh 0"], _turn.Log);
             client.Close();
-            await _servers.WaitForCloseAsync().WaitAsync(Side.Patience);
+            await _servers.WaitForCloseAsync().WaitAsync(Side.WaitLimit);
             Take();
         }
     }
@@ -364,7 +364,7 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
     {
         while (!until())
         {
-            Assert.True(_posted.TryTake(out var action, Side.Patience), "nothing more happens");
+            Assert.True(_posted.TryTake(out var action, Side.WaitLimit), "nothing more happens");
             action(_now);
         }
     }
@@ -387,13 +387,13 @@ public sealed partial class IceServersTests : IIceServerHost, IDisposable
     private void Serve(Socket client, Func<bool> until)
     {
         var stream = new TurnStream();
-        client.ReceiveTimeout = (int)Side.Patience.TotalMilliseconds;
+        client.ReceiveTimeout = (int)Side.WaitLimit.TotalMilliseconds;
         while (!until())
         {
             stream.Advance(client.Receive(stream.GetReadBuffer().Span));
             while (stream.TryTake(out var message))
                 client.Send(_turn.Take(message)!);
-            Assert.True(_posted.TryTake(out var action, Side.Patience), "no answer was taken");
+            Assert.True(_posted.TryTake(out var action, Side.WaitLimit), "no answer was taken");
             action(_now);
         }
     }

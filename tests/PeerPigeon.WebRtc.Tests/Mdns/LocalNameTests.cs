@@ -38,7 +38,7 @@ public sealed class LocalNameTests
 
         await ConnectByNameAsync(a, b, named.LocalEndPoint.Port);
 
-        Assert.True(SpinWait.SpinUntil(() => asking.Counters.UnresolvedNames == 1, Side.Patience));
+        Assert.True(SpinWait.SpinUntil(() => asking.Counters.UnresolvedNames == 1, Side.WaitLimit));
         Assert.Equal([Name], names.Asked);
     }
 

@@ -126,7 +126,7 @@ public sealed class MdnsResolverTests : IMdnsTransport
     {
         _answer = static _ => throw new IOException("no file descriptors left");
         for (var i = 0; i < 2 * MdnsResolver.MaxQueries; i++)
-            Assert.Empty(await _resolver.ResolveAsync($"{i}.local", default).WaitAsync(Side.Patience));
+            Assert.Empty(await _resolver.ResolveAsync($"{i}.local", default).WaitAsync(Side.WaitLimit));
 
         Assert.Equal(0, _resolver.Refused);
     }
@@ -138,7 +138,7 @@ public sealed class MdnsResolverTests : IMdnsTransport
 
         _resolver.Dispose();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked.WaitAsync(Side.Patience));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asked.WaitAsync(Side.WaitLimit));
         Assert.True(_isDisposed);
     }
 
@@ -147,7 +147,7 @@ public sealed class MdnsResolverTests : IMdnsTransport
     {
         using var resolver = new MdnsResolver(new MdnsTransport(), TimeProvider.System, System.Security.Cryptography.RandomNumberGenerator.Fill);
 
-        Assert.Empty(await resolver.ResolveAsync($"{Guid.NewGuid()}.local", default).WaitAsync(Side.Patience));
+        Assert.Empty(await resolver.ResolveAsync($"{Guid.NewGuid()}.local", default).WaitAsync(Side.WaitLimit));
     }
 
     void IMdnsTransport.Send(ReadOnlySpan<byte> query, Action<IPEndPoint, ReadOnlyMemory<byte>> onResponse)
@@ -172,6 +172,6 @@ public sealed class MdnsResolverTests : IMdnsTransport
             await Task.Yield();
         }
 
-        return await task.WaitAsync(Side.Patience);
+        return await task.WaitAsync(Side.WaitLimit);
     }
 }

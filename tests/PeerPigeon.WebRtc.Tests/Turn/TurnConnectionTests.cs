@@ -24,7 +24,7 @@ public sealed class TurnConnectionTests : IDisposable
         {
             var connection = new TurnConnection();
             Task running = connection.RunAsync((IPEndPoint)_listener.LocalEndPoint!, static _ => { }, static _ => { });
-            using Socket server = await _listener.AcceptAsync().WaitAsync(Side.Patience);
+            using Socket server = await _listener.AcceptAsync().WaitAsync(Side.WaitLimit);
             connection.Send(message);
             Assert.Equal(message.Length, await ReadAsync(server, message.Length));
 
@@ -34,7 +34,7 @@ public sealed class TurnConnectionTests : IDisposable
 
             Assert.Equal(50 * message.Length, await ReadAsync(server, int.MaxValue));
             server.Close();
-            await running.WaitAsync(Side.Patience);
+            await running.WaitAsync(Side.WaitLimit);
         }
     }
 
@@ -48,9 +48,9 @@ public sealed class TurnConnectionTests : IDisposable
             (IPEndPoint)_listener.LocalEndPoint!,
             _ => most = Math.Max(most, Interlocked.Increment(ref taken) - Volatile.Read(ref released)),
             static _ => { });
-        using Socket server = await _listener.AcceptAsync().WaitAsync(Side.Patience);
+        using Socket server = await _listener.AcceptAsync().WaitAsync(Side.WaitLimit);
         byte[] flood = [.. Enumerable.Range(0, messages).SelectMany(_ => ChannelData(4))];
-        Assert.Equal(flood.Length, await server.SendAsync(flood).WaitAsync(Side.Patience));
+        Assert.Equal(flood.Length, await server.SendAsync(flood).WaitAsync(Side.WaitLimit));
 
         while (released < messages)
         {
@@ -62,7 +62,7 @@ public sealed class TurnConnectionTests : IDisposable
 
         Assert.Equal(TurnConnection.MaxUnprocessed, most);
         server.Close();
-        await running.WaitAsync(Side.Patience);
+        await running.WaitAsync(Side.WaitLimit);
     }
 
     private static byte[] ChannelData(int bytes) => [0x40, 0, 0, (byte)bytes, .. new byte[bytes]];
@@ -74,7 +74,7 @@ public sealed class TurnConnectionTests : IDisposable
         var read = 0;
         while (read < most)
         {
-            int count = await from.ReceiveAsync(buffer).WaitAsync(Side.Patience);
+            int count = await from.ReceiveAsync(buffer).WaitAsync(Side.WaitLimit);
             if (count == 0)
                 break;
             read += count;

@@ -122,7 +122,7 @@ internal sealed unsafe class LinuxDatagramSocket : IDatagramSocket
             SendBatched(name, bytes, length, segment);
     }
 
-    /// <returns>False if the datagrams have to go another way.</returns>
+    /// <returns>False if the caller must send without segmentation.</returns>
     [SkipLocalsInit]
     private bool TrySendSegmented(byte* name, byte* bytes, int length, int segment)
     {

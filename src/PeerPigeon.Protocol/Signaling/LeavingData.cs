@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace PeerPigeon.Protocol;
 
 /// <summary>Data of <c>goodbye</c>.</summary>
-/// <param name="PeerId">Who leaves.</param>
+/// <param name="PeerId">The leaving peer.</param>
 /// <param name="Timestamp">Its clock, milliseconds since 1970.</param>
-/// <param name="Reason">Why; 1.1.3 says <c>peer_disconnect</c> on page unload.</param>
+/// <param name="Reason">The reason; 1.1.3 says <c>peer_disconnect</c> on page unload.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason = null) : SignalData
 {
@@ -31,7 +31,7 @@ public sealed record GoodbyeData(PeerId PeerId, long Timestamp, string? Reason =
 }
 
 /// <summary>Data of <c>peer-disconnected</c>: with reason and time when a socket closed, without when a peer was removed.</summary>
-/// <param name="PeerId">Who is gone.</param>
+/// <param name="PeerId">The disconnected peer.</param>
 /// <param name="IsHub">Whether it was a hub.</param>
 /// <param name="Reason">The close frame's reason, or <c>disconnected</c>.</param>
 /// <param name="Timestamp">The hub's clock, milliseconds since 1970.</param>

@@ -15,7 +15,7 @@ public sealed record PeerDiscoveredData(PeerId PeerId) : SignalData
     /// <summary>Its software name and version; null for a legacy peer.</summary>
     public string? Agent { get; init; }
 
-    /// <summary>What it understands; empty for a legacy peer.</summary>
+    /// <summary>Its capabilities; empty for a legacy peer.</summary>
     public ImmutableArray<string> Capabilities { get; init; } = [];
 
     /// <summary>A tag by which peers of the same home recognise this peer in the global network; null if it is at home.</summary>

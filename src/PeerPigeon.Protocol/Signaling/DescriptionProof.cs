@@ -10,8 +10,8 @@ namespace PeerPigeon.Protocol;
 /// </remarks>
 /// <param name="Type"><see cref="SessionDescription.Offer"/> or <see cref="SessionDescription.Answer"/>.</param>
 /// <param name="Attempt">The token of the offer.</param>
-/// <param name="From">Who signs.</param>
-/// <param name="To">For whom.</param>
+/// <param name="From">The signing peer.</param>
+/// <param name="To">The recipient.</param>
 /// <param name="Network">The network of the link.</param>
 /// <param name="OffererFingerprint">SHA-256 of the offerer's certificate.</param>
 /// <param name="AnswererFingerprint">SHA-256 of the answerer's certificate; empty in an offer.</param>

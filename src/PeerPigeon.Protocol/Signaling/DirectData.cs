@@ -5,7 +5,7 @@ namespace PeerPigeon.Protocol;
 
 /// <summary>Data of an <c>offer</c> of a direct link. A 1.1.3 peer refuses it unread, because its type is not <c>offer</c>.</summary>
 /// <param name="Attempt">Names the handshake, chosen by the offerer: a token.</param>
-/// <param name="Token">One-time secret that the answerer shows when it calls one of the URLs.</param>
+/// <param name="Token">One-time secret that the answerer presents when it dials one of the URLs.</param>
 /// <param name="Urls">Where the offerer listens; absolute ws or wss, possibly none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Uri> Urls) : SignalData
@@ -21,7 +21,7 @@ public sealed record DirectOffer(string Attempt, string Token, ImmutableArray<Ur
     /// <summary>Why a full peer should make room, if it should.</summary>
     public string? Need { get; init; }
 
-    /// <summary>Whether data is of this type; <see cref="TryRead"/> then says whether it is sound.</summary>
+    /// <summary>Whether data is of this type; <see cref="TryRead"/> validates it.</summary>
     public static bool Matches(RawJson data) => data.StringField("type") == TypeName;
 
     /// <summary>Reads the data of a message.</summary>
@@ -64,7 +64,7 @@ public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
     /// <summary>The reason for a refusal.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>One-time secret that the offerer shows when it calls one of the answerer's URLs.</summary>
+    /// <summary>One-time secret that the offerer presents when it dials one of the answerer's URLs.</summary>
     public string? Token { get; init; }
 
     /// <summary>Where the answerer listens; absolute ws or wss, possibly none.</summary>
@@ -76,7 +76,7 @@ public sealed record DirectAnswer(string Attempt, bool Accepted) : SignalData
     /// <summary>Other peers to ask instead.</summary>
     public ImmutableArray<PeerId> Try { get; init; } = [];
 
-    /// <summary>Whether data is of this type; <see cref="TryRead"/> then says whether it is sound.</summary>
+    /// <summary>Whether data is of this type; <see cref="TryRead"/> validates it.</summary>
     public static bool Matches(RawJson data) => data.StringField("type") == TypeName;
 
     /// <summary>Reads the data of a message.</summary>

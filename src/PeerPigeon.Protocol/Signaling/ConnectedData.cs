@@ -34,7 +34,7 @@ public sealed record ConnectedData(PeerId PeerId, HubDescription? Hub = null) : 
 /// <param name="Name">Product name.</param>
 /// <param name="Version">Product version.</param>
 /// <param name="Epoch">Changes with each restart, so that a client can detect that counts and sessions were reset.</param>
-/// <param name="Capabilities">What it understands: <see cref="Protocol.Capabilities"/>.</param>
+/// <param name="Capabilities">Its capabilities: <see cref="Protocol.Capabilities"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HubDescription(string Name, string Version, string Epoch, ImmutableArray<string> Capabilities) : SignalData
 {

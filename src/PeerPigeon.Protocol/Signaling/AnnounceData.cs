@@ -19,7 +19,7 @@ public sealed record AnnounceData(PeerId? PeerId) : SignalData
     /// <summary>The sender's software name and version, for display.</summary>
     public string? Agent { get; init; }
 
-    /// <summary>What it understands: <see cref="Protocol.Capabilities"/>.</summary>
+    /// <summary>Its capabilities: <see cref="Protocol.Capabilities"/>.</summary>
     public ImmutableArray<string> Capabilities { get; init; } = [];
 
     /// <summary>Whether its network is hidden from the hub's network list.</summary>

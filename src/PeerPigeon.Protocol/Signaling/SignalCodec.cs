@@ -19,10 +19,10 @@ public static class SignalCodec
         new("type", "data", "fromPeerId", "targetPeerId", "networkName", "timestamp", "maxPeers", "error");
 
     /// <summary>Reads one message; never throws, whatever the bytes.</summary>
-    /// <param name="utf8">The message. It is referred to from then on, so its buffer must not be used again.</param>
-    /// <param name="limits">The bounds.</param>
+    /// <param name="utf8">The message. The result refers to it, so its buffer must not be reused.</param>
+    /// <param name="limits">The size and depth limits.</param>
     /// <param name="message">The message, or null.</param>
-    /// <param name="rejection">Why not.</param>
+    /// <param name="rejection">The reason for a failure.</param>
     public static bool TryDecode(
         ReadOnlyMemory<byte> utf8, ProtocolLimits limits, [NotNullWhen(true)] out SignalMessage? message, out Rejection rejection)
     {

@@ -33,7 +33,7 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     /// <summary>The sender's signature over <see cref="DescriptionProof"/>, r and s of 32 bytes each, base64url.</summary>
     public string? Proof { get; init; }
 
-    /// <summary>Whether data names this type; <see cref="TryRead"/> then says whether it is sound.</summary>
+    /// <summary>Whether data names this type; <see cref="TryRead"/> validates it.</summary>
     public static bool Matches(RawJson data, string type) => data.StringField("type") is { } text && text == type;
 
     /// <summary>Reads the data of a message.</summary>
