@@ -75,7 +75,7 @@ public sealed class GossipFrame
         ? null
         : field ??= FrameSignature.Read(new(Utf8.Slice(_layout.Signature.Start, _layout.Signature.Length)), mayShare: true);
 
-    /// <summary>Whether it has a <see cref="Signature"/> to verify. A <c>sig</c> in an unknown format does not count.</summary>
+    /// <summary>Whether it has a <see cref="Signature"/> to verify. A <c>sig</c> of another form is none.</summary>
     public bool IsSigned => Signature is not null;
 
     /// <summary>

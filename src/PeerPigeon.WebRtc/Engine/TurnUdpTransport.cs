@@ -7,7 +7,9 @@ namespace PeerPigeon.WebRtc;
 /// <param name="local">Where the endpoint is bound.</param>
 internal sealed class TurnUdpTransport(IPAddress local) : ITurnTransport
 {
-    /// <summary>Datagrams that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the system drops what comes.</summary>
+    /// <summary>
+    /// Datagrams that were read and may wait for <see cref="OnProcessed"/>; then nothing more is read, and the system drops what comes.
+    /// </summary>
     private const int MaxUnprocessed = 256;
 
     private readonly SemaphoreSlim _receiveSlots = new(MaxUnprocessed);
