@@ -55,7 +55,8 @@ internal static class LegacyEnvelope
         if (!content.TryGetMember("encrypted", out RawJson encrypted) || encrypted.Kind != RawJsonKind.True
             || !content.TryGetMember("data", out RawJson data)
             || data.StringField("sender") is not { } sender || !LegacyKeyFormat.TryRead(sender, out byte[]? point)
-            || data.Base64UrlField("iv") is not { Length: NonceBytes } nonce || data.Base64UrlField("ciphertext") is not { Length: >= TagBytes } sealedBytes)
+            || data.Base64UrlField("iv") is not { Length: NonceBytes } nonce
+            || data.Base64UrlField("ciphertext") is not { Length: >= TagBytes } sealedBytes)
             return false;
         foreach (byte[] secret in agree(point))
         {
