@@ -230,7 +230,7 @@ public sealed class TurnClientTests
         world.Run(60 * Second);
 
         Assert.Single(world.Sent);
-        Assert.Contains("TCP may pass", world.Client.Failure, StringComparison.Ordinal);
+        Assert.Contains("the firewall allows TCP", world.Client.Failure, StringComparison.Ordinal);
     }
 
     [Fact]
