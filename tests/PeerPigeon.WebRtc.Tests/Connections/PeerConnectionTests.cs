@@ -252,7 +252,7 @@ public sealed class PeerConnectionTests : IAsyncLifetime
     {
         ArgumentException refused = Assert.Throws<ArgumentException>(() => new RtcEndpoint(Loopback with { MaxPacketBytes = 100 }));
 
-        Assert.Contains("MaxPacketBytes 100 is not 512 to 8192", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("MaxPacketBytes 100 must be from 512 to 8192", refused.Message, StringComparison.Ordinal);
     }
 
     private static string ForgeFingerprint(string sdp)
