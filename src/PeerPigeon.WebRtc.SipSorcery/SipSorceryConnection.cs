@@ -45,7 +45,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
         // On a wildcard address SIPSorcery receives from loopback, but never offers it.
         if (offerLoopback)
             Announce(new($"candidate:1 1 udp 1 127.0.0.1 {_connection.GetRtpChannel().RTPPort} typ host", "0", 0, _ufrag));
-        _ = TellAsync();
+        _ = DispatchEventsAsync();
     }
 
     public long BufferedBytes => (long)(_channel?.bufferedAmount ?? 0);
@@ -140,7 +140,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
         {
             // SIPSorcery would accept another fingerprint in a renegotiation without a new handshake.
             if (_remoteFingerprint.Length > 0 && !NamesProvenCertificate(SDP.ParseSDPDescription(sdp)))
-                return "the SDP names another certificate than the one of this connection";
+                return "the SDP changes the certificate of this connection";
             SetDescriptionResultEnum result = _connection.setRemoteDescription(new RTCSessionDescriptionInit { type = type, sdp = sdp });
             return result == SetDescriptionResultEnum.OK ? null : $"SIPSorcery refuses the SDP: {result}";
         }
@@ -212,7 +212,7 @@ internal sealed class SipSorceryConnection : IRtcConnection
             End($"connection {state}");
     }
 
-    private void Later(Action told) => _events.Writer.TryWrite(told);
+    private void Later(Action callback) => _events.Writer.TryWrite(callback);
 
     private void End(string reason)
     {
@@ -239,13 +239,13 @@ internal sealed class SipSorceryConnection : IRtcConnection
         }
     }
 
-    private async Task TellAsync()
+    private async Task DispatchEventsAsync()
     {
-        await foreach (Action told in _events.Reader.ReadAllAsync())
+        await foreach (Action callback in _events.Reader.ReadAllAsync())
         {
             if (_isOver)
                 return;
-            told();
+            callback();
         }
     }
 

@@ -18,10 +18,10 @@ public sealed class HubFaultTests
         await AssertBothAsync("wss", "does not trust its certificate", OperatingSystem.IsLinux() ? "SSL_CERT_FILE" : "its authority");
 
     [Fact]
-    public async Task Error_reports_a_server_without_TLS() => await AssertBothAsync("wss", tls: false, "if it speaks no TLS, use ws://");
+    public async Task Error_reports_a_server_without_TLS() => await AssertBothAsync("wss", tls: false, "if it does not use TLS, use ws://");
 
     [Fact]
-    public async Task Error_reports_a_server_that_requires_TLS() => await AssertBothAsync("ws", tls: true, "if it speaks TLS, use wss://");
+    public async Task Error_reports_a_server_that_requires_TLS() => await AssertBothAsync("ws", tls: true, "if it requires TLS, use wss://");
 
     [Fact]
     public async Task Error_reports_a_closed_port()
@@ -42,24 +42,43 @@ public sealed class HubFaultTests
         301, "https://hub.example/p2p/",
         "answered 301 instead of opening a WebSocket; it redirects to https://hub.example/p2p/, use that address")]
     [InlineData(502, null, "answered 502 instead of opening a WebSocket; the server behind a proxy may be down")]
-    public async Task Error_gives_a_hint_when_the_response_is_not_from_a_hub(int status, string? location, string said)
+    public async Task Error_gives_a_hint_when_the_response_is_not_from_a_hub(int status, string? location, string expected)
     {
         await using WebApplication other = await StartAsync(tls: false, status, location);
         using var connector = new WebSocketSignalingConnector();
 
         SignalingException refused = await Assert.ThrowsAsync<SignalingException>(
             () => connector.ConnectAsync(new(new(other.Urls.First()), "/elsewhere"), Self, default).InTime());
-        Assert.Contains(said, refused.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
     }
 
-    private static Task AssertBothAsync(string scheme, params string[] said) => AssertBothAsync(scheme, tls: true, said);
+    [Theory]
+    [InlineData("https://hub.example/p2p{path}?{query}", "://hub.example/p2p/")]
+    [InlineData("https://hub.example/p2p{path}%3F{query}", "://hub.example/p2p/")]
+    [InlineData("https://user:s3cret@hub.example:8443{path}#{query}", "://hub.example:8443/")]
+    [InlineData("/p2p{path}?{query}", "://{host}/p2p/")]
+    public async Task Redirect_hint_gives_the_hub_URL_without_peer_id_or_credentials(string location, string expected)
+    {
+        await using WebApplication server = await StartAsync(tls: false, 301, location);
+        Uri hub = new($"{server.Urls.First()}/?access_token=s3cret");
 
-    private static async Task AssertBothAsync(string scheme, bool tls, params string[] said)
+        foreach (string message in await BothAsync(hub))
+        {
+            string url = expected.Replace("{host}", hub.Authority, StringComparison.Ordinal);
+            Assert.Contains($"{url}, use that address", message, StringComparison.Ordinal);
+            Assert.DoesNotContain("s3cret", message, StringComparison.Ordinal);
+            Assert.DoesNotContain("peerId", message, StringComparison.Ordinal);
+        }
+    }
+
+    private static Task AssertBothAsync(string scheme, params string[] expected) => AssertBothAsync(scheme, tls: true, expected);
+
+    private static async Task AssertBothAsync(string scheme, bool tls, params string[] expected)
     {
         await using WebApplication server = await StartAsync(tls, 404, null);
         UriBuilder hub = new(server.Urls.First()) { Scheme = scheme };
         foreach (string message in await BothAsync(hub.Uri))
-            Assert.All(said, part => Assert.Contains(part, message, StringComparison.Ordinal));
+            Assert.All(expected, part => Assert.Contains(part, message, StringComparison.Ordinal));
     }
 
     private static async Task<string[]> BothAsync(Uri hub)
@@ -85,7 +104,8 @@ public sealed class HubFaultTests
         server.Run(http =>
         {
             http.Response.StatusCode = status;
-            http.Response.Headers.Location = location;
+            http.Response.Headers.Location = location?.Replace("{path}", http.Request.Path, StringComparison.Ordinal)
+                .Replace("{query}", http.Request.QueryString.Value?.TrimStart('?'), StringComparison.Ordinal);
             return http.Response.WriteAsync("not here");
         });
         await server.StartAsync();

@@ -47,7 +47,7 @@ public sealed class DhtKey : IEquatable<DhtKey>
     /// <summary>Whether only the owner writes here.</summary>
     public bool IsOwned => Owner is not null;
 
-    /// <summary>Whether the first value stays.</summary>
+    /// <summary>Whether the key is write-once.</summary>
     public bool IsFrozen { get; }
 
     /// <summary>The key as it is stored and sent: <c>{network}:{name}</c>.</summary>
@@ -72,9 +72,9 @@ public sealed class DhtKey : IEquatable<DhtKey>
         }
 
         if (name.AsSpan(1, PeerId.TextLength).ContainsAnyInRange('A', 'F'))
-            error = "key names its owner with capital letters; write it in lower case";
+            error = "key has an owner id with upper-case letters; use lower case";
         else if (name.Length == PrefixLength)
-            error = "key has an owner and no name; put one behind the '/'";
+            error = "key has an owner and no name; add one after the '/'";
         else
             key = new(network, name, owner, frozen: name[0] == FrozenMark);
         return error is null;
@@ -93,17 +93,17 @@ public sealed class DhtKey : IEquatable<DhtKey>
         return false;
     }
 
-    /// <summary>A key that everybody may write.</summary>
-    /// <exception cref="ArgumentException">The label is no key, or spelled as an owned one.</exception>
+    /// <summary>A key that any peer may write.</summary>
+    /// <exception cref="ArgumentException">The label is invalid, or has an owner prefix.</exception>
     public static DhtKey Plain(NetworkName network, string label) => Create(network, label) is { IsOwned: false } key
         ? key
-        : throw new ArgumentException("key is spelled as an owned one; ask for it as such", nameof(label));
+        : throw new ArgumentException("key has an owner prefix; use DhtKey.Owned for an owned key", nameof(label));
 
     /// <summary>A key that one peer may write.</summary>
     /// <param name="network">The network.</param>
     /// <param name="owner">The id derived from the owner's key, which differs from the peer's id if that was set explicitly.</param>
     /// <param name="label">The name without owner.</param>
-    /// <param name="frozen">Whether the first value stays.</param>
+    /// <param name="frozen">Whether the key is write-once.</param>
     /// <exception cref="ArgumentException">The label is empty, too long or unusable.</exception>
     public static DhtKey Owned(NetworkName network, PeerId owner, string label, bool frozen = false)
     {
@@ -133,8 +133,8 @@ public sealed class DhtKey : IEquatable<DhtKey>
         if (name.Length > MaxNameLength)
             return $"key of {name.Length} characters exceeds {MaxNameLength}; shorten it";
         if (name.AsSpan().IndexOfAnyInRange('\0', '\u001f') >= 0 || name.AsSpan().IndexOfAnyInRange('\u007f', '\u009f') >= 0)
-            return "key contains a control character; leave it out";
-        return NetworkName.IsWellFormed(name) ? null : "key contains half of a surrogate pair; leave it out";
+            return "key contains a control character; remove it";
+        return NetworkName.IsWellFormed(name) ? null : "key contains half of a surrogate pair; remove it";
     }
 
     private static PeerId Lower(PeerId id)

@@ -51,7 +51,7 @@ public sealed class DocumentEntry
         (Key, Value, Writer, Time, Life) = (key, value, writer, time, life);
     }
 
-    /// <summary>Its network and its name there, which says who may write it.</summary>
+    /// <summary>Its network and name. The name determines write access.</summary>
     public DhtKey Key { get; }
 
     /// <summary>The kind of entry.</summary>
@@ -63,10 +63,10 @@ public sealed class DocumentEntry
     /// <summary>The value; absent if it was deleted.</summary>
     public RawJson Value { get; }
 
-    /// <summary>Whether this says that it was deleted.</summary>
+    /// <summary>Whether the entry is a tombstone.</summary>
     public bool IsDeleted => Value.IsAbsent;
 
-    /// <summary>Who wrote it: a claim, until the signature is checked.</summary>
+    /// <summary>The writer's id, which is unverified until the signature is checked.</summary>
     public PeerId Writer { get; }
 
     /// <summary>The time of the write.</summary>
@@ -98,7 +98,7 @@ public sealed class DocumentEntry
     /// <summary>Over <see cref="SignedBytes"/>; null if unsigned. Unchecked.</summary>
     public FrameSignature? Signature { get; private init; }
 
-    /// <summary>Where it is stored: whatever has the same slot takes its place. Concurrent versions of a document have a slot each.</summary>
+    /// <summary>Its storage slot; an entry with the same slot replaces it. Concurrent versions of a document have a slot each.</summary>
     public DocumentSlot Slot => new(Causality is null ? Key.Stored : VersionedKey(Key.Stored, Id), Kind, Item);
 
     /// <summary>A hash of the content, excluding the signature.</summary>
@@ -117,15 +117,15 @@ public sealed class DocumentEntry
     /// <summary>Creates an unsigned entry.</summary>
     /// <param name="key">Its name.</param>
     /// <param name="value">The value; absent: it is deleted.</param>
-    /// <param name="writer">Who writes.</param>
+    /// <param name="writer">The writer's id.</param>
     /// <param name="time">Milliseconds since 1970.</param>
     /// <param name="life">From 1, and no more than <paramref name="time"/> + 1.</param>
     /// <param name="isPrivate">Whether the value is encrypted for selected readers.</param>
     /// <param name="kind">The kind of entry.</param>
     /// <param name="item">The item's name within a map, set or counter.</param>
     /// <param name="parts">The number of parts that hold the value; 0 if it is inline.</param>
-    /// <param name="past">Who wrote the versions before, the last one first.</param>
-    /// <exception cref="ArgumentException">One of these breaks its bound; the message says which.</exception>
+    /// <param name="past">The previous versions, newest first.</param>
+    /// <exception cref="ArgumentException">An argument is out of range; the message names it.</exception>
     public static DocumentEntry Create(
         DhtKey key, RawJson value, PeerId writer, long time, long life = 1, bool isPrivate = false,
         DocumentKind kind = DocumentKind.Document, string item = "", int parts = 0,
@@ -273,7 +273,7 @@ public sealed class DocumentEntry
             if (PastVersion.TryParse(text, out PastVersion version))
                 past.Add(version);
             else
-                fields.Refuse(RejectReason.BadValue, "past holds something else than 'PEER TIME'");
+                fields.Refuse(RejectReason.BadValue, "past must contain only 'PEER TIME' entries");
         }
 
         return past.DrainToImmutable();
@@ -286,7 +286,7 @@ public sealed class DocumentEntry
             return null;
         if (value.TryGetString(out string? text))
             return text;
-        fields.Refuse(RejectReason.WrongType, $"{name} is no text");
+        fields.Refuse(RejectReason.WrongType, $"{name} is not a string");
         return null;
     }
 
@@ -301,15 +301,15 @@ public sealed class DocumentEntry
         if (Item.Length > MaxItemLength || !NetworkName.IsWellFormed(Item))
             return new(RejectReason.BadValue, $"item exceeds {MaxItemLength} characters, or contains half of a surrogate pair");
         if (Kind == DocumentKind.Document ? Item.Length > 0 : IsPrivate || (Key.IsOwned && Kind is not (DocumentKind.Part or DocumentKind.Removal)))
-            return new(RejectReason.BadValue, "a document has no item, and what merges no owner");
+            return new(RejectReason.BadValue, "a document cannot have an item, and a map, set or counter cannot be owned or private");
         if (Parts is < 0 or > MaxParts || (Parts > 0 && (Kind != DocumentKind.Document || IsDeleted)))
-            return new(RejectReason.BadValue, $"a document has at most {MaxParts} parts, and nothing else has any");
+            return new(RejectReason.BadValue, $"a document has at most {MaxParts} parts, and other kinds of entry have none");
         if (Key.IsFrozen && Life != 1)
-            return new(RejectReason.BadValue, "a frozen document has one life");
+            return new(RejectReason.BadValue, "life must be 1 for a frozen document");
         if (Key.IsOwned ? Key.IsFrozen && IsPrivate : IsPrivate)
-            return new(RejectReason.BadValue, "only a document with an owner can be private, and no frozen one");
+            return new(RejectReason.BadValue, "a private document must have an owner and must not be frozen");
         if (Past.Length > Kind switch { DocumentKind.Document => MaxPast, DocumentKind.Map or DocumentKind.Set => 1, _ => 0 })
-            return new(RejectReason.BadValue, $"a document names at most {MaxPast} versions before it, an item of a map or a set the first, and nothing else any");
+            return new(RejectReason.BadValue, $"past is limited to {MaxPast} versions for a document, one for a map or set entry, and none for other kinds");
         return IsDeleted || new JsonScanner(Value.Utf8.Span, MaxValueDepth).TryValue(depth: 0, out _)
             ? default
             : new(RejectReason.TooDeep, $"value is nested deeper than {MaxValueDepth}");

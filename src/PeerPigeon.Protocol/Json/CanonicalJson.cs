@@ -14,7 +14,7 @@ public static class CanonicalJson
     /// <summary>Writes the canonical text.</summary>
     /// <param name="value">Any value that is not absent.</param>
     /// <param name="output">Receives the text; untouched when refused.</param>
-    /// <param name="rejection">BadNumber: not finite as a double. NotUtf8: half of a surrogate pair. DuplicateMember: a name stands twice.</param>
+    /// <param name="rejection">BadNumber: not finite as a double. NotUtf8: half of a surrogate pair. DuplicateMember: a duplicate field.</param>
     public static bool TryWrite(RawJson value, IBufferWriter<byte> output, out Rejection rejection)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -98,7 +98,7 @@ public static class CanonicalJson
         {
             if (i > 0 && order.Compare(fields[i], fields[i - 1]) == 0)
             {
-                rejection = new(RejectReason.DuplicateMember, "a name stands twice in one object");
+                rejection = new(RejectReason.DuplicateMember, "an object has a duplicate field");
                 return false;
             }
 
@@ -126,7 +126,7 @@ public static class CanonicalJson
         string text = JsonText.ToText(quoted[1..^1], escaped: true);
         if (!NetworkName.IsWellFormed(text))
         {
-            rejection = new(RejectReason.NotUtf8, "a text holds half of a surrogate pair");
+            rejection = new(RejectReason.NotUtf8, "a string contains half of a surrogate pair");
             return false;
         }
 

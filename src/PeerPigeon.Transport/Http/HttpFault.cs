@@ -17,7 +17,7 @@ internal static class HttpFault
     private static string TrustRemedy =>
         OperatingSystem.IsWindows() ? "add the certificate of its authority to the Trusted Root Certification Authorities of Windows"
         : OperatingSystem.IsMacOS() ? "trust the certificate of its authority in Keychain Access"
-        : "name the certificate of its authority in SSL_CERT_FILE";
+        : "set SSL_CERT_FILE to the certificate of its authority";
 
     /// <summary>The cause under an exception of <see cref="HttpClient"/>, and what to do about it where that is known.</summary>
     public static string Cause(Exception fault, Uri asked) => Innermost(fault) switch
@@ -25,9 +25,9 @@ internal static class HttpFault
         AuthenticationException tls when tls.Message.Contains("certificate", StringComparison.OrdinalIgnoreCase) =>
             $"this machine does not trust its certificate ({tls.Message[(tls.Message.LastIndexOf(": ", StringComparison.Ordinal) + 1)..].Trim()});"
                 + $" check that it is for {asked.IdnHost}, and {TrustRemedy}",
-        AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it speaks no TLS, use ws:// or http://",
+        AuthenticationException tls => $"{tls.Message.TrimEnd('.')}; if it does not use TLS, use ws:// or http://",
         HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } when asked.Scheme is "ws" or "http" =>
-            "it closed the connection without an answer; if it speaks TLS, use wss:// or https://",
+            "it closed the connection without a response; if it requires TLS, use wss:// or https://",
         // The outer message of a socket error also includes the address.
         System.Net.Sockets.SocketException when fault is HttpRequestException => fault.Message,
         Exception inner => inner.Message,
@@ -58,7 +58,7 @@ internal static class HttpFault
     }
 
     /// <summary>A message suffix that explains an unexpected status code; empty if there is no hint.</summary>
-    public static string Hint(HttpResponseMessage answer) => (answer.StatusCode, answer.Headers.Location?.OriginalString) switch
+    public static string Hint(HttpResponseMessage answer) => (answer.StatusCode, RedirectTarget(answer)) switch
     {
         (>= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest, { Length: > 0 } elsewhere) =>
             $"; it redirects to {(elsewhere.Length <= MaxLocation ? elsewhere : $"{elsewhere.AsSpan(0, MaxLocation)}…")}, use that address",
@@ -68,6 +68,22 @@ internal static class HttpFault
         (HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, _) => "; the server behind a proxy may be down",
         _ => "",
     };
+
+    // The hub URL that a redirect points to. Servers copy the request's query into it, which has the peer id and may have a token.
+    private static string? RedirectTarget(HttpResponseMessage answer)
+    {
+        if (answer.RequestMessage?.RequestUri is not { } request || answer.Headers.Location is not { } location
+            || !Uri.TryCreate(request, location, out Uri? target))
+            return null;
+
+        // A rewrite rule may have escaped the query into the path.
+        string url = target.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped)
+            .Split(["%3F", "%3f"], StringSplitOptions.None)[0];
+
+        // A request that is not for a WebSocket is for a page below the hub URL, such as /networks.
+        string page = request.Scheme is "http" or "https" ? request.Segments[^1] : "";
+        return url.EndsWith($"/{page}", StringComparison.Ordinal) ? url[..^page.Length] : url;
+    }
 
     private static Exception Innermost(Exception fault) => fault.InnerException is { } inner ? Innermost(inner) : fault;
 }

@@ -117,7 +117,7 @@ public sealed class NetworkKey
         error = meeting is null || messages.Count == 0 || check is null
             ? isPart ? $"the network key is incomplete; {CopyAgain}" : $"the text is not a network key; {Remedy}"
             : messages.Count > MaxMessageKeys
-                ? $"the network key has {messages.Count} message keys, at most {MaxMessageKeys} are understood; remove the last ones"
+                ? $"the network key has {messages.Count} message keys, and the limit is {MaxMessageKeys}; {CopyAgain}"
                 : null;
         if (error is not null)
             return false;
@@ -189,7 +189,7 @@ public sealed class NetworkKey
 
 /// <summary>One message key of a network.</summary>
 /// <param name="Secret">32 random bytes.</param>
-/// <param name="From">From when on it is used to encrypt.</param>
+/// <param name="From">The time from which it encrypts.</param>
 internal sealed record MessageSecret(byte[] Secret, DateTimeOffset From)
 {
     /// <summary>A description without the secret.</summary>

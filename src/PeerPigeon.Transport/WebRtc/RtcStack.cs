@@ -21,7 +21,7 @@ public sealed class RtcStack : IRtcStack
 
     /// <summary>Binds the first socket, so that an address that cannot be bound is known at once.</summary>
     /// <param name="options">The options for every endpoint; a fixed port applies only to the first.</param>
-    /// <param name="time">Null for the system's.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
     /// <exception cref="OpenSslMissingException"><see cref="RtcStackOptions.Dtls"/> requires OpenSSL, and it does not load.</exception>
     /// <exception cref="IOException">The address is in use or does not belong to this machine.</exception>
     public RtcStack(RtcStackOptions? options = null, TimeProvider? time = null)
@@ -49,7 +49,7 @@ public sealed class RtcStack : IRtcStack
         catch (SocketException e)
         {
             throw new IOException(
-                $"UDP {new IPEndPoint(_options.Bind, _options.Port)} for WebRTC links cannot be bound: {e.Message}; choose another address or port, or port 0 to take any", e);
+                $"UDP {new IPEndPoint(_options.Bind, _options.Port)} for WebRTC links cannot be bound: {e.Message}; choose another address or port, or port 0 for any free port", e);
         }
     }
 
@@ -86,9 +86,29 @@ public sealed class RtcStack : IRtcStack
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             if (!_peers.TryGetValue(local, out PeerEndpoints? endpoints))
-                _peers.Add(local, endpoints = new(Open));
+                _peers.Add(local, endpoints = CreateEndpoints(local));
             return endpoints;
         }
+    }
+
+    private PeerEndpoints CreateEndpoints(PeerId local)
+    {
+        // Only a peer's first endpoint is expected on the configured port.
+        bool expectsFixedPort = _options.Port != 0;
+        return new(pathSilent =>
+        {
+            RtcEndpoint endpoint = Open(pathSilent);
+            if (expectsFixedPort && endpoint.LocalEndPoint.Port != _options.Port)
+            {
+                endpoint.Warn(
+                    $"peer {local.ToShortString()} uses the random UDP port {endpoint.LocalEndPoint.Port}, because another mesh of this process has "
+                    + $"port {_options.Port} (peerpigeon.webrtc.port, --udp). Behind a firewall its links may need a relay; "
+                    + "for a fixed port, run each mesh in its own process");
+            }
+
+            expectsFixedPort = false;
+            return endpoint;
+        });
     }
 
     // The endpoint with the configured port goes to the local peer that connects first.

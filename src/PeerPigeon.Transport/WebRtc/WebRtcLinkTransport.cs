@@ -24,9 +24,9 @@ public sealed class WebRtcLinkTransport : ILinkTransport
 
     /// <summary>Creates the transport. It takes ownership of the stack.</summary>
     /// <param name="stack">Where connections come from.</param>
-    /// <param name="options">Bounds.</param>
+    /// <param name="options">Timeouts and limits.</param>
     /// <param name="verifier">Checks the remotes' proofs.</param>
-    /// <param name="time">Drives time-outs; null for the system's.</param>
+    /// <param name="time">The clock for timeouts; null for the system clock.</param>
     /// <param name="random">Fills a span with unguessable bytes; null for the operating system's source.</param>
     /// <exception cref="ArgumentException">An option is out of its range; the message names it.</exception>
     public WebRtcLinkTransport(
@@ -52,7 +52,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
     /// <summary>The open links, for status pages; each also counts frames (<see cref="ILinkStatistics"/>).</summary>
     public IReadOnlyCollection<ILink> Links => [.. _links.Keys];
 
-    /// <summary>The implementation of DTLS, as the setting names it; null with another stack than the built-in one.</summary>
+    /// <summary>The implementation of DTLS, as the setting names it; null with a custom stack.</summary>
     internal string? Dtls => (_stack as RtcStack)?.Dtls.ToString().ToLowerInvariant();
 
     internal WebRtcLinkOptions Options { get; }
@@ -96,7 +96,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
         await _stack.DisposeAsync();
     }
 
-    /// <summary>The endpoints of a local peer; null on another stack than ours.</summary>
+    /// <summary>The endpoints of a local peer; null with a custom stack.</summary>
     internal PeerEndpoints? EndpointsOf(PeerId local) => (_stack as RtcStack)?.EndpointsOf(local);
 
     internal IRtcConnection Connect(WebRtcAttempt attempt, LinkHandshake handshake) =>
@@ -137,7 +137,7 @@ public sealed class WebRtcLinkTransport : ILinkTransport
             _attempts[attempt] = 0;
         else
             attempt.FailLater(
-                WebRtcRefusal.TooManyAttempts, $"{Options.MaxAttempts} handshakes are under way already (max-attempts); try later or raise it");
+                WebRtcRefusal.TooManyAttempts, $"{Options.MaxAttempts} handshakes are already in progress (peerpigeon.webrtc.attempts); try later or raise it");
         return attempt;
     }
 }

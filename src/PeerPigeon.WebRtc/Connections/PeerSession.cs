@@ -27,7 +27,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     private bool _isOver;
 
     /// <summary>Nothing happens before <see cref="SetRemoteDescription"/>.</summary>
-    /// <param name="options">Bounds.</param>
+    /// <param name="options">Timeouts and limits.</param>
     /// <param name="ice">The agent, owned by the session from now on.</param>
     /// <param name="newRecords">Makes the record layer that accepts one certificate only.</param>
     /// <param name="random">For SCTP.</param>
@@ -45,9 +45,6 @@ internal sealed class PeerSession : IRecordSink, IDisposable
 
     /// <summary>The ICE agent.</summary>
     public IceAgent Ice { get; }
-
-    /// <summary>Datagrams that were neither STUN nor DTLS, or could not be processed.</summary>
-    public long Ignored { get; private set; }
 
     /// <summary>Bytes of payload queued or not yet acknowledged.</summary>
     public long BufferedBytes => _channels?.Association.BufferedBytes ?? 0;
@@ -107,8 +104,6 @@ internal sealed class PeerSession : IRecordSink, IDisposable
             >= 20 and <= 63 => ReceiveRecord(now, path, datagram),
             _ => false,
         };
-        if (!taken)
-            Ignored++;
         Advance(now);
         return taken;
     }
@@ -259,7 +254,7 @@ internal sealed class PeerSession : IRecordSink, IDisposable
         }
 
         if (Ice.State == IceState.Failed)
-            Abort(Ice.Failure ?? "no way to the other side");
+            Abort(Ice.Failure ?? "no path to the remote peer");
         else if (_records?.State == RecordState.Closed)
             Abort(_records.Failure ?? "closed by the other side");
         else if (_closeDeadline != WebRtc.Deadline.None && BufferedBytes == 0)

@@ -8,7 +8,7 @@ namespace PeerPigeon.Transport.Tests;
 /// <summary>The real stack on loopback: sockets, DTLS and all.</summary>
 public sealed class RtcStackTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
     private static readonly PeerId Anna = PeerId.Parse(new string('a', 40));
     private static readonly PeerId Bert = PeerId.Parse(new string('b', 40));
 
@@ -24,6 +24,27 @@ public sealed class RtcStackTests
         Assert.Contains("port 0", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Second_local_peer_gets_one_warning_if_the_port_is_fixed(bool isFixed)
+    {
+        int port;
+        await using (var free = new WebRtc.RtcEndpoint(new() { Bind = IPAddress.Loopback }))
+            port = isFixed ? free.LocalEndPoint.Port : 0;
+        ConcurrentQueue<string> warnings = [];
+        await using var stack = new RtcStack(new() { Bind = IPAddress.Loopback, Port = port, Trouble = warnings.Enqueue });
+
+        // A second connection to the same peer opens another endpoint, which needs no warning.
+        foreach ((PeerId local, PeerId remote) in new[] { (Anna, Bert), (Anna, Bert), (Bert, Anna), (Bert, Anna) })
+            _ = new End(stack, local, remote);
+
+        if (isFixed)
+            Assert.Matches($@"^peer bbbbbbbb uses the random UDP port \d+, .* port {port} .* own process$", Assert.Single(warnings));
+        else
+            Assert.Empty(warnings);
+    }
+
     [Fact]
     public async Task Two_concurrent_links_between_the_same_peers_do_not_mix_messages()
     {
@@ -36,7 +57,7 @@ public sealed class RtcStackTests
             a.Connection.Offer("messages");
         }
 
-        await Task.WhenAll(ends.SelectMany(pair => (Task[])[pair.A.Opened.Task, pair.B.Opened.Task])).WaitAsync(Patience);
+        await Task.WhenAll(ends.SelectMany(pair => (Task[])[pair.A.Opened.Task, pair.B.Opened.Task])).WaitAsync(WaitLimit);
         for (var round = 0; round < 20; round++)
         {
             for (var i = 0; i < ends.Count; i++)
@@ -54,7 +75,7 @@ public sealed class RtcStackTests
         }
 
         ends[1].A.Connection.Close();
-        await ends[1].B.Closed.Task.WaitAsync(Patience);
+        await ends[1].B.Closed.Task.WaitAsync(WaitLimit);
         Assert.Equal(SendOutcome.Sent, ends[0].A.Connection.TrySend("still"u8.ToArray(), isBinary: false));
         await Guard.Until(() => ends[0].B.Messages.Contains("still"));
     }
@@ -68,8 +89,8 @@ public sealed class RtcStackTests
         (a.Other, b.Other) = (b, a);
         a.Connection.Offer("messages");
 
-        Assert.Contains("certificate", await b.Closed.Task.WaitAsync(Patience), StringComparison.Ordinal);
-        await a.Closed.Task.WaitAsync(Patience);
+        Assert.Contains("certificate", await b.Closed.Task.WaitAsync(WaitLimit), StringComparison.Ordinal);
+        await a.Closed.Task.WaitAsync(WaitLimit);
         Assert.False(a.Opened.Task.IsCompleted || b.Opened.Task.IsCompleted);
 
         static string Forge(string sdp)

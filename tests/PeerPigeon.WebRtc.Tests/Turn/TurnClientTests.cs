@@ -218,7 +218,7 @@ public sealed class TurnClientTests
 
         long[] pauses = [.. world.Sent.Zip(world.Sent.Skip(1), (a, b) => (b - a) / 1_000)];
         Assert.Equal([250, 500, 1_000, 2_000, 2_000, 2_000, 2_000], pauses);
-        Assert.Contains("UDP may pass", world.Client.Failure, StringComparison.Ordinal);
+        Assert.Contains("the firewall allows UDP", world.Client.Failure, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class TurnClientTests
         world.Run(60 * Second);
 
         Assert.Single(world.Sent);
-        Assert.Contains("TCP may pass", world.Client.Failure, StringComparison.Ordinal);
+        Assert.Contains("the firewall allows TCP", world.Client.Failure, StringComparison.Ordinal);
     }
 
     [Fact]

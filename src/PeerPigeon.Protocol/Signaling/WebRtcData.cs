@@ -33,9 +33,8 @@ public sealed record SessionDescription(string Type, string Sdp) : SignalData
     /// <summary>The sender's signature over <see cref="DescriptionProof"/>, r and s of 32 bytes each, base64url.</summary>
     public string? Proof { get; init; }
 
-    /// <summary>Whether data names this type; <see cref="TryRead"/> then says whether it is sound.</summary>
-    public static bool Matches(RawJson data, string type) =>
-        data.TryGetMember("type", out RawJson name) && name.TryGetString(out string? text) && text == type;
+    /// <summary>Whether data names this type; <see cref="TryRead"/> validates it.</summary>
+    public static bool Matches(RawJson data, string type) => data.StringField("type") is { } text && text == type;
 
     /// <summary>Reads the data of a message.</summary>
     public static bool TryRead(RawJson value, [NotNullWhen(true)] out SessionDescription? description, out Rejection rejection)
