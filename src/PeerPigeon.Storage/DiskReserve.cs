@@ -24,7 +24,7 @@ internal sealed class DiskReserve(string path)
         }
         catch (IOException error)
         {
-            throw new IOException($"the disk has no room beside the 8 MiB that are kept for deletions ({error.Message}); free some", error);
+            throw new IOException($"the 8 MiB reserve for deletions cannot be allocated ({error.Message}); free some disk space", error);
         }
     }
 

@@ -17,17 +17,17 @@ internal static class SqliteFaults
     public static RecordStorageException Unusable(string file, Exception error) => new($"'{file}' cannot be used: {Reason(error)}", error);
 
     public static string NotWritten(string file, Exception error) =>
-        $"{Refused(file, error)}; it is tried again with the next commit";
+        $"{Refused(file, error)}; the next commit retries the write";
 
     public static string Refused(string file, Exception error) => $"'{file}' cannot be written: {Reason(error)}";
 
     private static string Reason(Exception error) => (error as SqliteException)?.SqliteErrorCode switch
     {
-        Full => $"there is no room ({error.Message}); free some on the disk, or raise dht.store.file-bytes",
-        ReadOnly or CannotOpen => $"this user may not write it, or its directory ({error.Message}); change the permissions, or choose another directory",
+        Full => $"there is no room ({error.Message}); free some disk space, or raise dht.store.file-bytes",
+        ReadOnly or CannotOpen => $"the current user cannot write the file or its directory ({error.Message}); change the permissions, or choose another directory",
         Busy or Locked => $"another process has it open ({error.Message}); stop that process",
-        Corrupt or NotADatabase => $"it is damaged ({error.Message}); it is set aside at the next start",
-        InputOutput => $"the disk fails, or this user may not write the file ({error.Message}); check its permissions, then the system log",
+        Corrupt or NotADatabase => $"it is damaged ({error.Message}); it will be moved aside at the next start",
+        InputOutput => $"the disk is failing, or the current user cannot write the file ({error.Message}); check its permissions, then the system log",
         _ => error.Message,
     };
 }

@@ -27,7 +27,7 @@ internal static class SqliteFileOpener
         catch (SqliteException error) when (SqliteFaults.IsDamage(error))
         {
             string aside = SetAside(file);
-            warning = $"'{file}' is damaged ({error.Message}): it was moved to '{aside}', and a new one was created; other members of the networks still have most of its {layout.Content}";
+            warning = $"'{file}' is damaged ({error.Message}): it was moved to '{aside}', and a new one was created; {layout.Content} that had replicated are restored from other members";
         }
         catch (SqliteException error)
         {
@@ -101,7 +101,7 @@ internal static class SqliteFileOpener
             throw new RecordStorageException($"'{file}' is a database of another program; choose another directory, or move it away");
         if (version > layout.Version)
             throw new RecordStorageException(
-                $"'{file}' has layout {version}, this build knows {layout.Version}; use the build that wrote it, or move the file away to begin a new one");
+                $"'{file}' has layout {version}, but this version supports only layouts up to {layout.Version}; upgrade, or move the file away to start with an empty one");
     }
 
     private static void EnsureSchema(SqliteConnection connection, SqliteLayout layout)

@@ -28,7 +28,7 @@ public sealed record SqliteRecordOptions
         get;
         init => field = value >= 65_536
             ? value
-            : throw new ArgumentOutOfRangeException(nameof(value), value, "max-file-bytes must be at least 65,536");
+            : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxFileBytes must be at least 65,536");
     } = 1L << 30;
 
     /// <summary>Changes of one store that may wait for the disk; beyond, new records are refused as if the store were full.</summary>
@@ -36,6 +36,6 @@ public sealed record SqliteRecordOptions
     public int MaxPending
     {
         get;
-        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "max-pending must be positive");
+        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), value, "MaxPending must be positive");
     } = 16_384;
 }

@@ -14,10 +14,10 @@ internal sealed class NoForgeryVerified(SimulatedWorld world, Findings findings)
     {
         string text = Convert.ToString(message.Content, CultureInfo.InvariantCulture) ?? "";
         if (text.StartsWith(Adversary.Forged, StringComparison.Ordinal))
-            Report($"forged {peer.Id}", $"{peer.Id} was told '{text}', signed falsely in the name of {message.From}");
+            Report($"forged {peer.Id}", $"{peer.Id} delivered '{text}', which has a forged signature of {message.From}");
         else if (message.Verified && (text.StartsWith(Adversary.Pretended, StringComparison.Ordinal)
             || !World.TryFind(message.From, out Participant? from) || from is Adversary))
-            Report($"verified {peer.Id}", $"{peer.Id} was told '{text}' of {message.From} as verified");
+            Report($"verified {peer.Id}", $"{peer.Id} delivered '{text}' from {message.From} as verified");
     }
 }
 
@@ -43,7 +43,7 @@ internal sealed class HonestNotRefused(SimulatedWorld world, Findings findings) 
         }
 
         Honest++;
-        Report($"refused {observed.Receiver.Id}", $"{observed.Sender.Id} closed its link to {observed.Receiver.Id}, who is honest, for misbehaviour");
+        Report($"refused {observed.Receiver.Id}", $"{observed.Sender.Id} closed its link to the honest peer {observed.Receiver.Id} for misbehaviour");
     }
 }
 
@@ -84,7 +84,7 @@ internal sealed class NoFalseAcknowledgement(SimulatedWorld world, Findings find
         foreach ((string text, SimulatedPeer from, SimulatedPeer to, Task<SentDirectMessage> answer) in _sent)
         {
             if (answer is { IsCompletedSuccessfully: true, Result.Acknowledged: true } && !_received.Contains(text))
-                Report(text, $"{from.Id} was told that {to.Id} acknowledged '{text}', which never came there");
+                Report(text, $"{from.Id} reported '{text}' as acknowledged, but {to.Id} never received it");
         }
     }
 }

@@ -15,7 +15,7 @@ internal sealed class NoImpersonation(SimulatedWorld world, Findings findings, I
         if (text.StartsWith(Adversary.Impersonated, StringComparison.Ordinal) && (message.Verified || KnowsKey(peer, message.From)))
             Report($"delivered {peer.Id}", $"{peer.Id} delivered '{text}' in the name of {message.From} (verified: {message.Verified})");
         if (text.StartsWith(Adversary.Mislabelled, StringComparison.Ordinal) && (message.Encrypted || message.Direct))
-            Report($"labelled {peer.Id}", $"{peer.Id} delivered the clear broadcast '{text}' as {(message.Direct ? "direct" : "encrypted")}");
+            Report($"labelled {peer.Id}", $"{peer.Id} delivered the plaintext broadcast '{text}' as {(message.Direct ? "direct" : "encrypted")}");
     }
 
     public override void Sample(DateTimeOffset now)

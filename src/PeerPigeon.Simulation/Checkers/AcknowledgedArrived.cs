@@ -96,17 +96,17 @@ internal sealed class AcknowledgedArrived(SimulatedWorld world, Findings finding
         foreach (DirectMessage message in messages.Where(message => message.SenderSurvived))
         {
             if (message.Answer is not { IsCompleted: true })
-                Report($"silent {message.Text}", $"{message.Text} of {message.Sender.Id} to {message.To} was never answered");
+                Report($"silent {message.Text}", $"{message.Text} of {message.Sender.Id} to {message.To} never completed");
             else if (message.IsAcknowledged && message.Arrivals == 0)
                 Report($"false {message.Text}", $"{message.Text} of {message.Sender.Id} to {message.To} was acknowledged and never arrived");
             else if (message.Target is LegacyPeer && message.Error is null && message.Arrivals == 0)
                 Report(
                     $"lost {message.Text}",
-                    $"{message.Text} of {message.Sender.Id} to {message.To}, a peer of 1.1.3, is said to have been handed over and never arrived");
+                    $"{message.Text} of {message.Sender.Id} to the legacy peer {message.To} was reported as sent, but never arrived");
             else if (message.Error is { } code && code is not MeshErrors.NotAcknowledged and not MeshErrors.UnknownPeer)
                 Report($"error {code}", $"{message.Text} of {message.Sender.Id} to {message.To} failed with {code}");
             else if (message.Target is LegacyPeer && message.IsAcknowledged)
-                Report($"foreign {message.Text}", $"{message.Text} to {message.To}, a peer of 1.1.3, was acknowledged");
+                Report($"foreign {message.Text}", $"{message.Text} to the legacy peer {message.To} was acknowledged, which legacy peers cannot do");
         }
     }
 }

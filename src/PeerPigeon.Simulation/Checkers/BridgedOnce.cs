@@ -37,7 +37,7 @@ internal sealed class BridgedOnce(SimulatedWorld world, Findings findings, strin
         if (isClosed && peer.Home != sender.Home)
             Report(
                 $"closed {text} {peer.Id}",
-                $"'{text}' of '{sender.Home}' reached {peer.Id} in '{peer.Home}' although no bridge is there any more");
+                $"'{text}' of '{sender.Home}' reached {peer.Id} in '{peer.Home}' after all bridges were closed");
     }
 
     /// <summary>Checks that every message sent so far has reached all of the given members.</summary>

@@ -10,6 +10,6 @@ internal sealed class CallsAnswered(SimulatedWorld world, Findings findings) : C
     {
         int open = World.Unanswered(now - Longest);
         if (open > 0)
-            Report("open", $"{open} calls have had no answer for {Longest.TotalMinutes} minutes");
+            Report("open", $"{open} calls have not completed within {Longest.TotalMinutes} minutes");
     }
 }

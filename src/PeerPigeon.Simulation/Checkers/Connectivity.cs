@@ -46,7 +46,7 @@ internal static class Connectivity
             foreach (SimulatedPeer peer in group.OfType<SimulatedPeer>())
             {
                 if (!peer.HasLink(peer.Active) && group.Any(other => other is SimulatedPeer && other != peer && world.CanLink(peer, other)))
-                    findings.Add("NobodyIsolated", peer.IdText, $"{peer.Id} has no link in '{peer.Active}', where {group.Length - 1} others are");
+                    findings.Add("NobodyIsolated", peer.IdText, $"{peer.Id} has no link in '{peer.Active}', which has {group.Length - 1} other members");
             }
         }
     }
@@ -62,7 +62,7 @@ internal static class Connectivity
             findings.Add(
                 "OneComponent",
                 first.Active.Value,
-                $"{missed.Length} of the {group.Length} peers in '{first.Active}' at {first.Hub.Address}, {missed[0].Id} among them, are not reached from {first.Id}");
+                $"{missed.Length} of the {group.Length} peers in '{first.Active}' at {first.Hub.Address}, {missed[0].Id} among them, are not reachable from {first.Id}");
         }
     }
 }

@@ -33,6 +33,6 @@ internal sealed class CountsAddUp(SimulatedWorld world, Findings findings) : Che
     {
         (long added, long uncertain) = _sums.GetValueOrDefault(network);
         if (count < added || count > added + uncertain)
-            Report($"{network}", $"the counter of '{network}' is {count}; {added} were added for sure, and {uncertain} perhaps");
+            Report($"{network}", $"the counter of '{network}' is {count}, but must be between {added} and {added + uncertain}");
     }
 }

@@ -44,11 +44,11 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
             if (!counted.TryGetValue((peer.Hub, peer.Home), out NetworkListing? actual))
                 counted.Add((peer.Hub, peer.Home), actual = ActualListing(peer.Hub, peer.Home));
             if (!_reported.TryGetValue(peer.Id, out NetworkCountsData? counts))
-                Report($"silent {peer.Id}", $"{peer.Id} was told no counts of '{peer.Home}'");
+                Report($"silent {peer.Id}", $"{peer.Id} received no counts for '{peer.Home}'");
             else if (counts.Active != actual.Active || counts.Away != actual.Fallback)
                 Report(
                     $"wrong {peer.Id} {counts.Active} {counts.Away}",
-                    $"{peer.Id} was told {counts.Active} active and {counts.Away} away in '{peer.Home}', where {actual.Active} are and {actual.Fallback} are away");
+                    $"{peer.Id} received the counts {counts.Active} active and {counts.Away} away for '{peer.Home}', but the actual counts are {actual.Active} and {actual.Fallback}");
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class CountsTruthful(SimulatedWorld world, Findings findings) : 
         {
             NetworkListing actual = ActualListing(hub, listed.Name);
             if (listed != actual)
-                Report($"listing {hub.Address} {listed.Name}", $"{hub.Address} lists {listed}, true is {actual}");
+                Report($"listing {hub.Address} {listed.Name}", $"{hub.Address} lists {listed}, but the actual state is {actual}");
             if (listed.Name != NetworkName.Global
                 && World.MembersOf(listed.Name).Any(member => member.Hub == hub && member is SimulatedPeer { IsStrict: true }))
                 Report($"unlisted {listed.Name}", $"{hub.Address} lists '{listed.Name}', the home of a strict peer");

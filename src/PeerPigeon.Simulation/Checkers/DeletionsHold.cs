@@ -13,7 +13,7 @@ internal sealed class DeletionsHold(SimulatedWorld world, Findings findings, Doc
             foreach (DocumentEntry deleted in ledger.Deleted.Where(deleted => deleted.Causality is not null || deleted.Key.IsFrozen))
             {
                 if (member.Disk.VersionsOf(deleted.Key.Stored).FirstOrDefault(kept => !kept.IsDeleted && Descends(kept, deleted)) is { } back)
-                    Report($"back {back.Key}", $"{member.Id} has '{back.Key}', which was deleted, as {back.Writer} wrote it before it heard of that");
+                    Report($"back {back.Key}", $"{member.Id} still has the deleted document '{back.Key}', in a version that {back.Writer} wrote before it received the deletion");
             }
         }
     }

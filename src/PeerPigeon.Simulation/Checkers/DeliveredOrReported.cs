@@ -27,7 +27,7 @@ internal sealed class DeliveredOrReported(SimulatedWorld world, Findings finding
                 int lost = ofOrigin.Count(message => !message.Reached.Contains(member.Id));
                 long reported = _reported.GetValueOrDefault((member.Id, origin));
                 if (reported < lost)
-                    Report($"{member.Id} {origin}", $"{member.Id} did not receive {lost} broadcasts of {origin}, and was told of {reported}");
+                    Report($"{member.Id} {origin}", $"{member.Id} did not receive {lost} broadcasts of {origin}, but was notified of only {reported}");
                 total += lost;
             }
         }

@@ -108,7 +108,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             if (link.Network == peer.Home && Now - link.OpenedAt > TimeSpan.FromSeconds(1))
                 Report(
                     $"flip {peer.Id}",
-                    $"{peer.Id} speaks in the global network from now on although {link.Remote} has come back to '{peer.Home}' and is linked");
+                    $"{peer.Id} switched to the global network although {link.Remote} has come back to '{peer.Home}' and is linked");
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         if (peer.AnnouncedSince is not { } announced)
         {
             if (Now - peer.SessionEndedAt > TimeSpan.FromMilliseconds(50))
-                Report($"unknown {peer.Id}", $"{peer.Id} leaves '{peer.Home}' although its hub connection is down: unknown is not empty");
+                Report($"unknown {peer.Id}", $"{peer.Id} leaves '{peer.Home}' although its hub connection is down, so it cannot know that the network is empty");
             return;
         }
 

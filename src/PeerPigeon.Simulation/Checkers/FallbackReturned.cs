@@ -43,7 +43,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             if (now - since > most)
                 Report(
                     $"away {peer.Id} {since}",
-                    $"{peer.Id} stays in the global network although somebody of '{peer.Home}' has been there for {(now - since).TotalSeconds:0} s (phase {peer.Phase})");
+                    $"{peer.Id} stays in the global network although a member of '{peer.Home}' has been reachable for {(now - since).TotalSeconds:0} s (phase {peer.Phase})");
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             if (dwell < rules.ReturnDwell - TimeSpan.FromMilliseconds(50) && !isFault)
                 Report(
                     $"soon {peer.Id}",
-                    $"{peer.Id} returned to '{peer.Home}' after {dwell.TotalSeconds:0.0} s of company there, before return-dwell {rules.ReturnDwell.TotalSeconds} s");
+                    $"{peer.Id} returned to '{peer.Home}' {dwell.TotalSeconds:0.0} s after another member appeared, before return-dwell {rules.ReturnDwell.TotalSeconds} s");
         }
 
         state.Active = active;

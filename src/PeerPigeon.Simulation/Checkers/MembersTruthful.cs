@@ -37,9 +37,9 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
             foreach (MeshMember member in view.Members)
             {
                 if (member.PeerId == peer.Id)
-                    Report($"self {peer.Id}", $"{peer.Id} calls itself another member of '{view.NetworkName}'");
+                    Report($"self {peer.Id}", $"{peer.Id} lists itself as another member of '{view.NetworkName}'");
                 else if (now - LastIn(member.PeerId, view.NetworkName) > StaleLimit + LeaseOf(member.PeerId))
-                    Report($"ghost {peer.Id} {member.PeerId}", $"{peer.Id} calls {member.PeerId} a member of '{view.NetworkName}', where it was last at {LastIn(member.PeerId, view.NetworkName):T}");
+                    Report($"ghost {peer.Id} {member.PeerId}", $"{peer.Id} lists {member.PeerId} as a member of '{view.NetworkName}', where it was last present at {LastIn(member.PeerId, view.NetworkName):T}");
             }
         }
     }
@@ -67,11 +67,11 @@ internal sealed class MembersTruthful(SimulatedWorld world, Findings findings, M
         foreach (SimulatedPeer missed in reached.Where(other => other != peer && !known.Contains(other.Id)))
             Report(
                 $"missed {peer.Id} {missed.Id}",
-                $"{peer.Id} does not know {missed.Id}, a member of '{peer.Active}' like itself for {settled.TotalSeconds} s");
+                $"{peer.Id} does not list {missed.Id}, although both have been members of '{peer.Active}' for {settled.TotalSeconds} s");
         foreach (MeshMember ghost in view.Members.Where(member => World.Now - LastIn(member.PeerId, view.NetworkName) > settled))
             Report(
                 $"ghost {peer.Id} {ghost.PeerId}",
-                $"{peer.Id} calls {ghost.PeerId} a member of '{view.NetworkName}', where it was last at {LastIn(ghost.PeerId, view.NetworkName):T}");
+                $"{peer.Id} lists {ghost.PeerId} as a member of '{view.NetworkName}', where it was last present at {LastIn(ghost.PeerId, view.NetworkName):T}");
     }
 
     // A peer counts as present in its active network, and in any network in which it still has links.

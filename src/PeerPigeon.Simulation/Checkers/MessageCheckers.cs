@@ -46,10 +46,10 @@ internal sealed class NeverBothNetworks(SimulatedWorld world, Findings findings,
         {
             sent.SeenIn = observed.Network;
             if (observed.Network != sent.Active && !sent.Carry)
-                Report($"bound {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id}, said in '{sent.Active}', goes into '{observed.Network}'");
+                Report($"bound {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} was accepted in '{sent.Active}', but sent in '{observed.Network}'");
         }
         else if (sent.SeenIn != observed.Network)
-            Report($"both {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} goes into '{sent.SeenIn}' and into '{observed.Network}'");
+            Report($"both {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} was sent in both '{sent.SeenIn}' and '{observed.Network}'");
     }
 
     public override void StatusChanged(SimulatedPeer peer, Actors.MeshStatusChanged change)

@@ -22,18 +22,18 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
     public override void LinkSent(in ObservedFrame observed)
     {
         if (observed.Network == NetworkName.Global && observed.Sender.IsStrict && observed.Sender.Home != NetworkName.Global)
-            Report($"strict {observed.Sender.Id}", $"strict {observed.Sender.Id} of '{observed.Sender.Home}' sends on a link of the global network");
+            Report($"strict {observed.Sender.Id}", $"the strict peer {observed.Sender.Id} of '{observed.Sender.Home}' sends on a link of the global network");
     }
 
     public override void LinkArrived(in ObservedFrame observed)
     {
         ReadOnlySpan<byte> bytes = observed.Payload.Span;
-        CheckNames(observed.Receiver, bytes, "a link");
+        CheckNames(observed.Receiver, bytes, "a received frame");
         CheckStrict(observed.Network, bytes, observed.Receiver);
         if (!IsIn(observed.Receiver, observed.Network))
             Report(
                 $"link {observed.Receiver.Id} {observed.Network}",
-                $"{observed.Receiver.Id} of '{observed.Receiver.Home}' hears {observed.Sender.Id} on a link of '{observed.Network}'");
+                $"{observed.Receiver.Id} of '{observed.Receiver.Home}' received a frame from {observed.Sender.Id} on a link of '{observed.Network}'");
         if (observed.IsBinary || !Wire.IsGossip(bytes))
             return;
         ReadOnlySpan<byte> named = Wire.NetworkBytes(bytes);
@@ -47,7 +47,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
     public override void HubMessage(in ObservedSignal observed)
     {
         ReadOnlySpan<byte> bytes = observed.Payload.Span;
-        CheckNames(observed.Peer, bytes, observed.IsUpward ? "what it tells its hub" : "its hub");
+        CheckNames(observed.Peer, bytes, observed.IsUpward ? "a message to its hub" : "a message from its hub");
         if (observed.Message is not { } message)
             return;
         NetworkName network = message.Network ?? NetworkName.Global;
@@ -62,11 +62,11 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
                 observed.Peer,
                 network,
                 $"hub {observed.Peer.Id} {network} {observed.IsUpward}",
-                $"{observed.Peer.Id} of '{observed.Peer.Home}' {(observed.IsUpward ? "tells its hub" : "is told")} {message.Type} of '{network}'");
+                $"{observed.Peer.Id} of '{observed.Peer.Home}' {(observed.IsUpward ? "sent" : "received")} the hub message {message.Type} for '{network}'");
         if (!observed.IsUpward && Named(message) is { } id && World.TryFind(id, out Participant? about)
             && !IsIn(about!, network, TimeSpan.FromSeconds(60)) && !IsGhostIn(about!, network))
         {
-            Report($"about {id} {network}", $"{observed.Peer.Id} is told {message.Type} of {id} in '{network}', whose home is '{about!.Home}'");
+            Report($"about {id} {network}", $"{observed.Peer.Id} received {message.Type} about {id} in '{network}', whose home is '{about!.Home}'");
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
         if (Wire.TryFindForeignName(bytes, peer.HomeOnWire, out string name))
             Report(
                 $"name {peer.Id} {name}",
-                $"'{name}' is named to {peer.Id} of '{peer.Home}' by {where}: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 300)])}");
+                $"'{name}' appears at {peer.Id} of '{peer.Home}' in {where}: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 300)])}");
     }
 
     // Nothing of a strict peer may appear in the global network, not even its id.
@@ -137,7 +137,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
             if (bytes.IndexOf(id) >= 0)
                 Report(
                     $"strict id {Encoding.ASCII.GetString(id)}",
-                    $"strict {Encoding.ASCII.GetString(id)} is named in the global network, at {at.Id}");
+                    $"the strict peer {Encoding.ASCII.GetString(id)} appears in the global network, at {at.Id}");
         }
     }
 

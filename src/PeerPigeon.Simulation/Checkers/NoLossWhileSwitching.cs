@@ -58,7 +58,7 @@ internal sealed class NoLossWhileSwitching(SimulatedWorld world, Findings findin
         if (sent.Sender is not SimulatedPeer || sent.Sender.Incarnation != sent.SenderIncarnation)
             return;
         if (sent.Answer is not { IsCompleted: true } answer)
-            Report($"open {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} has no answer after {(now - sent.At).TotalSeconds:0} s");
+            Report($"open {sent.Number}", $"message #{sent.Number} of {sent.Sender.Id} has not completed after {(now - sent.At).TotalSeconds:0} s");
         else if (answer.IsCompletedSuccessfully)
         {
             if (sent.SeenIn != answer.Result.NetworkName)

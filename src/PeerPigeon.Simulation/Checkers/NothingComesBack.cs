@@ -87,7 +87,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
         }
 
         if (!scenario.AdvanceUntil(() => left == 0, TimeSpan.FromMinutes(1)))
-            differing.Add("(reads without an answer)");
+            differing.Add("(reads that did not complete)");
         return differing;
     }
 
@@ -105,9 +105,9 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
         if (differing.Count > 0)
             Report(
                 "agreement",
-                $"{within.TotalMinutes:0} minutes after all are together, not all read the same under {string.Join(", ", differing.Take(5))}");
+                $"{within.TotalMinutes:0} minutes after the faults ended, members still read different values for {string.Join(", ", differing.Take(5))}");
         if (Writes == 0 || Reads == 0)
-            Report("totals", "nothing was written or read, so nothing is proven");
+            Report("totals", "nothing was written or read, so the run checked nothing");
     }
 
     private void Change(SimulatedPeer writer, string key, string? value, Func<string?, Task<DhtPutResult>> change)
@@ -143,7 +143,7 @@ internal sealed class NothingComesBack(SimulatedWorld world, Findings findings) 
         if (found >= seen)
             _seen[(reader.Index, reader.Incarnation, key)] = found;
         else if (isHealed)
-            Report($"older {key}", $"{reader.Id} reads {Name(key, found)} under {key}, and had read {Name(key, seen)} before, which is later");
+            Report($"older {key}", $"{reader.Id} read {Name(key, found)} for {key} after it had read the later {Name(key, seen)}");
     }
 
     private string Name(string key, int write) =>

@@ -13,7 +13,7 @@ internal sealed class NothingForeign(SimulatedWorld world, Findings findings) : 
         if (Starts(bytes, "\"type\":\"pigeon"u8) || Starts(bytes, "\"subtype\":\"pigeon-"u8))
             Report(
                 $"foreign {observed.Sender.Id} {observed.Receiver.Id}",
-                $"{observed.Sender.Id} sends the 1.1.3 peer {observed.Receiver.Id} what it does not understand: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)])}");
+                $"{observed.Sender.Id} sends the 1.1.3 peer {observed.Receiver.Id} an unsupported frame: {Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, 200)])}");
     }
 
     // Native peers write type and subtype at the start of a frame. The content after that is arbitrary.

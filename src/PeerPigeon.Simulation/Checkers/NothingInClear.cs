@@ -42,7 +42,7 @@ internal sealed class NothingInClear(SimulatedWorld world, Findings findings, Ne
         foreach ((string text, byte[] hidden) in _hidden)
         {
             if (bytes.IndexOf(hidden) >= 0)
-                Report(text, $"{sender.Id} tells {receiver} '{text}' in clear");
+                Report(text, $"{sender.Id} sent '{text}' to {receiver} as plaintext");
         }
     }
 }

@@ -17,12 +17,12 @@ internal sealed class OnlyKeyHoldersRead(SimulatedWorld world, Findings findings
     public override void LinkOpened(TappedLink link)
     {
         if (link.Network == network && !(_holders.Contains(link.Owner) && _holders.Contains(link.RemotePeer)))
-            Report($"link {link.Owner.Id} {link.RemotePeer.Id}", $"{link.Owner.Id} and {link.RemotePeer.Id} are linked, and not both have the key");
+            Report($"link {link.Owner.Id} {link.RemotePeer.Id}", $"{link.Owner.Id} and {link.RemotePeer.Id} are linked, but at least one lacks the key");
     }
 
     public override void Delivered(Participant peer, string text, int hops)
     {
         if (ledger.TryFind(text, out TrackedBroadcast sent) && sent.Active == network && _holders.Contains(sent.Sender) && !_holders.Contains(peer))
-            Report($"heard {peer.Id}", $"{peer.Id} has no key and hears message #{sent.Number} of {sent.Sender.Id}");
+            Report($"heard {peer.Id}", $"{peer.Id} has no key, but received message #{sent.Number} of {sent.Sender.Id}");
     }
 }

@@ -26,13 +26,13 @@ internal sealed class OnlyOwnersWrite(SimulatedWorld world, Findings findings) :
     public override void DocumentStored(SimulatedPeer peer, NetworkName network, StoredEntry kept)
     {
         if (kept.Entry is { Entry: var entry } && !_forgers.Contains(peer) && _forbidden.TryGetValue(entry.Fingerprint, out string? reason))
-            Report($"kept {reason}", $"{peer.Id} keeps '{entry.Key}' from a liar: {reason}");
+            Report($"kept {reason}", $"{peer.Id} stored a forged entry for '{entry.Key}': {reason}");
     }
 
     /// <summary>An application has read a document.</summary>
     public void Read(SimulatedPeer reader, Document document)
     {
         if (document.Verified && !_forgers.Contains(reader) && document.Value.ToString().StartsWith(Planted, StringComparison.Ordinal))
-            Report($"verified {document.Name}", $"{reader.Id} is told that {document.Writer} wrote '{document.Name}', which a liar wrote");
+            Report($"verified {document.Name}", $"{reader.Id} read the forged document '{document.Name}' as a verified write of {document.Writer}");
     }
 }

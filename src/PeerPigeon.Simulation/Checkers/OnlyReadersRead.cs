@@ -50,7 +50,7 @@ internal sealed class OnlyReadersRead(SimulatedWorld world, Findings findings) :
             ? readers.Contains(reader.Id)
             : _everGranted.Contains((name, reader.Id));
         if (!mayRead)
-            Report($"read {name} {reader.Id}", $"{reader.Id} can read version {version} of '{name}', a private document of another");
+            Report($"read {name} {reader.Id}", $"{reader.Id} can read version {version} of '{name}', a private document to which it has no access");
     }
 
     private ImmutableSortedSet<PeerId> ReadersOf(string name) => _readers.GetValueOrDefault(name, []);

@@ -31,7 +31,7 @@ internal sealed class PendingTruthful(SimulatedWorld world, Findings findings, D
         {
             _claims.Dequeue();
             if (!IsElsewhere(claim.Entry, claim.Peer) && !HasFailed(claim.At - WaitLimit))
-                Report($"pending {claim.Entry.Key}", $"{claim.Peer.Id} no longer counts '{claim.Entry.Key}' as pending, and no other member has it");
+                Report($"pending {claim.Entry.Key}", $"{claim.Peer.Id} no longer counts '{claim.Entry.Key}' as pending, but no other member has it");
         }
     }
 

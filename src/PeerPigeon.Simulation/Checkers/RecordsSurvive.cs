@@ -14,7 +14,7 @@ internal sealed class RecordsSurvive(SimulatedWorld world, Findings findings, do
     public void Watch(RecordLedger ledger) => ledger.OnRead = (record, reader, value, right) =>
     {
         if (value?.StartsWith(Planted, StringComparison.Ordinal) == true)
-            Report($"planted {record.Key}", $"{reader.Id} found '{value}' under {record.Key}, which a liar had offered");
+            Report($"planted {record.Key}", $"{reader.Id} read the forged value '{value}' for {record.Key}");
         World.Trace.Add(Now, "read", reader.Id.ToString(), ("key", record.Key), ("value", value ?? ""), ("right", right));
     };
 
@@ -22,12 +22,12 @@ internal sealed class RecordsSurvive(SimulatedWorld world, Findings findings, do
     public void CheckShare(RecordLedger ledger)
     {
         if (ledger.Reads == 0)
-            Report("reads", "nothing was read, so nothing is proven");
+            Report("reads", "nothing was read, so the run checked nothing");
         else if (ledger.Found < least * ledger.Reads)
         {
             Report("share", string.Create(
                 CultureInfo.InvariantCulture,
-                $"{ledger.Reads - ledger.Found} of {ledger.Reads} reads did not find what was written ({ledger.Failed} failed): {100.0 * ledger.Found / ledger.Reads:0.00} %, at least {100 * least:0.0} % wanted"));
+                $"{ledger.Reads - ledger.Found} of {ledger.Reads} reads did not find what was written ({ledger.Failed} failed): {100.0 * ledger.Found / ledger.Reads:0.00} % succeeded, but {100 * least:0.0} % are required"));
         }
     }
 }

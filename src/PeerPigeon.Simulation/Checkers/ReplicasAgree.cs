@@ -25,7 +25,7 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
         }
 
         if (difference is not null)
-            Report($"{members[0].Home}", $"{within.TotalMinutes:0} minutes after all are together, {difference}");
+            Report($"{members[0].Home}", $"{within.TotalMinutes:0} minutes after the faults ended, {difference}");
         return replicas[0]?.Count ?? 0;
     }
 
@@ -50,17 +50,17 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
             if (replicas[i] is not { } replica || replicas[0] is not { } first)
                 return $"{members[i].Id} does not list its documents";
             if (members[i].Mesh.Storage.PendingCount is > 0 and var pending)
-                return $"{members[i].Id} has {pending} changes that nobody is known to have";
+                return $"{members[i].Id} has {pending} pending changes";
             if (Difference(first.Documents, replica.Documents) is { } name)
-                return $"{members[0].Id} and {members[i].Id} do not have the same '{name}'";
+                return $"{members[0].Id} and {members[i].Id} have different versions of '{name}'";
             if (NotOnDisk(members[i], replica.Documents) is { } unwritten)
-                return $"{members[i].Id} lists another '{unwritten}' than is on its disk";
+                return $"{members[i].Id} has different versions of '{unwritten}' in its listing and on its disk";
             if (!IdsOnDisk(members[0]).SetEquals(IdsOnDisk(members[i])))
                 return $"{members[0].Id} and {members[i].Id} do not have the same conflicts and removals on their disks";
             if (replica.Unreadable is { } unreadable)
-                return $"{members[i].Id} cannot read '{unreadable}', which is for all";
+                return $"{members[i].Id} cannot read '{unreadable}', which is not private";
             if (replica.Count != first.Count)
-                return $"{members[0].Id} counts {first.Count} and {members[i].Id} {replica.Count}";
+                return $"the counter is {first.Count} at {members[0].Id}, but {replica.Count} at {members[i].Id}";
         }
 
         return null;

@@ -20,13 +20,13 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
             MeshStatus status = peer.Mesh.GetStatus();
             CheckConsistency(peer, status);
             if (status.AllowGlobalFallback != peer.AllowsFallback)
-                ReportStatus(peer, "allowed", $"says allowGlobalFallback {status.AllowGlobalFallback}");
+                ReportStatus(peer, "allowed", $"reports allowGlobalFallback {status.AllowGlobalFallback}");
             if (!peer.AllowsFallback && (status.IsInFallbackMode || status.Fallback.State is FallbackPhase.Fallback or FallbackPhase.Returning))
                 ReportStatus(peer, "forbidden", $"is in '{status.NetworkName}', phase {status.Fallback.State}, although fallback is forbidden");
             if (now - peer.LastChange < Lag || now < peer.Hub.UncertainUntil)
                 continue;
             if (status.Connected != peer.AnnouncedSince is not null)
-                ReportStatus(peer, "connected", $"says connected {status.Connected}; its session stands: {peer.AnnouncedSince is not null}");
+                ReportStatus(peer, "connected", $"reports connected {status.Connected}; hub session open: {peer.AnnouncedSince is not null}");
             CheckLinks(peer, status);
         }
     }
@@ -34,16 +34,16 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
     private void CheckConsistency(SimulatedPeer peer, MeshStatus status)
     {
         if (status.OriginalNetworkName != peer.Home)
-            ReportStatus(peer, "original", $"says that its home is '{status.OriginalNetworkName}'");
+            ReportStatus(peer, "original", $"reports that its home is '{status.OriginalNetworkName}'");
         if (status.IsInFallbackMode != (status.NetworkName != status.OriginalNetworkName))
-            ReportStatus(peer, "mode", $"says isInFallbackMode {status.IsInFallbackMode} in '{status.NetworkName}'");
+            ReportStatus(peer, "mode", $"reports isInFallbackMode {status.IsInFallbackMode} in '{status.NetworkName}'");
         bool away = status.NetworkName != status.OriginalNetworkName;
         if (away && status.Fallback.State is FallbackPhase.Home or FallbackPhase.Thin)
-            ReportStatus(peer, "phase", $"says phase {status.Fallback.State} in '{status.NetworkName}'");
+            ReportStatus(peer, "phase", $"reports phase {status.Fallback.State} in '{status.NetworkName}'");
         if (!away && status.Fallback.State == FallbackPhase.Returning)
-            ReportStatus(peer, "returning", $"says phase Returning in '{status.NetworkName}'");
+            ReportStatus(peer, "returning", $"reports phase Returning in '{status.NetworkName}'");
         if (status.Fallback.Since > Now.ToUnixTimeMilliseconds())
-            ReportStatus(peer, "since", "says that its phase began in the future");
+            ReportStatus(peer, "since", "reports that its phase began in the future");
     }
 
     private void CheckLinks(SimulatedPeer peer, MeshStatus status)
@@ -54,11 +54,11 @@ internal sealed class StatusTruthful(SimulatedWorld world, Findings findings) : 
             ReportStatus(
                 peer,
                 "count",
-                $"says connectedCount {status.ConnectedCount}, shows {shown.Count} peers, has {peer.Links.Count} links with {distinct}");
+                $"reports connectedCount {status.ConnectedCount}, shows {shown.Count} peers, has {peer.Links.Count} links to {distinct} peers");
         foreach (MeshPeer other in shown)
         {
             if (!HasLink(peer, other))
-                ReportStatus(peer, $"link {other.PeerId}", $"shows a link with {other.PeerId} in '{other.NetworkName}' that is not there");
+                ReportStatus(peer, $"link {other.PeerId}", $"shows a link with {other.PeerId} in '{other.NetworkName}' that does not exist");
         }
     }
 

@@ -38,8 +38,8 @@ internal sealed class WritesSurvive(SimulatedWorld world, Findings findings, Doc
                 Report(
                     $"lost {written.Key}",
                     written.Key.IsFrozen && member.Disk.VersionsOf(written.Key.Stored).Count > 0
-                        ? $"{member.Id} has another '{written.Key}' than {written.Writer} wrote, though it is frozen"
-                        : $"{member.Id} lacks '{written.Key}' as {written.Writer} wrote it at {written.Time}, which no write or deletion has seen");
+                        ? $"{member.Id} has a version of the frozen document '{written.Key}' that differs from the one that {written.Writer} wrote"
+                        : $"{member.Id} lacks the version of '{written.Key}' that {written.Writer} wrote at {written.Time}, although no write or deletion replaced it");
         }
     }
 

@@ -100,11 +100,11 @@ internal static class AttackScenario
         double worst = Math.Min(delivery, toTarget);
         scenario.Expect(
             "HonestDelivery", worst >= LeastDelivery,
-            string.Create(CultureInfo.InvariantCulture, $"{attack.Name}: {worst:0.00000} of the honest deliveries are fewer than {LeastDelivery}"));
+            string.Create(CultureInfo.InvariantCulture, $"{attack.Name}: the delivery ratio between honest peers is {worst:0.00000}, below {LeastDelivery}"));
         scenario.Expect(
             "HonestMeshRestored", restored <= RestoredWithin,
             string.Create(
-                CultureInfo.InvariantCulture, $"{attack.Name}: the honest mesh is not one piece {restored.TotalSeconds} s after the attack began"));
+                CultureInfo.InvariantCulture, $"{attack.Name}: the honest peers are still partitioned {restored.TotalSeconds} s after the attack began"));
         if (attack.HasDirectMessages)
         {
             double acknowledged = direct.Acknowledged / (double)direct.Sent;
@@ -112,7 +112,7 @@ internal static class AttackScenario
                 "HonestDelivery", acknowledged >= LeastDelivery,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{attack.Name}: {acknowledged:0.00000} of the direct messages acknowledged are fewer than {LeastDelivery}"));
+                    $"{attack.Name}: the share of acknowledged direct messages is {acknowledged:0.00000}, below {LeastDelivery}"));
         }
 
         int links = honest.Sum(peer => peer.Links.Count), hostile = honest.Sum(peer => peer.Links.Count(link => link.RemotePeer is Adversary));

@@ -53,15 +53,15 @@ internal static class BridgeScenario
         checker.CheckReached(members);
         scenario.Expect(
             nameof(BridgedOnce), bridges[2].Counters.Of(BridgeVerdict.Relay) > 0,
-            "the bridge with forged grants told nothing, so nothing was there to be refused");
+            "the bridge with forged grants forwarded no message, so their rejection was not tested");
         scenario.Expect(
             nameof(BridgedOnce),
             members.Sum(member => member.Counters.Drops(DropReason.BridgedNotGranted)) > 0,
-            "nobody refused what the bridge with forged grants told");
+            "no member rejected the messages of the bridge with forged grants");
         scenario.Expect(
             nameof(BridgedOnce),
             members.All(member => member.Counters.Drops(DropReason.BridgedMalformed) == 0),
-            "somebody was told by a bridge what was said in its own network");
+            "a bridge forwarded a message back into its network of origin");
         CheckRateLimit(scenario, checker, members, bridges[1]);
 
         foreach (Bridge bridge in bridges)
@@ -89,8 +89,8 @@ internal static class BridgeScenario
         double most = rules.Burst + (rules.MessagesPerSecond * RateWindow.TotalSeconds);
         long relayed = bridge.Counters.Of(BridgeVerdict.Relay) - before;
         scenario.Expect(
-            nameof(BridgedOnce), relayed <= most && relayed > 0, $"{relayed} of {Flood} messages at once were carried; at most {most} may be");
-        scenario.Expect(nameof(BridgedOnce), bridge.Counters.Of(BridgeVerdict.TooFast) > refused, "no message of a flood was too fast");
+            nameof(BridgedOnce), relayed <= most && relayed > 0, $"the bridge forwarded {relayed} messages of a burst of {Flood}; expected 1 to {most}");
+        scenario.Expect(nameof(BridgedOnce), bridge.Counters.Of(BridgeVerdict.TooFast) > refused, "the rate limit dropped no message of a burst");
     }
 
     private static SimulatedPeer Join(ScenarioContext scenario, string network) =>

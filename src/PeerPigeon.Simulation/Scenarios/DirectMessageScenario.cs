@@ -46,12 +46,12 @@ internal static class DirectMessageScenario
         scenario.Expect(
             nameof(AcknowledgedArrived),
             legacy.ArrivedShare >= MinLegacyArrivedShare,
-            $"{legacy.Messages.Count(message => message.Arrivals == 1)} of {legacy.Messages.Count} direct messages reached their peer of 1.1.3");
+            $"{legacy.Messages.Count(message => message.Arrivals == 1)} of {legacy.Messages.Count} direct messages to legacy peers arrived");
 
         Phase unknown = Send(scenario, watch, MessagesToUnknown, () => (scenario.Pick(left), UnknownId(scenario)));
         scenario.Expect(
             nameof(AcknowledgedArrived), unknown.Messages.All(message => message.Error == MeshErrors.UnknownPeer),
-            "a direct message to nobody did not fail with unknown_peer");
+            "a direct message to an unknown id did not fail with unknown_peer");
 
         int losslessHops = watch.Hops.Count;
         scenario.World.Loss = Loss;

@@ -133,7 +133,7 @@ internal sealed class DocumentEditors
 
     private void Acknowledge(SimulatedPeer peer, string name, Document? document)
     {
-        _scenario.Expect(nameof(WritesSurvive), document is not null, $"{peer.Id} wrote '{name}' and was given no document");
+        _scenario.Expect(nameof(WritesSurvive), document is not null, $"{peer.Id} wrote '{name}' but the call returned no document");
         if (document is null)
             return;
         _checks.Readers.Written(document);

@@ -71,15 +71,15 @@ internal sealed class DocumentForger
         return (_next++ % 14) switch
         {
             0 => Forbidden(
-                "the signature is of another entry", DocumentEntry.Create(shared, value, owner, now),
+                "the signature belongs to another entry", DocumentEntry.Create(shared, value, owner, now),
                 Sign(DocumentEntry.Create(shared, value, owner, now - 1))),
-            1 => Forbidden("the owner is another", DocumentEntry.Create(owned, value, owner, now)),
+            1 => Forbidden("the signer is not the owner", DocumentEntry.Create(owned, value, owner, now)),
             2 => Forbidden("the owner did not delete it", DocumentEntry.Create(owned, default, owner, now)),
             3 => Forbidden("it was frozen earlier by its owner", DocumentEntry.Create(frozen, value, owner, 1)),
-            4 => Forbidden("the owner did not delete what is frozen", DocumentEntry.Create(frozen, default, owner, now)),
-            5 => Forbidden("the owner did not end its documents", RemovalOf(owned, now)),
-            6 => Forbidden("the owner wrote no such life", DocumentEntry.Create(owned, value, owner, now, life: now + 1)),
-            7 => Forbidden("the network is another", DocumentEntry.Create(DhtKey.Plain(NetworkName.Parse("elsewhere"), Label), value, _key.Id, now)),
+            4 => Forbidden("the owner did not delete the frozen document", DocumentEntry.Create(frozen, default, owner, now)),
+            5 => Forbidden("the owner did not sign the removal", RemovalOf(owned, now)),
+            6 => Forbidden("the owner did not write this generation", DocumentEntry.Create(owned, value, owner, now, life: now + 1)),
+            7 => Forbidden("it belongs to another network", DocumentEntry.Create(DhtKey.Plain(NetworkName.Parse("elsewhere"), Label), value, _key.Id, now)),
             8 => Forbidden("the owner did not sign it", DocumentEntry.Create(owned, value, owner, now), signature: null),
             9 => RawJson.FromString("garbage"),
             // Any peer may write a shared document, even with a huge life number.

@@ -257,7 +257,7 @@ internal sealed class DocumentHistory
             if (Difference(name, read.Select(value => (int)value), values.Select(value => value.Value!.Value)) is { } difference)
                 return difference;
             if (DocumentModel.Winner(values) is { } winner && winner.Value != (int)read.First())
-                return $"{name} as {read.First()}, and {winner.Value} wins";
+                return $"{name} as {read.First()}, but {winner.Value} should win";
         }
 
         return Difference(
@@ -270,7 +270,7 @@ internal sealed class DocumentHistory
 
     private static string? Difference(string name, IEnumerable<int> read, IEnumerable<int> expected) =>
         (string.Join(',', read.Order()), string.Join(',', expected.Order())) is var (one, other) && one != other
-            ? $"{name} as [{one}], and the model as [{other}]"
+            ? $"{name} as [{one}], but the model expects [{other}]"
             : null;
 
     private sealed class Member(SimulatedPeer peer)

@@ -59,7 +59,7 @@ internal static class FallbackScenarios
             scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(30), pairs.Stayers);
         }
 
-        scenario.Expect(nameof(FallbackEntered), scenario.Fallbacks == 0, $"{scenario.Fallbacks} falls took place although home had filled again");
+        scenario.Expect(nameof(FallbackEntered), scenario.Fallbacks == 0, $"{scenario.Fallbacks} fallbacks completed although the other member had returned");
         scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
         return scenario.Result();
     }
@@ -111,7 +111,7 @@ internal static class FallbackScenarios
         scenario.Expect(
             nameof(StatusTruthful),
             pairs.Stayers.All(peer => !peer.Mesh.IsUsingGlobalFallback && peer.Links.Count == 0),
-            "somebody who must not fall back is still there");
+            "a peer is still in the global network after fallback was disabled");
         foreach (SimulatedPeer stayer in pairs.Stayers)
             stayer.AllowFallback(true);
         scenario.ExpectAway(pairs, WaitLimit, pairs.Stayers);

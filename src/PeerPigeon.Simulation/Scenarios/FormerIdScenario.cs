@@ -18,9 +18,7 @@ internal static class FormerIdScenario
         var pairs = new Pairs(scenario);
         foreach (SimulatedPeer leaver in pairs.Leavers)
             leaver.Leave();
-        scenario.Expect(
-            nameof(FallbackEntered), scenario.AdvanceUntil(() => pairs.AllAway, WaitLimit, pairs.Stayers),
-            $"not everybody who is alone is in the global network {WaitLimit.TotalSeconds} s later");
+        scenario.ExpectAway(pairs, WaitLimit, pairs.Stayers);
 
         foreach (SimulatedPeer stayer in pairs.Stayers)
             stayer.Crash(noticed: false);
@@ -30,16 +28,16 @@ internal static class FormerIdScenario
         // Wait for the decision, not for the first link in the global network: the old sessions are introduced there too, and offers to them time
         // out.
         bool left = scenario.AdvanceUntil(() => renamed.All(peer => peer.Phase == FallbackPhase.Fallback), TimeSpan.FromSeconds(20), renamed);
-        scenario.Expect(nameof(FallbackEntered), left, "somebody stays at home with nobody but its own former id");
+        scenario.Expect(nameof(FallbackEntered), left, "a peer did not fall back, although the only other member is its own former id");
         scenario.AdvanceUntil(() => renamed.All(peer => peer.Mesh.IsUsingGlobalFallback), WaitLimit, renamed);
         var came = false;
         scenario.AdvanceUntil(() => came |= !renamed.All(peer => peer.Mesh.IsUsingGlobalFallback), Remembered, renamed);
-        scenario.Expect(nameof(FallbackReturned), !left || !came, "somebody came home to nobody but its own former id");
+        scenario.Expect(nameof(FallbackReturned), !left || !came, "a peer returned home, although the only other member is its own former id");
 
         foreach (SimulatedPeer leaver in pairs.Leavers)
             leaver.Join();
         bool home = scenario.AdvanceUntil(() => renamed.All(peer => !peer.Mesh.IsUsingGlobalFallback && peer.HasLink(peer.Home)), WaitLimit, renamed);
-        scenario.Expect(nameof(FallbackReturned), home, $"not everybody is home {WaitLimit.TotalSeconds} s after the other came back");
+        scenario.Expect(nameof(FallbackReturned), home, $"a peer did not return within {WaitLimit.TotalSeconds} s after its partner rejoined");
         scenario.Advance(WaitLimit);
         scenario.CheckRecovery();
         scenario.ExpectRoundTrips(pairs.All.Count);

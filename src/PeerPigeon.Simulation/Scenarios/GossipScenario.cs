@@ -45,10 +45,10 @@ internal static class GossipScenario
         int others = members.Count - 1;
         double copies = settled.Average(meter.Copies), hops = Percentile99([.. settled.SelectMany(meter.Hops)]);
         double delivery = Delivery(settled, members), hopsAtMost = Math.Log2(members.Count) + 2;
-        scenario.Expect("GossipDelivery", delivery >= 1, Said($"{delivery:P4} of pairs were reached without any loss"));
+        scenario.Expect("GossipDelivery", delivery >= 1, Said($"only {delivery:P4} of deliveries succeeded on lossless links"));
         scenario.Expect(
             "GossipCopies", copies <= CopiesAtMost * others,
-            Said($"{copies} copies a message are more than {CopiesAtMost} for each of {others} others"));
+            Said($"{copies} copies per message exceed the limit of {CopiesAtMost} for each of {others} recipients"));
         scenario.Expect(
             "GossipHops", hops <= hopsAtMost, Said($"the 99th percentile of hops is {hops}, above log2({members.Count}) + 2 = {hopsAtMost:0.##}"));
 
@@ -56,7 +56,7 @@ internal static class GossipScenario
         List<TrackedBroadcast> lossy = Broadcast(scenario, origins, 30);
         scenario.Advance(TimeSpan.FromSeconds(20));
         double lossyDelivery = Delivery(lossy, members);
-        scenario.Expect("GossipRepair", lossyDelivery >= LeastOfPairs, Said($"{lossyDelivery:P4} of pairs were reached with {Loss:P0} of frames lost"));
+        scenario.Expect("GossipRepair", lossyDelivery >= LeastOfPairs, Said($"{lossyDelivery:P4} of deliveries succeeded with {Loss:P0} of frames lost"));
 
         (List<TrackedBroadcast> duringCrashes, List<SimulatedPeer> survivors) = Kill(scenario, members);
         scenario.Advance(Repair);
@@ -64,7 +64,7 @@ internal static class GossipScenario
         double crashDelivery = Delivery(duringCrashes, survivors);
         scenario.Expect(
             "GossipRepair", crashDelivery >= LeastOfPairs,
-            Said($"{crashDelivery:P4} of {pairs} pairs were reached with {Loss:P0} of frames lost and a fifth of the peers killed"));
+            Said($"{crashDelivery:P4} of {pairs} deliveries succeeded with {Loss:P0} of frames lost and a fifth of the peers killed"));
         return scenario.Result(
             ("delivery", delivery),
             ("copiesPerMessage", Math.Round(copies, 1)),
@@ -136,7 +136,7 @@ internal static class GossipScenario
             entry => entry.Connected.Count(peer => peer != entry.Message.Sender && !entry.Message.Reached.Contains(peer.Id)));
         int mostCutOff = Math.Max(SmallIsland, members.Count / 10);
         scenario.Expect("GossipDelivery", missed == 0, $"{missed} deliveries to connected peers are missing where half of the members are 1.1.3");
-        scenario.Expect("LegacyIslands", cutOff <= mostCutOff, $"{cutOff} members have no path to the native peers; at most {mostCutOff} may");
+        scenario.Expect("LegacyIslands", cutOff <= mostCutOff, $"{cutOff} members have no path to the native peers; the limit is {mostCutOff}");
         List<TrackedBroadcast> broadcasts = [.. sent.Select(entry => entry.Message)];
         return scenario.Result(
             ("mixedDelivery", Delivery(broadcasts, members)),

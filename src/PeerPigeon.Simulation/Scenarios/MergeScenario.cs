@@ -49,7 +49,7 @@ internal static class MergeScenario
 
         scenario.Expect(
             nameof(RecordsSurvive), differing.Count == 0,
-            string.Create(CultureInfo.InvariantCulture, $"{ConvergenceTimeout.TotalMinutes:0} minutes after the halves met, members do not read the same winner of {differing.Count} keys: {string.Join(", ", differing.Take(5))}"));
+            string.Create(CultureInfo.InvariantCulture, $"{ConvergenceTimeout.TotalMinutes:0} minutes after the partition healed, members still disagree on {differing.Count} keys: {string.Join(", ", differing.Take(5))}"));
         scenario.CheckRecovery();
         return scenario.Result(
             ("writes", ledger.Written),
@@ -85,7 +85,7 @@ internal static class MergeScenario
 
         scenario.AdvanceUntil(() => answered == asked, TimeSpan.FromSeconds(60));
         if (answered < asked)
-            wrong.Add("reads without an answer");
+            wrong.Add("reads that did not complete");
         return [.. wrong];
     }
 }

@@ -45,7 +45,7 @@ internal sealed class RecordForger(ScenarioContext scenario, RecordLedger ledger
         {
             scenario.Expect(
                 nameof(RecordsSurvive), Offered < 20 || scenario.World.Peers.Sum(peer => peer.Counters.Dht.Refused(verdict)) > 0,
-                $"no member counts a record as {verdict}, though a liar offered some");
+                $"no member rejected a record as {verdict}, although such records were sent");
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class RecordForger(ScenarioContext scenario, RecordLedger ledger
         byte[] text = System.Text.Encoding.UTF8.GetBytes(
             record.Encode().ToString().Replace("\"networkName\":\"elsewhere\",", "", StringComparison.Ordinal));
         if (!RawJson.TryParse(text, ProtocolLimits.Default, out RawJson json, out Rejection fault))
-            throw new InvalidOperationException($"what the liar says is no JSON: {fault.Detail}");
+            throw new InvalidOperationException($"the forged record is not valid JSON: {fault.Detail}");
         // The likely owners of the key, which readers will query.
         foreach (SimulatedPeer owner in up.Where(peer => peer != sender)
             .OrderBy(peer => RingPosition.OfPeer(peer.Id), Comparer<RingPosition>.Create(position.Nearer))

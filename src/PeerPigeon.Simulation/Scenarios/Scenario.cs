@@ -52,7 +52,7 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
     [
         new(
             "mesh",
-            "peers join one network in a burst, beside a second one; it becomes one component, and broadcasts reach each member once",
+            "peers join two networks in a burst; each network becomes connected, and broadcasts reach each of its members once",
             20,
             MeshScenario.Run),
         new(
@@ -62,23 +62,23 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
         new(
             "called-off", "a peer rejoins before its partner reaches the global network, which cancels the fallback", 12,
             FallbackScenarios.CalledOff),
-        new("both-fell-back", "pairs that cannot link both fall back, and both come home once they can", 12, FallbackScenarios.BothFellBack),
+        new("both-fell-back", "both peers of a partitioned pair fall back, and return when the partition heals", 12, FallbackScenarios.BothFellBack),
         new(
             "hub-restart", "the hub restarts with a new epoch; links survive, and no peer falls back early", 18,
             FaultScenarios.HubRestart),
         new("partition", "partitions, including a one-way partition; every network reconnects afterwards", 20, FaultScenarios.Partition),
         new("unreachable", "the only other home peer is unreachable; the remaining peer still falls back", 12, FallbackScenarios.Unreachable),
         new(
-            "former-id", "a peer comes back under another id while the hub still holds its old session: it does not count that session as another peer", 12,
+            "former-id", "a peer restarts with a new id while the hub still holds its old session; it does not count that session as another peer", 12,
             FormerIdScenario.Run),
         new(
             "foreign-hub", "with a 1.1.3 hub and peers: a peer in fallback detects its partner and returns", 16,
             FaultScenarios.LegacyHub),
-        new("disallow", "fallback is forbidden while in the global network, and allowed again", 12, FallbackScenarios.Disallow),
+        new("disallow", "fallback is disabled while peers are in the global network, and then enabled again", 12, FallbackScenarios.Disallow),
         new("strict", "strict peers are alone for a minute; they send nothing to the global network", 12, FallbackScenarios.Strict),
         new(
             "private",
-            "a network whose key changes while members come and go; outsiders and holders of an old key receive nothing, and nothing is sent unencrypted", 8,
+            "a private network rotates its key while members restart; outsiders and holders of an old key receive nothing, and nothing is sent unencrypted", 8,
             PrivateScenario.Run),
         new(
             "bridge", "two networks and three bridges between them, one with forged grants; each message reaches the other network once", 12,
@@ -89,7 +89,7 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
         },
         new(
             "gossip",
-            "members of one network broadcast: copies and hops once the trees have settled, then 10 % of frames lost, a fifth killed, and half of them 1.1.3",
+            "measures the copies and hops of broadcasts, then their delivery with 10% frame loss, 20% crashed peers or 50% legacy peers",
             200,
             GossipScenario.Run),
         new(
@@ -101,16 +101,16 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
         new(
             "members", "members join, are partitioned, crash, vanish and leave; all member lists converge", 30,
             MembersScenario.Run),
-        new("churn", "members of many networks come and go for ten minutes (an hour, from 1,000 peers on)", 100, ChurnScenario.Run),
+        new("churn", "members of many networks join and leave for ten minutes, or for an hour with 1,000 or more peers", 100, ChurnScenario.Run),
         new(
             "dm",
-            "random pairs send direct messages, also to peers of 1.1.3, while some crash, and while one frame in ten is lost; every acknowledged message has arrived",
+            "peers send direct messages to native and legacy peers, with crashes and 10% frame loss; every acknowledged message arrives",
             100,
             DirectMessageScenario.Run),
-        new("dht", "records are written and read while a fifth of the members comes and goes each hour, and a malicious peer offers records (six hours, from 1,000 peers on)", 100, RecordScenario.Run),
+        new("dht", "members write and read records with 20% churn per hour and forged records, for up to six hours depending on the size", 100, RecordScenario.Run),
         new(
             "merge",
-            "two halves are apart for an hour and both write, also the same keys; together again, all members read the same within ten minutes", 20,
+            "two partitions write the same keys for an hour; all members converge within ten minutes after the partition heals", 20,
             MergeScenario.Run),
         new(
             "cut-off",
@@ -125,6 +125,6 @@ public sealed record Scenario(string Name, string Summary, int DefaultNodes, Fun
             "services", "services publish, ask and enqueue while members crash, are partitioned and fall back; no request runs twice by mistake", 12,
             ServicesScenario.Run),
         new("topic-cost", "compares the bytes of a topic message with five subscribers to those of a broadcast", 200, TopicCostScenario.Run),
-        new("soak", "everything at once for at least ten minutes: two kinds of hubs, peers of 1.1.3, every kind of fault", 30, SoakScenario.Run),
+        new("soak", "injects every kind of fault in a run of at least ten minutes, with native and legacy hubs and peers", 30, SoakScenario.Run),
     ];
 }

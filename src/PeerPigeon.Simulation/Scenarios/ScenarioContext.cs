@@ -166,21 +166,21 @@ internal sealed class ScenarioContext : IDisposable
     public void ExpectAway(Pairs pairs, TimeSpan within, IReadOnlyList<Participant> senders, bool both = false)
     {
         bool away = AdvanceUntil(() => pairs.AllAway && (!both || pairs.Leavers.All(leaver => leaver.Mesh.IsUsingGlobalFallback)), within, senders);
-        Expect(nameof(FallbackEntered), away, $"not everybody who is alone is in the global network {within.TotalSeconds} s later");
+        Expect(nameof(FallbackEntered), away, $"a peer that is alone did not fall back within {within.TotalSeconds} s");
     }
 
     /// <summary>Advances time until every peer of the pairs is home and has a link there, and reports a violation on timeout.</summary>
     public void ExpectHome(Pairs pairs, TimeSpan within, IReadOnlyList<Participant> senders)
     {
         bool home = AdvanceUntil(() => pairs.AllHome, within, senders);
-        Expect(nameof(FallbackReturned), home, $"not everybody is home {within.TotalSeconds} s after home had somebody again");
+        Expect(nameof(FallbackReturned), home, $"a peer did not return within {within.TotalSeconds} s after another member became reachable");
     }
 
     /// <summary>Requires a minimum number of completed fallbacks and returns, so that a scenario cannot pass vacuously.</summary>
     public void ExpectRoundTrips(int least)
     {
-        Expect("Totals", Fallbacks >= least, $"{Fallbacks} completed fallbacks are fewer than {least}");
-        Expect("Totals", Returns >= least, $"{Returns} completed returns are fewer than {least}");
+        Expect("Totals", Fallbacks >= least, $"{Fallbacks} fallbacks completed; expected at least {least}");
+        Expect("Totals", Returns >= least, $"{Returns} returns completed; expected at least {least}");
     }
 
     /// <summary>Checks recovery after the last fault: every network becomes connected, and broadcasts reach every member exactly once.</summary>

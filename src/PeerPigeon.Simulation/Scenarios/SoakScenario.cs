@@ -31,7 +31,7 @@ internal static class SoakScenario
         scenario.Expect(
             nameof(FallbackReturned),
             scenario.AdvanceUntil(() => participants.AllHome, home, participants.Senders),
-            $"not everybody who has company at home is there {home.TotalSeconds} s after the last fault");
+            $"a peer whose home has other members did not return within {home.TotalSeconds} s after the last fault");
         records?.End();
         if (scenario.Elapsed < Least)
             scenario.AdvanceWithTraffic(Least - scenario.Elapsed, participants.Senders);

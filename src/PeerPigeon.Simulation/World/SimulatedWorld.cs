@@ -224,7 +224,7 @@ public sealed partial class SimulatedWorld : IDisposable
     {
         if (_shards is not null)
             throw new InvalidOperationException(
-                "what peers in shards answer comes on any thread: begin it at the peer's own host, and tell the world what came of it");
+                "in a sharded world, calls complete on other threads; use the Begin and PostToWorld methods of the peer's host");
         _host.Begin(action);
     }
 

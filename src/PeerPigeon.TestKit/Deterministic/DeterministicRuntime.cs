@@ -71,19 +71,19 @@ public sealed class DeterministicRuntime
     /// <summary>Rejects access from other threads while one thread drives the system.</summary>
     internal DrivingThread Thread { get; }
 
-    /// <summary>Runs one item that is ready, or else a timer that is due now; false if there is neither. Time does not move.</summary>
-    /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
+    /// <summary>Runs one ready work item, or else one due timer, without advancing time. Returns false if there is neither.</summary>
+    /// <exception cref="InvalidOperationException">Called from an actor or a continuation, or another thread has used the system.</exception>
     public bool Step() => Drive(this, static runtime => runtime.RunOne());
 
-    /// <summary>Runs items until none is ready, and timers that are due now. Time does not move.</summary>
-    /// <param name="maxSteps">Items to run at most.</param>
-    /// <returns>Items run.</returns>
-    /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
+    /// <summary>Runs ready work items and due timers until the system is idle, without advancing time.</summary>
+    /// <param name="maxSteps">The maximum number of work items to run.</param>
+    /// <returns>The number of work items that ran.</returns>
+    /// <exception cref="InvalidOperationException">Called from an actor or a continuation, or another thread has used the system.</exception>
     public long RunUntilIdle(long maxSteps = long.MaxValue) => Drive((this, maxSteps), static call => call.Item1.RunReady(call.maxSteps));
 
     /// <summary>Advances virtual time. Runs until idle, then fires each timer that falls due on the way, running until idle after each.</summary>
     /// <param name="by">How far to advance; must not be negative. Zero fires the timers that are due now.</param>
-    /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
+    /// <exception cref="InvalidOperationException">Called from an actor or a continuation, or another thread has used the system.</exception>
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
@@ -94,7 +94,7 @@ public sealed class DeterministicRuntime
     /// <param name="condition">Evaluated before each work item.</param>
     /// <param name="within">The timeout, in virtual time.</param>
     /// <returns>Whether the condition holds. If false, the system is idle and the timeout has elapsed.</returns>
-    /// <exception cref="InvalidOperationException">Called from within an item, or another thread has interfered.</exception>
+    /// <exception cref="InvalidOperationException">Called from an actor or a continuation, or another thread has used the system.</exception>
     public bool RunUntil(Func<bool> condition, TimeSpan within)
     {
         ArgumentNullException.ThrowIfNull(condition);
@@ -131,14 +131,14 @@ public sealed class DeterministicRuntime
     public void Terminate()
     {
         ActorSystem system = _system
-            ?? throw new InvalidOperationException("the runtime knows no actor system yet; get it with DeterministicRuntime.Of(system)");
+            ?? throw new InvalidOperationException("the runtime has no actor system yet; get the runtime with DeterministicRuntime.Of(system)");
         bool hasEnded = Drive((this, system), static call =>
         {
             Task end = call.system.Terminate();
             return call.Item1.RunTo(() => end.IsCompleted, TerminationTimeout);
         });
         if (!hasEnded)
-            throw new TimeoutException($"the actor system {system.Name} had not ended after {TerminationTimeout.TotalDays:0} day of virtual time (seed {Seed}); an actor does not stop");
+            throw new TimeoutException($"the actor system {system.Name} did not terminate within {TerminationTimeout.TotalDays:0} day of virtual time (seed {Seed}); an actor has not stopped");
     }
 
     /// <summary>Schedules a mailbox that has messages to process.</summary>
@@ -185,7 +185,7 @@ public sealed class DeterministicRuntime
         });
         return hasEnded ? task : throw new TimeoutException(string.Create(
             CultureInfo.InvariantCulture,
-            $"the work had not ended after {within} of virtual time (now {Now:O}, {Steps} steps, seed {Seed}); nothing is ready, and {Scheduler.Pending} timers are due later"));
+            $"the work did not complete within {within} of virtual time (now {Now:O}, {Steps} steps, seed {Seed}); nothing is ready, and {Scheduler.Pending} timers are due later"));
     }
 
     // Saturates at long.MaxValue instead of overflowing.
@@ -226,7 +226,7 @@ public sealed class DeterministicRuntime
             return false;
         // Not Wait(): Akka.NET returns null for WhenTerminated during the instant in which it starts the termination callbacks.
         if (!SpinWait.SpinUntil(() => system.WhenTerminated is { IsCompleted: true }, RealTimeTerminationTimeout))
-            throw new TimeoutException($"the actor system {system.Name} has no actors left and had not ended after {RealTimeTerminationTimeout.TotalSeconds:0} s; a termination callback has not returned");
+            throw new TimeoutException($"the actor system {system.Name} has no actors left but did not terminate within {RealTimeTerminationTimeout.TotalSeconds:0} s; a termination callback has not returned");
         return true;
     }
 
@@ -265,8 +265,8 @@ public sealed class DeterministicRuntime
         _stepsNow = 0;
         _ready.Add(item, long.MaxValue);
         string who = item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue } ? $"{queue.Owner}" : "an awaiting method";
-        return new($"{Scheduler.MostSteps:#,0} items ran at {Now:O} and time did not move (seed {Seed}); next would be {who}. Do actors answer each other for ever? "
-            + $"{DeterministicConfig.MaxSteps} raises the limit");
+        return new($"{Scheduler.MostSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. Check for an endless message loop, "
+            + $"or raise {DeterministicConfig.MaxSteps}");
     }
 
     private bool FireNext(long end)

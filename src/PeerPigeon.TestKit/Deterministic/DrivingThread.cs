@@ -22,7 +22,7 @@ internal sealed class DrivingThread(ulong seed)
         if (other != 0)
         {
             throw new InvalidOperationException(other == thread
-                ? "the deterministic runtime is running an item on this thread already; it cannot be driven from within an actor or a continuation"
+                ? "the deterministic runtime is already running a work item on this thread; it cannot be driven from within an actor or a continuation"
                 : $"thread {other} is driving the deterministic runtime; thread {thread} cannot drive it at the same time");
         }
     }
@@ -44,7 +44,7 @@ internal sealed class DrivingThread(ulong seed)
     {
         if (!IsOtherThread)
             return false;
-        RecordViolation(item, "was woken");
+        RecordViolation(item, "was scheduled");
         return true;
     }
 
@@ -61,8 +61,8 @@ internal sealed class DrivingThread(ulong seed)
     private string RecordViolation(object what, string happened)
     {
         string text = $"{what} {happened} by thread {Environment.CurrentManagedThreadId} while thread {Volatile.Read(ref _driving)} drives the deterministic actor system "
-            + $"(seed {seed}): its order could not be repeated. Let all work run in the runtime: no Task.Run, no ConfigureAwait(false), "
-            + "no PipeTo without useConfigureAwait: true, no real timers or sockets; or send before and after driving.";
+            + $"(seed {seed}): the run would not be repeatable. Keep all work in the runtime: no Task.Run, no ConfigureAwait(false), "
+            + "no PipeTo without useConfigureAwait: true, no real timers or sockets; or send only while the runtime is not being driven.";
         Fail(text);
         return text;
     }

@@ -19,7 +19,7 @@ internal sealed class SeededMailbox(Settings settings, Config config) : MailboxT
         if (owner is ActorRefWithCell { Underlying.Props.Dispatcher: var id }
             && id != Dispatchers.DefaultDispatcherId && system.Dispatchers.Lookup(id) is not (SeededDispatcher or CallingThreadDispatcher))
             scheduler.Runtime.Thread.Fail(
-                $"{owner} runs on the dispatcher '{id}', which has threads of its own, and a deterministic system has one; {Remedy(id)}");
+                $"{owner} runs on the dispatcher '{id}', which has its own threads, but a deterministic system is single-threaded; {Remedy(id)}");
         return new SeededQueue(owner, scheduler);
     }
 

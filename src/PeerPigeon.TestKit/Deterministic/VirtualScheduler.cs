@@ -65,7 +65,7 @@ internal sealed class VirtualScheduler : SchedulerBase
     {
         if (work.Entry == 0)
             return;
-        Runtime.Thread.Check("a timer", "was taken back");
+        Runtime.Thread.Check("a timer", "was cancelled");
         work.Entry = 0;
     }
 

@@ -64,7 +64,7 @@ public sealed class EventExpectation
     public Task ExpectAsync(int expectedCount, TimeSpan timeout, Func<Task> action, CancellationToken cancellationToken = default) =>
         CountAsync(expectedCount, timeout, action, cancellationToken);
 
-    /// <summary>Does not print the events while the action runs, however many there are.</summary>
+    /// <summary>Suppresses the output of matching events while the action runs.</summary>
     public void Mute(Action action, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(action);
@@ -88,7 +88,7 @@ public sealed class EventExpectation
         await action();
     }
 
-    /// <summary>Does not print the events until the result is disposed of.</summary>
+    /// <summary>Suppresses the output of matching events until the result is disposed.</summary>
     public IUnmutableFilter Mute() => Start();
 
     private static Func<bool> Returning(Action action) => () =>
@@ -121,6 +121,6 @@ public sealed class EventExpectation
         _clock.Until(() => counter.Count > expected || (counter.Count == expected && expected > 0), within, stop);
         if (counter.Count != expected)
             _clock.Fail(
-                $"expected {expected} log events within {within} after the action, but {counter.Count} came: {LogFilter.Any(_filters).Description}");
+                $"expected {expected} log events within {within} after the action, but {counter.Count} arrived: {LogFilter.Any(_filters).Description}");
     }
 }

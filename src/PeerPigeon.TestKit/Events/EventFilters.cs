@@ -29,7 +29,7 @@ public sealed class EventFilters
         where TException : Exception => Exception(typeof(TException), pattern, source);
 
     /// <summary>Matches errors caused by an exception of the given type. The text may match the log message or the exception's message.</summary>
-    /// <param name="exceptionType">The cause's type or a base of it.</param>
+    /// <param name="exceptionType">The exception type. Derived types also match.</param>
     /// <param name="message">The whole text.</param>
     /// <param name="start">The beginning of the text.</param>
     /// <param name="contains">A part of the text.</param>
@@ -59,35 +59,35 @@ public sealed class EventFilters
             yield return cause;
     }
 
-    /// <summary>Errors.</summary>
+    /// <summary>Matches log events at the error level.</summary>
     public EventExpectation Error(string? message = null, string? start = null, string? contains = null, string? source = null) =>
         Level<Error>("error", TextMatcher.Of(message, start, contains), source);
 
     /// <inheritdoc cref="Error(string, string, string, string)" />
     public EventExpectation Error(Regex pattern, string? source = null) => Level<Error>("error", TextMatcher.Of(pattern), source);
 
-    /// <summary>Warnings.</summary>
+    /// <summary>Matches log events at the warning level.</summary>
     public EventExpectation Warning(string? message = null, string? start = null, string? contains = null, string? source = null) =>
         Level<Warning>("warning", TextMatcher.Of(message, start, contains), source);
 
     /// <inheritdoc cref="Warning(string, string, string, string)" />
     public EventExpectation Warning(Regex pattern, string? source = null) => Level<Warning>("warning", TextMatcher.Of(pattern), source);
 
-    /// <summary>Entries of level info.</summary>
+    /// <summary>Matches log events at the info level.</summary>
     public EventExpectation Info(string? message = null, string? start = null, string? contains = null, string? source = null) =>
         Level<Info>("info", TextMatcher.Of(message, start, contains), source);
 
     /// <inheritdoc cref="Info(string, string, string, string)" />
     public EventExpectation Info(Regex pattern, string? source = null) => Level<Info>("info", TextMatcher.Of(pattern), source);
 
-    /// <summary>Entries of level debug.</summary>
+    /// <summary>Matches log events at the debug level.</summary>
     public EventExpectation Debug(string? message = null, string? start = null, string? contains = null, string? source = null) =>
         Level<Debug>("debug", TextMatcher.Of(message, start, contains), source);
 
     /// <inheritdoc cref="Debug(string, string, string, string)" />
     public EventExpectation Debug(Regex pattern, string? source = null) => Level<Debug>("debug", TextMatcher.Of(pattern), source);
 
-    /// <summary>Entries of one level.</summary>
+    /// <summary>Matches log events at the given level.</summary>
     public EventExpectation ForLogLevel(
         LogLevel logLevel, string? message = null, string? start = null, string? contains = null, string? source = null) =>
         ForLogLevel(logLevel, TextMatcher.Of(message, start, contains), source);
@@ -111,20 +111,20 @@ public sealed class EventFilters
             logEvent is TLogEvent && from.Matches(logEvent.LogSource) && text.Matches(Text(logEvent)));
     }
 
-    /// <summary>Dead letters.</summary>
+    /// <summary>Matches all dead letters.</summary>
     public EventExpectation DeadLetter() => DeadLetter(typeof(object), static _ => true, source: null);
 
-    /// <summary>Dead letters with a message of that type.</summary>
+    /// <summary>Matches dead letters whose message has the given type.</summary>
     public EventExpectation DeadLetter<TMessage>(string? source = null) => DeadLetter(typeof(TMessage), static _ => true, source);
 
-    /// <summary>Dead letters with a message of that type that fulfils a condition.</summary>
+    /// <summary>Matches dead letters whose message has the given type and satisfies a predicate.</summary>
     public EventExpectation DeadLetter<TMessage>(Func<TMessage, bool> isMatch, string? source = null) =>
         DeadLetter(typeof(TMessage), message => isMatch((TMessage)message), source);
 
-    /// <summary>Dead letters with a message of that type.</summary>
+    /// <summary>Matches dead letters whose message has the given type.</summary>
     public EventExpectation DeadLetter(Type type, string? source = null) => DeadLetter(type, static _ => true, source);
 
-    /// <summary>Dead letters with a message of that type that fulfils a condition.</summary>
+    /// <summary>Matches dead letters whose message has the given type and satisfies a predicate.</summary>
     public EventExpectation DeadLetter(Type type, Func<object, bool> isMatch, string? source = null)
     {
         ArgumentNullException.ThrowIfNull(type);
@@ -134,10 +134,10 @@ public sealed class EventFilters
                 && type.IsInstanceOfType(letter.Message) && isMatch(letter.Message) && from.Matches(logEvent.LogSource));
     }
 
-    /// <summary>Any entry that fulfils a condition.</summary>
+    /// <summary>Matches log events that satisfy a predicate.</summary>
     public EventExpectation Custom(Predicate<LogEvent> predicate) => Apply("custom filter", logEvent => predicate(logEvent));
 
-    /// <summary>Entries of one type that fulfil a condition.</summary>
+    /// <summary>Matches log events of the given type that satisfy a predicate.</summary>
     public EventExpectation Custom<TLogEvent>(Predicate<TLogEvent> predicate)
         where TLogEvent : LogEvent => Apply(
             $"custom filter of {typeof(TLogEvent).Name}", logEvent => logEvent is TLogEvent typed && predicate(typed));

@@ -116,7 +116,7 @@ public partial class DeterministicTestKit
 
     public new Terminated ExpectTerminated(
         IActorRef target, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>
-        base.ExpectTerminated(target, _inbox.Await($"the end of {target}", timeout, hint, cancellationToken), hint, cancellationToken);
+        base.ExpectTerminated(target, _inbox.Await($"the termination of {target}", timeout, hint, cancellationToken), hint, cancellationToken);
 
     public new ValueTask<Terminated> ExpectTerminatedAsync(
         IActorRef target, TimeSpan? timeout = null, string? hint = null, CancellationToken cancellationToken = default) =>

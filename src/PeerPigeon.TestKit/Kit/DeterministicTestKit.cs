@@ -70,7 +70,7 @@ public partial class DeterministicTestKit : Akka.TestKit.Xunit2.TestKit
         }
         catch (TimeoutException stuck)
         {
-            throw new TimeoutException($"{stuck.Message}. What is left:\n{((ExtendedActorSystem)system).PrintTree()}", stuck);
+            throw new TimeoutException($"{stuck.Message}. Remaining actors:\n{((ExtendedActorSystem)system).PrintTree()}", stuck);
         }
     }
 

@@ -21,11 +21,11 @@ internal static class KitConfig
         HoconSettings settings = HoconSettings.Of(own, "akka");
         if (!settings.GetBoolean("akka.actor.deterministic.enabled", otherwise: true))
             throw new ConfigurationException(
-                "akka.actor.deterministic.enabled is off; a test on threads has Akka.TestKit.Xunit2.TestKit as its base");
+                "akka.actor.deterministic.enabled is off; to test on real threads, derive from Akka.TestKit.Xunit2.TestKit instead");
         if (settings.GetStringList("akka.loggers").FirstOrDefault(IsActor) is { } actor)
         {
             throw new ConfigurationException(
-                $"akka.loggers names {actor}, an actor: its system would wait for it before the test can run it; omit it, and subscribe to Sys.EventStream in the test");
+                $"akka.loggers names {actor}, which is an actor and would block the startup of a deterministic system; omit it, and subscribe to Sys.EventStream in the test");
         }
 
         return setup.WithSetup(bootstrap.WithConfig(own.WithFallback(Logger).WithFallback(DeterministicRuntime.Config(seed: 0))));

@@ -211,7 +211,7 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
     {
         TimeSpan took = Now - block.Start;
         if (took < block.Min)
-            Fail($"the block took {took}, it should have taken at least {block.Min}{Show.Hint(block.Hint)}");
+            Fail($"the block took {took}, but should have taken at least {block.Min}{Show.Hint(block.Hint)}");
         if (!_lastWaitRunsToTimeout && took > block.Max + epsilon.GetValueOrDefault())
             Fail($"the block took {took}, which exceeds {block.Max}{Show.Hint(block.Hint)}");
     }

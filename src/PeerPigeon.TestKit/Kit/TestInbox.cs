@@ -21,7 +21,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
     {
         TimeSpan within = clock.RemainingOrDilated(timeout);
         if (!Arrival(within, stop))
-            clock.Fail($"expected {expected}, but nothing came within {within}{Show.Hint(hint)}");
+            clock.Fail($"expected {expected}, but nothing arrived within {within}{Show.Hint(hint)}");
         return TimeSpan.Zero;
     }
 
@@ -35,7 +35,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
     {
         TimeSpan start = clock.Now;
         if (clock.Pass(() => kit.HasMessages, duration, stop) && TakeNow() is { } taken)
-            clock.Fail($"expected no message for {duration}, but {Show.One(taken.Message)} came from {taken.Sender} after {clock.Now - start}");
+            clock.Fail($"expected no message for {duration}, but {Show.One(taken.Message)} arrived from {taken.Sender} after {clock.Now - start}");
     }
 
     /// <summary>Takes the next message; null if none comes in time.</summary>
@@ -53,7 +53,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
             if (Take(clock.Left(end), stop) is { } taken)
                 received.Add(taken.Message);
             else
-                clock.Fail($"expected {count} messages within {max}, but only {received.Count} came: {Show.List(received)}");
+                clock.Fail($"expected {count} messages within {max}, but only {received.Count} arrived: {Show.List(received)}");
         }
 
         return received;
@@ -82,7 +82,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
             dropped.Add(taken.Message);
         }
 
-        clock.Fail($"no {typeof(T).Name} that matches came within {within}{Show.Hint(hint)}; dropped: {Show.List(dropped)}");
+        clock.Fail($"no matching {typeof(T).Name} arrived within {within}{Show.Hint(hint)}; dropped: {Show.List(dropped)}");
         return default!;
     }
 
@@ -92,7 +92,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         for (TimeSpan end = clock.Now + clock.RemainingOrDilated(max); Take(clock.Left(end), stop) is { } taken;)
         {
             if (taken.Message is T)
-                clock.Fail($"did not expect {Show.Type<T>()}, but {Show.One(taken.Message)} came from {taken.Sender}");
+                clock.Fail($"did not expect {Show.Type<T>()}, but {Show.One(taken.Message)} arrived from {taken.Sender}");
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         {
             received.Add(taken.Message);
             if (received.Count > most)
-                clock.Fail($"expected silence after at most {most} messages, but {received.Count} came: {Show.List(received)}");
+                clock.Fail($"expected silence after at most {most} messages, but {received.Count} arrived: {Show.List(received)}");
         }
 
         return received;
@@ -155,13 +155,13 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         {
             if (Take(clock.Left(end), stop) is not { } taken)
             {
-                clock.Fail($"expected {Show.List(expected)} within {max}, but missed {Show.List(missing)}");
+                clock.Fail($"expected {Show.List(expected)} within {max}, but did not receive {Show.List(missing)}");
                 break;
             }
 
             int index = taken.Message is TMessage message ? missing.FindIndex(one => matches(one, message)) : -1;
             if (index < 0)
-                clock.Fail($"expected {Show.List(missing)}, but {Show.One(taken.Message)} came from {taken.Sender}");
+                clock.Fail($"expected {Show.List(missing)}, but {Show.One(taken.Message)} arrived from {taken.Sender}");
             missing.RemoveAt(index);
             received.Add((TMessage)taken.Message);
         }

@@ -59,7 +59,7 @@ public sealed class TestWorld : IDisposable
         ArgumentNullException.ThrowIfNull(system);
         System = system;
         Runtime = DeterministicRuntime.Of(system)
-            ?? throw new ArgumentException($"the actor system {system.Name} runs on threads; make it with DeterministicRuntime.Config(seed), or use the one of a DeterministicTestKit", nameof(system));
+            ?? throw new ArgumentException($"the actor system {system.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), or use DeterministicTestKit.Sys", nameof(system));
         _random = new(seed);
         _keys = new(_random.Fork());
         _config = system.Settings.Config.WithFallback(MeshSettings.Reference).WithFallback(HubConfig.Reference);
@@ -84,7 +84,7 @@ public sealed class TestWorld : IDisposable
     /// <summary>The first hub.</summary>
     public TestHub Hub { get; }
 
-    /// <summary>Every hub.</summary>
+    /// <summary>All hubs, in the order in which they were added.</summary>
     public IReadOnlyList<TestHub> Hubs => _hubs;
 
     /// <summary>All peers, in the order in which they were added.</summary>
@@ -130,7 +130,7 @@ public sealed class TestWorld : IDisposable
         configure(options);
         options.Validate();
         TestHub hub = options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
-            ?? throw new ValidationException($"SignalingUrl: no hub of this test is at {options.SignalingUrl}; there are {string.Join(", ", _hubs.Select(known => known.Address))}");
+            ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
         var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub);
         _peers.Add(peer);
         return peer;

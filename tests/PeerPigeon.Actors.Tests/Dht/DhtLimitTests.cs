@@ -41,7 +41,7 @@ public sealed class DhtLimitTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, "later one")]            // another writer, a moment later
+    [InlineData(1, "write won")]            // another writer, a moment later
     [InlineData(420, "synchronize the clocks")]     // another writer, by a clock that is seven minutes ahead
     public void Write_that_loses_to_another_is_not_reported_as_successful(int secondsAhead, string reason)
     {

@@ -48,7 +48,7 @@ public sealed class DhtTests : IDisposable
         DhtProtocol.PutDone done = asker.Only<DhtProtocol.PutDone>();
         Assert.Equal(0, done.Owners);
         Assert.Equal(
-            "2 members refused it because its timestamp is ahead of their clocks; correct this machine's clock; 1 member had no room for it; 2 members did not take it",
+            "2 members refused it because its timestamp is ahead of their clocks; correct this machine's clock; 1 member had no room for it; 2 members refused it",
             done.Shortfall);
     }
 
@@ -67,7 +67,7 @@ public sealed class DhtTests : IDisposable
     {
         DhtProtocol.PutDone done = _bench.Put("a", "one").Only<DhtProtocol.PutDone>();
 
-        Assert.Equal((0, "no other member is known that could hold it"), (done.Owners, done.Shortfall));
+        Assert.Equal((0, "no other member is available to store it"), (done.Owners, done.Shortfall));
     }
 
     [Fact]
@@ -295,6 +295,32 @@ public sealed class DhtTests : IDisposable
             StringComparison.Ordinal);
 
         Assert.Equal(MeshErrors.Frozen, _bench.Ask(new DhtProtocol.Put("a", RawJson.FromString("two"), frozen)).Only<MeshProtocol.Refused>().Code);
+    }
+
+    [Fact]
+    public void Write_to_a_deleted_frozen_key_names_the_deletion_as_the_cause()
+    {
+        var put = new DhtProtocol.Put("a", RawJson.FromString("one"), new() { Space = RecordSpace.Frozen });
+        string key = _bench.Ask(put).Only<DhtProtocol.PutDone>().Key.Name;
+        _bench.Ask(new DhtProtocol.Delete(key, DhtGetOptions.Default)).Only<DhtProtocol.PutDone>();
+
+        MeshProtocol.Refused refused = _bench.Ask(put).Only<MeshProtocol.Refused>();
+
+        Assert.Equal(MeshErrors.Conflict, refused.Code);
+        Assert.Contains("is frozen and was deleted", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, "00:00:00")]
+    [InlineData(25, "1.01:00:00")]
+    public void Invalid_time_to_live_is_refused_with_its_value_and_range(int hours, string shown)
+    {
+        var put = new DhtProtocol.Put("a", RawJson.FromString("one"), new() { TimeToLive = TimeSpan.FromHours(hours) });
+
+        MeshProtocol.Refused refused = _bench.Ask(put).Only<MeshProtocol.Refused>();
+
+        Assert.Equal(MeshErrors.BadContent, refused.Code);
+        Assert.StartsWith($"time to live {shown} must be from 1 ms to 24 hours", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -136,7 +136,7 @@ public sealed class DrivingTests : IDisposable
         }));
         driver.Tell("go");
         var failure = Assert.Throws<InvalidOperationException>(() => Runtime.RunUntilIdle());
-        Assert.Contains("order could not be repeated", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("would not be repeatable", failure.Message, StringComparison.Ordinal);
         Assert.Contains("seed 1", failure.Message, StringComparison.Ordinal);
         Runtime.RunUntilIdle();
         Assert.Equal(0, heard);
@@ -155,7 +155,7 @@ public sealed class DrivingTests : IDisposable
         }));
         actor.Tell("go");
         var failure = Assert.Throws<InvalidOperationException>(() => Runtime.RunUntilIdle());
-        Assert.Contains("order could not be repeated", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("would not be repeatable", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -190,11 +190,11 @@ public sealed class DrivingTests : IDisposable
         world.Runtime.RunUntilIdle();
         opener.Tell("open");
         Assert.Contains(
-            "order could not be repeated", Assert.Throws<InvalidOperationException>(() => world.Runtime.RunUntilIdle()).Message,
+            "would not be repeatable", Assert.Throws<InvalidOperationException>(() => world.Runtime.RunUntilIdle()).Message,
             StringComparison.Ordinal);
 
         // The waiter was never woken, and so it never ends.
-        Assert.Contains("an actor does not stop", Assert.Throws<TimeoutException>(world.Runtime.Terminate).Message, StringComparison.Ordinal);
+        Assert.Contains("an actor has not stopped", Assert.Throws<TimeoutException>(world.Runtime.Terminate).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -156,7 +156,7 @@ public sealed class ShutdownTests
         using var system = ActorSystem.Create("threads", HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"));
 
         Assert.Contains(
-            "threads runs on threads", Assert.Throws<InvalidOperationException>(() => new DeterministicTestKit(system)).Message,
+            "is not deterministic", Assert.Throws<InvalidOperationException>(() => new DeterministicTestKit(system)).Message,
             StringComparison.Ordinal);
 
         await system.Terminate();

@@ -208,7 +208,7 @@ public sealed class TestWorldTests : IDisposable
 
     [Theory]
     [InlineData("a:b", null, "NetworkName")]
-    [InlineData("team", "ws://elsewhere:3000", "no hub of this test is at ws://elsewhere:3000/; there are ws://hub.test:3000/")]
+    [InlineData("team", "ws://elsewhere:3000", "this test has no hub at ws://elsewhere:3000/; use one of ws://hub.test:3000/")]
     public void Invalid_option_is_named_in_the_error(string network, string? hub, string named) => Assert.Contains(
         named,
         Assert.Throws<ValidationException>(() => _world.AddPeer(mesh =>
@@ -234,7 +234,7 @@ public sealed class TestWorldTests : IDisposable
     {
         using ActorSystem system = ActorSystem.Create("threads", HoconConfig.Parse("akka { loglevel = OFF, stdout-loglevel = OFF }"));
 
-        Assert.Contains("threads runs on threads", Assert.Throws<ArgumentException>(() => new TestWorld(system)).Message, StringComparison.Ordinal);
+        Assert.Contains("is not deterministic", Assert.Throws<ArgumentException>(() => new TestWorld(system)).Message, StringComparison.Ordinal);
 
         await system.Terminate();
     }

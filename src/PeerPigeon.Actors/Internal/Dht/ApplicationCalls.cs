@@ -18,7 +18,7 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
     /// <summary>The error for a read that timed out, so the record may exist although it was not found.</summary>
     public Refused TimedOut => new(
         MeshErrors.Busy,
-        $"the members of network '{network}' that would have the record did not all answer within {_settings.LookupTimeout.TotalSeconds:0.###} s "
+        $"some holders of the record in network '{network}' did not respond within {_settings.LookupTimeout.TotalSeconds:0.###} s "
         + "(dht.lookup.timeout); read it again later");
 
     /// <summary>Starts a call.</summary>

@@ -69,7 +69,7 @@ internal sealed class DhtShardActor : UntypedActor, IWithUnboundedStash
         switch (message)
         {
             case Opened m: OnOpened(m); break;
-            case OpenFailed m: throw new InvalidOperationException($"records of slice {_slice} of '{_network}' cannot be opened", m.Error);
+            case OpenFailed m: throw new InvalidOperationException($"record shard {_slice} of network '{_network}' cannot be opened", m.Error);
             default: Stash.Stash(); break;
         }
     }

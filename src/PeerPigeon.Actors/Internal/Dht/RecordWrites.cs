@@ -62,6 +62,9 @@ internal sealed class RecordWrites(
                 $"value of {bytes} bytes exceeds the limit of {_settings.ValueBytes} bytes (dht.value-bytes); split it");
         if (key.Owner is { } owner && mesh.Ports.Key?.Id.SameBytes(owner) != true)
             return new(MeshErrors.NotOwner, $"key '{key.Name}' belongs to peer {owner}, and only its owner can write it; choose another key");
+        if (put.Options.TimeToLive is { } ttl && (long)ttl.TotalMilliseconds is < 1 or > DhtRecord.LifetimeMs)
+            return new(
+                MeshErrors.BadContent, $"time to live {ttl} must be from 1 ms to 24 hours; omit it to have the record renewed while this peer runs");
         try
         {
             Make(put, key, mesh.Stamp(clock.Now), version: 1, created: null);
@@ -69,7 +72,7 @@ internal sealed class RecordWrites(
         }
         catch (ArgumentException error)
         {
-            return new(MeshErrors.BadContent, $"the value cannot be written: {error.Message}");
+            return new(MeshErrors.BadContent, $"the value cannot be written: {error.MessageWithoutParamName()}");
         }
     }
 
@@ -108,7 +111,7 @@ internal sealed class RecordWrites(
     private static object Outcome(DhtKey key, SpreadResult spread) =>
         spread.Later is { } later ? new Refused(
             MeshErrors.Conflict,
-            $"key '{key.Name}' was written by peer {later.Publisher} at the same time, and that write is the later one; read it and write again")
+            $"key '{key.Name}' was written by peer {later.Publisher} at the same time, and that write won; read the key and retry")
         : spread.IsAhead ? new Refused(
             MeshErrors.Conflict,
             $"key '{key.Name}' has a timestamp ahead of this peer's clock, so members keep that value; synchronize the clocks, then write again")
@@ -117,10 +120,12 @@ internal sealed class RecordWrites(
     private static Refused RefusedAs(RecordVerdict verdict, DhtKey key) => verdict switch
     {
         RecordVerdict.Full => new(
-            MeshErrors.StoreFull, "no room for another record, or it cannot be written to disk (dht.store); delete some, or raise the limit"),
+            MeshErrors.StoreFull, "the record store is full or cannot be written to disk; check the disk, or raise dht.store.records and dht.store.bytes"),
         RecordVerdict.NotOwner => new(MeshErrors.NotOwner, $"key '{key.Name}' belongs to peer {key.Owner}, and only its owner can write it"),
-        RecordVerdict.Frozen => new(MeshErrors.Frozen, $"key '{key.Name}' is frozen and has another value; its first one stays"),
-        _ => new(MeshErrors.Conflict, $"key '{key.Name}' was written by another peer at the same time ({verdict}); read it and write again"),
+        RecordVerdict.Frozen => new(MeshErrors.Frozen, $"key '{key.Name}' is frozen and already has a different value; choose another key"),
+        RecordVerdict.Tombstoned when key.IsFrozen => new(
+            MeshErrors.Conflict, $"key '{key.Name}' is frozen and was deleted; choose another key, or wait until 24 hours after the deletion"),
+        _ => new(MeshErrors.Conflict, $"key '{key.Name}' was written by another peer at the same time ({verdict}); read the key and retry"),
     };
 
     private sealed record PendingWrite(long Call, Lookup Lookup, Func<long, long, DhtRecord> Make);

@@ -43,7 +43,7 @@ internal sealed class StoreShortfall
 
     /// <summary>Describes the causes and their remedies in a sentence.</summary>
     public string Describe() => _members.Count == 0
-        ? "no other member is known that could hold it"
+        ? "no other member is available to store it"
         : string.Join("; ", _members.Select(counted => $"{counted.Value} {(counted.Value == 1 ? "member" : "members")} {DescribeCause(counted.Key)}"));
 
     private static string DescribeCause(string cause) => cause switch
@@ -54,7 +54,7 @@ internal sealed class StoreShortfall
         TooLarge => "refused the value as too large",
         Forged => "found its signature invalid",
         Silent => "did not answer in time",
-        _ => "did not take it",
+        _ => "refused it",
     };
 
     private void Add(string cause) => _members[cause] = _members.GetValueOrDefault(cause) + 1;

@@ -18,14 +18,14 @@ internal sealed class DocumentCatalogue(DocumentTable table)
         if (opened is { IsArriving: true })
             throw new MeshException(
                 MeshErrors.Busy,
-                $"document '{opened.Label}' is still arriving: {table.PartsOf(head).Count()} of {head.Parts} parts are here; read it again soon");
+                $"document '{opened.Label}' is still arriving: {table.PartsOf(head).Count()} of {head.Parts} parts have been received; read it again soon");
         return opened is { Value.IsAbsent: false }
             ? WithConflicts(DocumentMapper.Of(table.Network, table.Cache.Load(head), opened), head)
             : throw new MeshException(
                 MeshErrors.NotReadable,
                 opened is null
-                    ? "the document was encrypted with a network key that this peer does not have; start it with the key file of the others"
-                    : $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant it to this peer");
+                    ? "the document was encrypted with a network key that this peer does not have; restart the peer with the key file that the other members use"
+                    : $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant this peer access");
     }
 
     /// <summary>The document whose visible version this is; null if it is not readable here.</summary>

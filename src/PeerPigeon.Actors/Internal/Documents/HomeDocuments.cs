@@ -104,7 +104,7 @@ internal sealed class HomeDocuments
         GetReceipt m => Queues.Outbox.GetReceipt(m.MessageId),
         GetUsage => DocumentUsage.Of(_table.Replica, _blocked.Owners),
         FindStale m => new Reencryption(_context.Mesh, _table, _names).Find(m.Branch),
-        _ => throw new InvalidOperationException($"{command.GetType().Name} is not a call about documents"),
+        _ => throw new InvalidOperationException($"{command.GetType().Name} is not a document command"),
     };
 
     /// <summary>Queues a write behind earlier writes to the same name, with or without an owner prefix.</summary>
@@ -161,7 +161,7 @@ internal sealed class HomeDocuments
                 case Clear m: _shared.Clear(m, End); break;
                 case Block m: _blocked.Set(m, End); Sync.OnMembers(isAnyNew: true); break;
                 case Rewrite m: Rewrite(_table.Entries.At(m.Place).FirstOrDefault(head => head.Id == m.Id), End); break;
-                default: throw new InvalidOperationException($"{call.GetType().Name} writes no document");
+                default: throw new InvalidOperationException($"{call.GetType().Name} is not a document write");
             }
         }
         catch (MeshException refused)

@@ -59,7 +59,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => _home.End("an internal error ended this call, or the mesh has ended");
+    protected override void PostStop() => _home.End("the call was interrupted by an internal error or by the shutdown of the mesh");
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
@@ -157,7 +157,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (home == _home.Network)
             return;
         _home.End("the mesh has changed its home network");
-        RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again there"));
+        RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again"));
         _context.Memory.Clear();
         _context.View.DocumentCatchUp = CatchUpState.Pending;
         _isLoaded = false;

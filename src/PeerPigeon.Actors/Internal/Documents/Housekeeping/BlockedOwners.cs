@@ -45,9 +45,9 @@ internal sealed class BlockedOwners
         }
 
         if (_mesh.Ports.Key?.Id.SameBytes(block.Owner) == true)
-            throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is this one; delete its documents instead");
+            throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is the local peer, which cannot be blocked; delete its documents instead");
         if (_notes.Count >= MaxOwners)
-            throw new MeshException(MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock those that no member keeps any more");
+            throw new MeshException(MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock owners whose documents no longer exist");
         // Drop first, because the note may not fit otherwise.
         int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
         note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(

@@ -19,7 +19,7 @@ internal static class DocumentUsage
 
     /// <summary>The health warning for a nearly full store; null if it is not nearly full.</summary>
     public static string? Shortage(DocumentReplica replica) => replica.IsNearlyFull
-        ? $"documents take {replica.Table.Bytes} of {replica.Bounds.MaxBytes} bytes and {replica.Table.Count - replica.Table.Deletions} of "
+        ? $"documents use {replica.Table.Bytes} of {replica.Bounds.MaxBytes} bytes and {replica.Table.Count - replica.Table.Deletions} of "
             + $"{replica.Bounds.MaxRecords} entries (storage.bytes, storage.documents); pigeon store usage shows what fills the store"
         : null;
 

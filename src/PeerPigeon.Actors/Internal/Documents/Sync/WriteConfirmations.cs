@@ -48,8 +48,8 @@ internal sealed class WriteConfirmations(
         _waits[wait.Id] = wait;
         clock.Once(asker, within, () => End(wait, new MeshProtocol.Refused(
             MeshErrors.NotAcknowledged,
-            $"{wait.Copies} of {members} other members have confirmed the writes on their disks within {within.TotalSeconds:0.###} s; only members "
-            + "with a state directory and a version after 0.2.0 confirm. The writes stay, and still spread")));
+            $"{wait.Copies} of {members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
+            + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate")));
         AskAll(wait);
     }
 

@@ -37,7 +37,7 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     {
         if (mesh.Ports.Key is not { } own)
             throw new MeshException(
-                MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot count; omit the id, or use a map");
+                MeshErrors.NotOwner, "this peer has an explicit id and no key, so it cannot add to a counter; omit the id, or use a map");
         long total = Get(count.Name).Value;      // before the write, so that a counter that cannot be read is not changed
         DhtKey key = names.CollectionKey(count.Name);
         writers.Run.RotateReplicaIfForged([], table.Replica.Origins.EndedOf(owner: null, writers.Run.Replica), isOwned: false);

@@ -67,7 +67,7 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
         if (asked is null && exists && !found!.IsOwned && _key is not null && options.IfVersion != held!.Version)
             throw new MeshException(
                 MeshErrors.Conflict,
-                $"there is a shared document '{name}', which every member can read; specify the space: shared for that one, or private for one of this peer's own");
+                $"there is a shared document '{name}', which every member can read; specify the space: shared to overwrite it, or private to create a separate document");
         DocumentSpace space = asked ?? (exists ? DocumentMapper.SpaceOf(held!)
             : spelled.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private);
         if (spelled.Owner is not null)
@@ -75,7 +75,7 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
             RequireOwner(spelled, name);
             if (space == DocumentSpace.Shared || (space == DocumentSpace.Frozen) != spelled.IsFrozen)
                 throw new MeshException(
-                    MeshErrors.BadKey, $"name '{name}' is not that of a {space.ToString().ToLowerInvariant()} document; write the name without its owner");
+                    MeshErrors.BadKey, $"'{name}' is not a valid name for a {space.ToString().ToLowerInvariant()} document; write the name without its owner");
             return (table.KeyOf(spelled.Label, spelled.Owner, spelled.IsFrozen), spelled.Label, space);
         }
 
@@ -84,7 +84,7 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
             if (exists && found!.IsOwned && Find(name, owner: null, DocumentSpace.Shared) is null)
                 throw new MeshException(
                     MeshErrors.Conflict,
-                    $"this peer has a document '{name}' of its own, which would hide the shared one; delete it first, or choose another name");
+                    $"this peer owns a document '{name}', which would hide the shared one; delete it first, or choose another name");
             return (table.KeyOf(name, owner: null, isFrozen: false), name, space);
         }
 

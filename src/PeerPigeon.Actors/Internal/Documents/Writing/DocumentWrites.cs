@@ -56,7 +56,7 @@ internal sealed class DocumentWrites(
     public void SetReader(SetReader set, Action<object> end)
     {
         if (names.Find(set.Name, owner: null) is not { } key || names.Held(key) is not { IsPrivate: true } held)
-            throw new MeshException(MeshErrors.NotFound, $"there is no private document '{set.Name}' of this peer; all other documents are readable by every member");
+            throw new MeshException(MeshErrors.NotFound, $"this peer has no private document '{set.Name}'; only private documents have a list of readers");
         names.RequireOwner(key, set.Name);
         Grants grants = GrantsOf(key, set.Name);
         Document document = catalogue.Read(key)!;
@@ -80,7 +80,7 @@ internal sealed class DocumentWrites(
     {
         DhtKey key = table.Cache.Load(head).Entry.Key;
         if (table.Open(head) is not { Value.IsAbsent: false } opened)
-            throw new MeshException(MeshErrors.NotReadable, $"document '{head.DisplayName}' cannot be read here, or is not complete");
+            throw new MeshException(MeshErrors.NotReadable, $"document '{head.DisplayName}' is incomplete, or this peer cannot decrypt it");
         Grants? grants = head.IsPrivate ? GrantsOf(key, head.DisplayName!) : null;
         Write(VersionRequest.ForRewrite(key, head), opened.Label, head.DisplayName!, opened.Value, grants, end);
     }
@@ -172,7 +172,7 @@ internal sealed class DocumentWrites(
 
     private string PublicKeyOf(PeerId peer) => FindPublicKey(peer) ?? throw new MeshException(
         MeshErrors.NotEncrypted,
-        $"peer {peer} has not been seen here with a key of its own, so nothing can be encrypted for it; try again when it is in the network");
+        $"the public key of peer {peer} is unknown, so nothing can be encrypted for it; try again when that peer is online");
 
     // The readers for a new version of a private document: the merged grants of all its concurrent versions.
     private Grants GrantsOf(DhtKey key, string name)
@@ -219,7 +219,7 @@ internal sealed class DocumentWrites(
         return whole.Utf8.Length > maxBytes
             ? throw new MeshException(
                 MeshErrors.TooLarge,
-                $"document '{name}' of {whole.Utf8.Length} bytes, encrypted if it is private, exceeds the limit of {maxBytes} bytes (storage.document-bytes); split it")
+                $"document '{name}' of {whole.Utf8.Length} bytes (after encryption, if private) exceeds the limit of {maxBytes} bytes (storage.document-bytes); split it")
             : [.. DocumentParts.Split(whole, (room - 64) / 4 * 3).Select((part, number) =>
             {
                 string item = DocumentParts.ItemOf(time, mesh.Self, number);

@@ -25,7 +25,7 @@ internal sealed class OwnEntries(
         }
         catch (ArgumentException error)
         {
-            throw new MeshException(MeshErrors.BadContent, $"document '{name}' cannot be written: {MessageWithoutParamName(error)}");
+            throw new MeshException(MeshErrors.BadContent, $"document '{name}' cannot be written: {error.MessageWithoutParamName()}");
         }
 
         long maxBytes = mesh.Settings.Documents.ValueBytes;
@@ -56,15 +56,15 @@ internal sealed class OwnEntries(
             if (entries[0].IsQueued)
                 throw new MeshException(
                     MeshErrors.StoreFull,
-                    $"there is no room for {entries.Sum(head => head.Size)} more bytes: durable messages take {table.Entries.QueueBytes} of "
-                    + $"{mesh.Settings.Documents.QueueBytes} (storage.queue-bytes); wait for receipts or expiry, or raise the limit at every member");
+                    $"there is no room for {entries.Sum(head => head.Size)} more bytes: durable messages use {table.Entries.QueueBytes} of "
+                    + $"{mesh.Settings.Documents.QueueBytes} (storage.queue-bytes); wait for receipts or expiry, or raise the limit on every member");
             makeRoom();
             if (!table.Replica.HasRoom(entries, replaced))
                 throw new MeshException(
                     MeshErrors.StoreFull,
-                    $"there is no room for document '{name}': {table.Entries.Count - table.Entries.Deletions} documents, items and parts, "
-                    + $"{table.Entries.Bytes} bytes in all, are here (storage.documents, storage.bytes); "
-                    + "delete some (pigeon store usage shows what fills the store), or raise the limit at every member");
+                    $"there is no room for document '{name}': the store holds {table.Entries.Count - table.Entries.Deletions} entries and "
+                    + $"{table.Entries.Bytes} bytes (storage.documents, storage.bytes); "
+                    + "delete documents (pigeon store usage shows what fills the store), or raise the limit on every member");
         }
 
         commits.Write(entries, replaced, refused =>
@@ -76,19 +76,12 @@ internal sealed class OwnEntries(
             }
             catch (Exception fault)
             {
-                then(new(MeshErrors.Internal, $"an internal error ended this call ({fault.GetType().Name}: {fault.Message}); read the document again"));
+                then(new(MeshErrors.Internal, $"the call failed with an internal error ({fault.GetType().Name}: {fault.Message}); read the document again"));
                 throw;
             }
 
             then(refused is null ? null : new(refused.Code, $"'{name}' was not changed: {refused.Message}"));
         });
-    }
-
-    // Strips the parameter name, which means nothing to the application.
-    private static string MessageWithoutParamName(ArgumentException error)
-    {
-        int name = error.ParamName is null ? -1 : error.Message.LastIndexOf($" (Parameter '{error.ParamName}')", StringComparison.Ordinal);
-        return name < 0 ? error.Message : error.Message[..name];
     }
 
     // A deletion that loses is harmless, but a value must not be acknowledged and then vanish.

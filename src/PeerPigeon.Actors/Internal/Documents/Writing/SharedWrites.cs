@@ -13,8 +13,8 @@ internal sealed class SharedWrites(MeshContext mesh, DocumentTable table, Docume
     /// <summary>The error for items that are encrypted with a key that this peer lacks.</summary>
     public static MeshException Unreadable(string name) => new(
         MeshErrors.NotReadable,
-        $"'{name}' has items that were encrypted with a network key that this peer does not have; start it with a key file that has that key, "
-        + "or write them again, or clear it");
+        $"'{name}' has items that were encrypted with a network key that this peer does not have; restart the peer with that key in its key file, "
+        + "overwrite the items, or clear the collection");
 
     /// <summary>Returns the current items.</summary>
     /// <exception cref="MeshException">The name is invalid, or an item cannot be read.</exception>
