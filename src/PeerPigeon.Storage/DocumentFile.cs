@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Data.Sqlite;
 using PeerPigeon.Core;
 using PeerPigeon.Protocol;
@@ -19,11 +18,11 @@ internal sealed class DocumentFile : IDisposable
     private DocumentFile(SqliteConnection connection, string file, SqliteRecordOptions options)
     {
         (_connection, _reserve, _maxPages) = (connection, new($"{file}.reserve"), options.MaxFileBytes / SqliteFileOpener.PageBytes);
-        _read = Command($"{SelectEntries} AND number = $number", transaction: null, "$network", "$number");
+        _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
     }
 
     /// <summary>The part of its limit that the file uses, from 0.</summary>
-    public double Fill => (double)(Pragma("page_count") - Pragma("freelist_count")) / _maxPages;
+    public double Fill => (double)(_connection.Pragma("page_count") - _connection.Pragma("freelist_count")) / _maxPages;
 
     /// <inheritdoc cref="SqliteFileOpener.Open" />
     public static DocumentFile Open(string file, SqliteRecordOptions options, out string? warning) =>
@@ -41,7 +40,7 @@ internal sealed class DocumentFile : IDisposable
 
         if (TryCommit(network, changes))
             return;
-        Pragma("max_page_count", Pragma("page_count") + SparePages);
+        _connection.Pragma("max_page_count", _connection.Pragma("page_count") + SparePages);
         try
         {
             do
@@ -55,14 +54,14 @@ internal sealed class DocumentFile : IDisposable
         }
         finally
         {
-            Pragma("max_page_count", _maxPages);
+            _connection.Pragma("max_page_count", _maxPages);
         }
     }
 
     /// <summary>Loads a network's entries. Damaged rows are skipped and counted.</summary>
     public IReadOnlyList<StoredEntry> Load(NetworkName network, out int damaged)
     {
-        using SqliteCommand command = Command($"{SelectEntries} ORDER BY number", transaction: null, "$network");
+        using SqliteCommand command = _connection.Command($"{SelectEntries} ORDER BY number", "$network");
         command.Parameters[0].Value = network.WireName;
         List<StoredEntry?> entries = [];
         using SqliteDataReader rows = command.ExecuteReader();
@@ -76,8 +75,8 @@ internal sealed class DocumentFile : IDisposable
     public IReadOnlyList<IndexedRow> LoadIndex(NetworkName network)
     {
         // The plus keeps SQLite from using the index, and so from jumping about in the table.
-        using SqliteCommand command = Command(
-            "SELECT number, pending, head, head_checksum FROM entries WHERE +network = $network", transaction: null, "$network");
+        using SqliteCommand command = _connection.Command(
+            "SELECT number, pending, head, head_checksum FROM entries WHERE +network = $network", "$network");
         command.Parameters[0].Value = network.WireName;
         List<IndexedRow> found = [];
         using SqliteDataReader rows = command.ExecuteReader();
@@ -105,7 +104,7 @@ internal sealed class DocumentFile : IDisposable
 
         if (isDamaged)
         {
-            using SqliteCommand delete = Delete(transaction: null);
+            using SqliteCommand delete = Delete();
             (delete.Parameters[0].Value, delete.Parameters[1].Value) = (network.WireName, unchecked((long)number));
             delete.ExecuteNonQuery();
         }
@@ -117,7 +116,7 @@ internal sealed class DocumentFile : IDisposable
     /// <returns>The number to go on with; null at the end.</returns>
     public long? Check(NetworkName network, long from, List<ulong> damaged)
     {
-        using SqliteCommand command = Command($"{SelectEntries} AND number >= $number ORDER BY number", transaction: null, "$network", "$number");
+        using SqliteCommand command = _connection.Command($"{SelectEntries} AND number >= $number ORDER BY number", "$network", "$number");
         (command.Parameters[0].Value, command.Parameters[1].Value) = (network.WireName, from);
         using SqliteDataReader rows = command.ExecuteReader();
         for (var count = 0; rows.Read(); count++)
@@ -154,10 +153,10 @@ internal sealed class DocumentFile : IDisposable
     private void Commit(NetworkName network, IReadOnlyList<StoredEntry> changes)
     {
         using SqliteTransaction transaction = _connection.BeginTransaction(deferred: false);
-        using SqliteCommand put = Command(
+        using SqliteCommand put = _connection.Command(
             "INSERT OR REPLACE INTO entries VALUES ($network, $number, $pending, $head, $headSum, $written, $proof, $signer, $sum, $entry)",
-            transaction, "$network", "$number", "$pending", "$head", "$headSum", "$written", "$proof", "$signer", "$sum", "$entry");
-        using SqliteCommand delete = Delete(transaction);
+            "$network", "$number", "$pending", "$head", "$headSum", "$written", "$proof", "$signer", "$sum", "$entry");
+        using SqliteCommand delete = Delete();
         foreach (StoredEntry change in changes.OrderBy(change => change.Entry is not null))
         {
             long number = unchecked((long)DocumentStore.NumberOf(change.Slot));
@@ -203,7 +202,7 @@ internal sealed class DocumentFile : IDisposable
     {
         try
         {
-            Pragma("wal_checkpoint(RESTART)");
+            _connection.Pragma("wal_checkpoint(RESTART)");
         }
         catch (SqliteException error) when (SqliteFaults.IsOutOfSpace(error))
         {
@@ -211,23 +210,6 @@ internal sealed class DocumentFile : IDisposable
         }
     }
 
-    private long Pragma(string name, long? value = null)
-    {
-        using SqliteCommand command = Command(
-            value is null ? $"PRAGMA {name}" : string.Create(CultureInfo.InvariantCulture, $"PRAGMA {name} = {value}"), transaction: null);
-        return command.ExecuteScalar() is long result ? result : 0;
-    }
-
-    private SqliteCommand Delete(SqliteTransaction? transaction) =>
-        Command("DELETE FROM entries WHERE network = $network AND number = $number", transaction, "$network", "$number");
-
-    private SqliteCommand Command(string text, SqliteTransaction? transaction, params ReadOnlySpan<string> parameters)
-    {
-        SqliteCommand command = _connection.CreateCommand();
-        command.CommandText = text;
-        command.Transaction = transaction;
-        foreach (string parameter in parameters)
-            command.Parameters.Add(new SqliteParameter { ParameterName = parameter });
-        return command;
-    }
+    private SqliteCommand Delete() =>
+        _connection.Command("DELETE FROM entries WHERE network = $network AND number = $number", "$network", "$number");
 }

@@ -30,11 +30,11 @@ internal sealed class RecordFile : IDisposable
     private RecordFile(SqliteConnection connection)
     {
         _connection = connection;
-        _put = Command(
+        _put = _connection.Command(
             "INSERT INTO records VALUES ($network, $slot, $key, $expires, $proof, $signer, $record) ON CONFLICT (network, slot, key) "
             + "DO UPDATE SET expires = excluded.expires, proof = excluded.proof, signer = excluded.signer, record = excluded.record",
             "$network", "$slot", "$key", "$expires", "$proof", "$signer", "$record");
-        _delete = Command("DELETE FROM records WHERE network = $network AND slot = $slot AND key = $key", "$network", "$slot", "$key");
+        _delete = _connection.Command("DELETE FROM records WHERE network = $network AND slot = $slot AND key = $key", "$network", "$slot", "$key");
     }
 
     /// <inheritdoc cref="SqliteFileOpener.Open" />
@@ -54,7 +54,7 @@ internal sealed class RecordFile : IDisposable
     /// <summary>Loads the records of one slice of a network's ring. Unreadable rows are skipped and counted.</summary>
     public List<ProvenRecord> Load(NetworkName network, int slice, int slices, out int unreadable)
     {
-        using SqliteCommand command = Command(
+        using SqliteCommand command = _connection.Command(
             "SELECT proof, signer, record FROM records WHERE network = $network AND slot BETWEEN $first AND $last", "$network", "$first", "$last");
         int width = Slots / slices;
         command.Parameters[0].Value = network.WireName;
@@ -79,7 +79,7 @@ internal sealed class RecordFile : IDisposable
     /// <summary>Deletes what has expired, of whatever network.</summary>
     public void Sweep(DateTimeOffset now)
     {
-        using SqliteCommand command = Command("DELETE FROM records WHERE expires <= $now", "$now");
+        using SqliteCommand command = _connection.Command("DELETE FROM records WHERE expires <= $now", "$now");
         command.Parameters[0].Value = now.ToUnixTimeMilliseconds();
         command.ExecuteNonQuery();
     }
@@ -106,15 +106,6 @@ internal sealed class RecordFile : IDisposable
         }
 
         command.ExecuteNonQuery();
-    }
-
-    private SqliteCommand Command(string text, params string[] parameters)
-    {
-        SqliteCommand command = _connection.CreateCommand();
-        command.CommandText = text;
-        foreach (string parameter in parameters)
-            command.Parameters.Add(new SqliteParameter { ParameterName = parameter });
-        return command;
     }
 }
 

@@ -54,18 +54,17 @@ internal static class SqliteFileOpener
         try
         {
             connection.Open();
-            Run(connection, "PRAGMA locking_mode = EXCLUSIVE");      // one process: the index of the log needs no shared memory
+            connection.Execute("PRAGMA locking_mode = EXCLUSIVE");      // one process: the index of the log needs no shared memory
             CheckOwner(connection, layout, file);
-            if (Text(connection, "PRAGMA quick_check(1)") is not "ok" and var fault)
-                throw new SqliteException(fault, SqliteFaults.Corrupt);
-            Run(connection, "PRAGMA journal_mode = WAL");
-            Run(connection, $"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
+            CheckIntegrity(connection);
+            connection.Execute("PRAGMA journal_mode = WAL");
+            connection.Execute($"PRAGMA synchronous = {(options.Sync == DiskSync.Full ? "FULL" : "NORMAL")}");
             // On macOS only F_FULLFSYNC empties the drive's cache. Checkpoints always need it, or a power failure could damage the file.
-            Run(connection, $"PRAGMA fullfsync = {(options.Sync == DiskSync.Full ? "ON" : "OFF")}");
-            Run(connection, "PRAGMA checkpoint_fullfsync = ON");
-            Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA journal_size_limit = {LogBytes}"));
+            connection.Execute($"PRAGMA fullfsync = {(options.Sync == DiskSync.Full ? "ON" : "OFF")}");
+            connection.Execute("PRAGMA checkpoint_fullfsync = ON");
+            connection.Pragma("journal_size_limit", LogBytes);
             EnsureSchema(connection, layout);      // before the limit: a migration needs room for both layouts
-            Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {options.MaxFileBytes / PageBytes}"));
+            connection.Pragma("max_page_count", options.MaxFileBytes / PageBytes);
             return connection;
         }
         catch
@@ -96,7 +95,7 @@ internal static class SqliteFileOpener
 
     private static void CheckOwner(SqliteConnection connection, SqliteLayout layout, string file)
     {
-        long version = Number(connection, "PRAGMA user_version"), owner = Number(connection, "PRAGMA application_id");
+        long version = connection.Pragma("user_version"), owner = connection.Pragma("application_id");
         if (owner != layout.ApplicationId && (owner != 0 || version != 0))
             throw new RecordStorageException($"'{file}' is a database of another program; choose another directory, or move it away");
         if (version > layout.Version)
@@ -106,15 +105,15 @@ internal static class SqliteFileOpener
 
     private static void EnsureSchema(SqliteConnection connection, SqliteLayout layout)
     {
-        long version = Number(connection, "PRAGMA user_version");
+        long version = connection.Pragma("user_version");
         if (version == layout.Version)
             return;
         string? migration = version > 0 ? layout.Migrate?.Invoke(connection) : null;
         using SqliteTransaction transaction = connection.BeginTransaction(deferred: false);
         foreach (string statement in migration is null ? layout.Statements : layout.Statements.Append(migration))
-            Run(connection, statement, transaction);
-        Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA application_id = {layout.ApplicationId}"), transaction);
-        Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA user_version = {layout.Version}"), transaction);
+            connection.Execute(statement);
+        connection.Pragma("application_id", layout.ApplicationId);
+        connection.Pragma("user_version", layout.Version);
         transaction.Commit();
         if (migration is not null)
             TryShrink(connection);
@@ -124,7 +123,7 @@ internal static class SqliteFileOpener
     {
         try
         {
-            Run(connection, "VACUUM");
+            connection.Execute("VACUUM");
         }
         catch (SqliteException error) when (!SqliteFaults.IsDamage(error))
         {
@@ -155,26 +154,11 @@ internal static class SqliteFileOpener
         }
     }
 
-    private static void Run(SqliteConnection connection, string text, SqliteTransaction? transaction = null)
+    private static void CheckIntegrity(SqliteConnection connection)
     {
-        using SqliteCommand command = connection.CreateCommand();
-        command.CommandText = text;
-        command.Transaction = transaction;
-        command.ExecuteNonQuery();
-    }
-
-    private static string? Text(SqliteConnection connection, string text)
-    {
-        using SqliteCommand command = connection.CreateCommand();
-        command.CommandText = text;
-        return command.ExecuteScalar() as string;
-    }
-
-    private static long Number(SqliteConnection connection, string text)
-    {
-        using SqliteCommand command = connection.CreateCommand();
-        command.CommandText = text;
-        return command.ExecuteScalar() is long number ? number : 0;
+        using SqliteCommand command = connection.Command("PRAGMA quick_check(1)");
+        if (command.ExecuteScalar() as string is not "ok" and var fault)
+            throw new SqliteException(fault, SqliteFaults.Corrupt);
     }
 }
 

@@ -55,11 +55,5 @@ internal sealed class AttackSetup(ScenarioContext scenario, int maxPeers, IReadO
         _adversaries.Add(
             scenario.World.AddAdversary(NetworkName.Parse(ScenarioContext.Name(NetworkLabel)), plan, scenario.RandomDelay(JoinWithin), id));
 
-    public static IReadOnlyList<SimulatedPeer> Populate(ScenarioContext scenario, int count)
-    {
-        List<SimulatedPeer> honest = [];
-        for (var i = 0; i < count; i++)
-            honest.Add(scenario.AddPeer(NetworkLabel, 2 * JoinWithin));
-        return honest;
-    }
+    public static IReadOnlyList<SimulatedPeer> Populate(ScenarioContext scenario, int count) => scenario.AddPeers(count, NetworkLabel, 2 * JoinWithin);
 }

@@ -31,7 +31,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             State state = Of(peer);
             bool hasOthers = HasOtherMemberAtHub(peer);
             state.SeenAgain |= hasOthers && peer.AnnouncedSince is not null;
-            if (World.IsCut && HasUnreachableMember(peer))
+            if (World.HasUnreachableMember(peer))
                 state.LastPartitionedAt = now;
             state.OthersPresentSince = hasOthers ? state.OthersPresentSince ?? now : null;
             // A slow hub reports other members late. Also, an unreachable member is ignored for a while, and home then counts as empty.
@@ -187,17 +187,6 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         }
 
         return true;
-    }
-
-    private bool HasUnreachableMember(SimulatedPeer peer)
-    {
-        foreach (Participant other in World.MembersOf(peer.Home))
-        {
-            if (other != peer && !World.CanLink(peer, other))
-                return true;
-        }
-
-        return false;
     }
 
     // A hub crash breaks all connections one after another at the same virtual instant.

@@ -23,11 +23,10 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
 
     public override void Sample(DateTimeOffset now)
     {
-        bool cut = World.IsCut;
         foreach (SimulatedPeer peer in World.Peers)
         {
             State state = Of(peer);
-            if (cut && HasUnreachableMember(peer))
+            if (World.HasUnreachableMember(peer))
                 state.LastPartitionedAt = now;
             if (peer.Active != NetworkName.Global || peer.Home == NetworkName.Global || !CanReturn(peer))
                 state.ReturnableSince = null;
@@ -133,17 +132,6 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
                 continue;
             // A legacy hub reports nothing about home to a peer that is away, so the peer only sees members that fall back too.
             if (peer.Hub.IsOurs || other is SimulatedPeer { AllowsFallback: true })
-                return true;
-        }
-
-        return false;
-    }
-
-    private bool HasUnreachableMember(SimulatedPeer peer)
-    {
-        foreach (Participant other in World.MembersOf(peer.Home))
-        {
-            if (other != peer && !World.CanLink(peer, other))
                 return true;
         }
 

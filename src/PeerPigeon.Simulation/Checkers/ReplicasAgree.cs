@@ -55,7 +55,7 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
                 return $"{members[0].Id} and {members[i].Id} have different versions of '{name}'";
             if (NotOnDisk(members[i], replica.Documents) is { } unwritten)
                 return $"{members[i].Id} has different versions of '{unwritten}' in its listing and on its disk";
-            if (!IdsOnDisk(members[0]).SetEquals(IdsOnDisk(members[i])))
+            if (!members[0].Disk.HasSameEntries(members[i].Disk))
                 return $"{members[0].Id} and {members[i].Id} do not have the same conflicts and removals on their disks";
             if (replica.Unreadable is { } unreadable)
                 return $"{members[i].Id} cannot read '{unreadable}', which is not private";
@@ -96,8 +96,6 @@ internal sealed class ReplicasAgree(SimulatedWorld world, Findings findings, Onl
         return listed.Keys.Union(written.Select(versions => versions.Key))
             .FirstOrDefault(name => !written[name].Contains(listed.GetValueOrDefault(name)));
     }
-
-    private static HashSet<ulong> IdsOnDisk(SimulatedPeer member) => [.. member.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];
 
     private static string? Difference(ImmutableSortedDictionary<string, string> one, ImmutableSortedDictionary<string, string> other) =>
         one.Keys.Union(other.Keys).Order(StringComparer.Ordinal).FirstOrDefault(name => one.GetValueOrDefault(name) != other.GetValueOrDefault(name));

@@ -33,9 +33,8 @@ internal static class AttackScenario
     private static ScenarioResult RunAttack(Attack attack, ScenarioArguments arguments, SimulationTrace trace, Config? config)
     {
         using var scenario = new ScenarioContext(arguments, trace, config);
-        var direct = new NoFalseAcknowledgement(scenario.World, scenario.Findings);
-        scenario.World.Observers.Add(direct);
-        scenario.World.Observers.Add(new NoForgeryVerified(scenario.World, scenario.Findings));
+        NoFalseAcknowledgement direct = scenario.Watch(new NoFalseAcknowledgement(scenario.World, scenario.Findings));
+        scenario.Watch(new NoForgeryVerified(scenario.World, scenario.Findings));
 
         IReadOnlyList<SimulatedPeer> honest;
         AttackSetup stage;
@@ -55,7 +54,7 @@ internal static class AttackScenario
             attack.Begin(stage);
         }
 
-        scenario.World.Observers.Add(new NoImpersonation(scenario.World, scenario.Findings, honest));
+        scenario.Watch(new NoImpersonation(scenario.World, scenario.Findings, honest));
         (TimeSpan restored, List<TrackedBroadcast> broadcasts) = RunUnderAttack(
             scenario, attack, honest, attack.AlwaysForwards ? stage.Adversaries : [], direct);
         return Evaluate(scenario, attack, stage, honest, restored, broadcasts, direct);

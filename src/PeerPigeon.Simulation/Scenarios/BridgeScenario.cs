@@ -23,12 +23,10 @@ internal static class BridgeScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace, HoconConfig.Parse(Grants));
-        var checker = new BridgedOnce(scenario.World, scenario.Findings, Alpha, Beta);
-        scenario.World.Observers.Add(checker);
+        BridgedOnce checker = scenario.Watch(new BridgedOnce(scenario.World, scenario.Findings, Alpha, Beta));
         SimulatedPeer[] members = [
             .. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(number => Join(scenario, number % 2 == 0 ? Alpha : Beta))];
-        for (var i = 0; i < 3; i++)
-            scenario.AddPeer("gamma", JoinWithin);
+        scenario.AddPeers(3, "gamma", JoinWithin);
         Bridge[] bridges = [new(scenario, Grants), new(scenario, Grants), new(scenario, Forged)];
         scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
         Connectivity.CheckOneComponent(scenario.World, scenario.Findings);

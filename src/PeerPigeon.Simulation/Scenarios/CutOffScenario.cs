@@ -19,8 +19,7 @@ internal static class CutOffScenario
     {
         using var scenario = new ScenarioContext(arguments, trace, Hourly) { BroadcastProbability = 0 };
         SimulatedWorld world = scenario.World;
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", Join);
+        scenario.AddPeers(arguments.Nodes, "gaming", Join);
         scenario.Advance(Join + ScenarioContext.RecoveryTime);
         SimulatedPeer[] members = [.. world.Peers];
         foreach (SimulatedPeer member in members)

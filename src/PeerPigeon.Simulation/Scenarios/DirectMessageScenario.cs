@@ -22,9 +22,8 @@ internal static class DirectMessageScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        var watch = new AcknowledgedArrived(scenario.World, scenario.Findings);
-        scenario.World.Observers.Add(watch);
-        SimulatedPeer[] native = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => scenario.AddPeer("gaming", JoinWithin))];
+        AcknowledgedArrived watch = scenario.Watch(new AcknowledgedArrived(scenario.World, scenario.Findings));
+        SimulatedPeer[] native = scenario.AddPeers(arguments.Nodes, "gaming", JoinWithin);
         LegacyPeer[] legacyPeers = [.. Enumerable.Range(0, Math.Max(2, arguments.Nodes / 50)).Select(_ => scenario.AddLegacyPeer("gaming", JoinWithin))];
         scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
         // Every peer broadcasts once, so that routes to it are known without a search.

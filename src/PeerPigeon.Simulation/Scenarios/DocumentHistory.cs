@@ -164,9 +164,7 @@ internal sealed class DocumentHistory
             (member.Known, member.HasSynchronized) = (known, true);
 
         bool IsSynchronized() =>
-            Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && IdsOf(member).SetEquals(IdsOf(Online.First())));
-
-        static HashSet<ulong> IdsOf(Member member) => [.. member.Peer.Disk.Entries.Select(kept => kept.Entry!.Entry.Id)];
+            Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && member.Peer.Disk.HasSameEntries(Online.First().Peer.Disk));
     }
 
     private void SetClock(Member member)

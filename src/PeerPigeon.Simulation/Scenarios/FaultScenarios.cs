@@ -32,7 +32,7 @@ internal static class FaultScenarios
     {
         using var scenario = new ScenarioContext(arguments, trace);
         int crowd = Math.Max(2, scenario.Nodes / 3);
-        SimulatedPeer[] team = [.. Enumerable.Range(0, crowd).Select(_ => scenario.AddPeer("team", TimeSpan.FromSeconds(5)))];
+        SimulatedPeer[] team = scenario.AddPeers(crowd, "team", TimeSpan.FromSeconds(5));
         var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - crowd));
         for (var round = 0; round < 2; round++)
         {
@@ -74,7 +74,7 @@ internal static class FaultScenarios
     {
         using var scenario = new ScenarioContext(arguments, trace);
         int crowd = Math.Max(4, scenario.Nodes / 2);
-        SimulatedPeer[] team = [.. Enumerable.Range(0, crowd).Select(_ => scenario.AddPeer("team", TimeSpan.FromSeconds(5)))];
+        SimulatedPeer[] team = scenario.AddPeers(crowd, "team", TimeSpan.FromSeconds(5));
         var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - crowd));
         foreach (bool oneWay in (bool[])[false, true])
         {
@@ -112,7 +112,7 @@ internal static class FaultScenarios
                 scenario.AddLegacyPeer(network, TimeSpan.FromSeconds(5), hub);
         }
 
-        SimulatedPeer[] team = [.. Enumerable.Range(0, 2).Select(_ => scenario.AddPeer("team", TimeSpan.FromSeconds(5), hub))];
+        SimulatedPeer[] team = scenario.AddPeers(2, "team", TimeSpan.FromSeconds(5), hub);
         var pairs = new Pairs(scenario, hub, Math.Max(4, scenario.Nodes - legacyPeers));
         Participant[] senders = [.. team, .. pairs.Stayers, .. scenario.World.Everybody.OfType<LegacyPeer>()];
         scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(10), senders);

@@ -27,10 +27,8 @@ internal static class GossipScenario
     private static ScenarioResult RunNative(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        var meter = new GossipMeter(scenario.Ledger);
-        scenario.World.Observers.Add(meter);
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", JoinWithin);
+        GossipMeter meter = scenario.Watch(new GossipMeter(scenario.Ledger));
+        scenario.AddPeers(arguments.Nodes, "gaming", JoinWithin);
         scenario.Advance(JoinWithin);
         scenario.CheckRecovery();
 
@@ -106,10 +104,8 @@ internal static class GossipScenario
     internal static ScenarioResult RunMixed(ScenarioArguments arguments, SimulationTrace trace, int isolated = 0)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        var meter = new GossipMeter(scenario.Ledger);
-        scenario.World.Observers.Add(meter);
-        for (var i = 0; i < arguments.Nodes / 2; i++)
-            scenario.AddPeer("gaming", JoinWithin);
+        GossipMeter meter = scenario.Watch(new GossipMeter(scenario.Ledger));
+        scenario.AddPeers(arguments.Nodes / 2, "gaming", JoinWithin);
         for (var i = arguments.Nodes / 2; i < arguments.Nodes; i++)
             scenario.AddLegacyPeer("gaming", JoinWithin);
         using IDisposable? island = isolated > 0 ? scenario.World.Partition([.. scenario.World.Everybody.TakeLast(isolated)]) : null;

@@ -13,9 +13,8 @@ internal static class MembersScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        var bytes = new MemberBytes();
-        scenario.World.Observers.Add(bytes);
-        SimulatedPeer[] all = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => scenario.AddPeer("gaming", JoinWithin))];
+        MemberBytes bytes = scenario.Watch(new MemberBytes());
+        SimulatedPeer[] all = scenario.AddPeers(arguments.Nodes, "gaming", JoinWithin);
         scenario.AddLegacyPeer("gaming", JoinWithin);
         scenario.Advance(JoinWithin + TimeSpan.FromSeconds(60));
         scenario.Members.CheckViews(TimeSpan.FromSeconds(30));

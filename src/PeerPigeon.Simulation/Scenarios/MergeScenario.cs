@@ -18,8 +18,7 @@ internal static class MergeScenario
         using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
         SimulatedWorld world = scenario.World;
         TimeSpan joinWithin = TimeSpan.FromSeconds(10);
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", joinWithin);
+        scenario.AddPeers(arguments.Nodes, "gaming", joinWithin);
         scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
@@ -33,9 +32,8 @@ internal static class MergeScenario
         DateTimeOffset end = world.Now + Apart;
         using (world.Partition(halves[0]))
         {
-            RecordScenario.Every(
-                scenario, end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
-            RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
+            scenario.Every(end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
+            scenario.Every(end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
             scenario.Advance(Apart + TimeSpan.FromSeconds(30));
         }
 

@@ -10,10 +10,8 @@ internal static class MeshScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", JoinWithin);
-        for (var i = 0; i < Bystanders; i++)
-            scenario.AddPeer("work", JoinWithin);
+        scenario.AddPeers(arguments.Nodes, "gaming", JoinWithin);
+        scenario.AddPeers(Bystanders, "work", JoinWithin);
         scenario.Advance(JoinWithin);
         scenario.CheckRecovery();
 

@@ -13,7 +13,7 @@ internal sealed class Pairs
     public Pairs(ScenarioContext scenario, SimulatedHub? hub = null, int? nodes = null, string prefix = "home")
     {
         int all = nodes ?? scenario.Nodes, pairs = Math.Max(1, (all - Math.Max(2, all / 2)) / 2);
-        Residents = [.. Enumerable.Range(0, Math.Max(2, all - (2 * pairs))).Select(_ => scenario.AddPeer("global", JoinWithin, hub))];
+        Residents = scenario.AddPeers(Math.Max(2, all - (2 * pairs)), "global", JoinWithin, hub);
         All = [.. Enumerable.Range(0, pairs).Select(number =>
         {
             string name = string.Create(CultureInfo.InvariantCulture, $"{prefix}{number}");

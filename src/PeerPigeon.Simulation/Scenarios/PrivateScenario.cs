@@ -22,18 +22,15 @@ internal static class PrivateScenario
         NetworkName chosen = NetworkName.Parse(ScenarioContext.Name("family"));
         NetworkKey first = NetworkKey.Create(scenario.Random);
         NetworkName network = first.NameOf(chosen);
-        var clear = new NothingInClear(scenario.World, scenario.Findings, network);
-        var readers = new OnlyKeyHoldersRead(scenario.World, scenario.Findings, scenario.Ledger, network);
-        scenario.World.Observers.Add(clear);
-        scenario.World.Observers.Add(readers);
+        NothingInClear clear = scenario.Watch(new NothingInClear(scenario.World, scenario.Findings, network));
+        OnlyKeyHoldersRead readers = scenario.Watch(new OnlyKeyHoldersRead(scenario.World, scenario.Findings, scenario.Ledger, network));
         foreach (string hidden in (string[])[chosen.Value, Record, Value, DirectText])
             clear.Hide(hidden);
 
         SimulatedPeer[] members = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => Join(scenario, chosen.Value, first))];
         foreach (SimulatedPeer member in members)
             readers.Admit(member);
-        for (var i = 0; i < Bystanders; i++)
-            scenario.AddPeer("work", JoinWithin);
+        scenario.AddPeers(Bystanders, "work", JoinWithin);
         SimulatedPeer[] outsiders =
         [
             Join(scenario, chosen.Value, key: null), Join(scenario, network.WireName, key: null),

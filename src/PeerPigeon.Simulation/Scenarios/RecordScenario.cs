@@ -14,8 +14,7 @@ internal static class RecordScenario
         using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
         SimulatedWorld world = scenario.World;
         TimeSpan joinWithin = TimeSpan.FromSeconds(arguments.Nodes >= 300 ? 60 : 10);
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", joinWithin);
+        scenario.AddPeers(arguments.Nodes, "gaming", joinWithin);
         scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
@@ -33,10 +32,10 @@ internal static class RecordScenario
             ledger.Write(ledger.Add(scenario.Pick(members)));
         scenario.Advance(TimeSpan.FromSeconds(10));
 
-        Every(scenario, end, length / (members.Length * ChurnPerHour * length.TotalHours), () => LeaveAndRejoin(scenario, members));
-        Every(scenario, end, TimeSpan.FromSeconds(10), () => Write(scenario, ledger, members));
-        Every(scenario, end, TimeSpan.FromSeconds(2), () => Read(scenario, ledger, members));
-        Every(scenario, end, TimeSpan.FromSeconds(30), forger.Offer);
+        scenario.Every(end, length / (members.Length * ChurnPerHour * length.TotalHours), () => LeaveAndRejoin(scenario, members));
+        scenario.Every(end, TimeSpan.FromSeconds(10), () => Write(scenario, ledger, members));
+        scenario.Every(end, TimeSpan.FromSeconds(2), () => Read(scenario, ledger, members));
+        scenario.Every(end, TimeSpan.FromSeconds(30), forger.Offer);
         scenario.Advance(length);
         scenario.Advance(TimeSpan.FromSeconds(15));
         survive.CheckShare(ledger);
@@ -59,15 +58,6 @@ internal static class RecordScenario
             ("dhtBytesPerMemberSecond", Math.Round(Sum(members, counters => counters.BytesSent) / (double)members.Length / length.TotalSeconds, 1)),
             ("comings", members.Sum(peer => peer.Comings)));
     }
-
-    internal static void Every(ScenarioContext scenario, DateTimeOffset end, TimeSpan period, Action action) =>
-        scenario.World.Later(period * (0.5 + scenario.Random.NextDouble()), () =>
-    {
-        if (scenario.World.Now >= end)
-            return;
-        action();
-        Every(scenario, end, period, action);
-    });
 
     private static long Sum(SimulatedPeer[] members, Func<DhtCounters, long> count) => members.Sum(peer => count(peer.Counters.Dht));
 

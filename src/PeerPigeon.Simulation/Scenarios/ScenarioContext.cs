@@ -95,6 +95,10 @@ internal sealed class ScenarioContext : IDisposable
         return World.Add(options, RandomDelay(within), hub, former);
     }
 
+    /// <summary>Adds several peers with <see cref="AddPeer"/>.</summary>
+    public SimulatedPeer[] AddPeers(int count, string network, TimeSpan within, SimulatedHub? hub = null, bool strict = false) =>
+        [.. Enumerable.Range(0, count).Select(_ => AddPeer(network, within, hub, strict))];
+
     /// <summary>Adds a legacy peer that joins after a random delay.</summary>
     public LegacyPeer AddLegacyPeer(string network, TimeSpan within, SimulatedHub? hub = null) =>
         World.AddLegacyPeer(NetworkName.Parse(Name(network)), RandomDelay(within), hub);
@@ -110,6 +114,15 @@ internal sealed class ScenarioContext : IDisposable
     public TimeSpan RandomSeconds(double least, double most) => TimeSpan.FromMilliseconds(Random.Next((int)(least * 1000), (int)(most * 1000) + 1));
 
     public T Pick<T>(IReadOnlyList<T> among) => among[Random.Next(among.Count)];
+
+    /// <summary>Repeats an action until <paramref name="end"/>, at random intervals that average <paramref name="period"/>.</summary>
+    public void Every(DateTimeOffset end, TimeSpan period, Action action) => World.Later(period * (0.5 + Random.NextDouble()), () =>
+    {
+        if (World.Now >= end)
+            return;
+        action();
+        Every(end, period, action);
+    });
 
     /// <summary>Advances time, letting the checkers sample at regular intervals.</summary>
     public void Advance(TimeSpan time)
@@ -183,6 +196,13 @@ internal sealed class ScenarioContext : IDisposable
         Expect("Totals", Returns >= least, $"{Returns} returns completed; expected at least {least}");
     }
 
+    /// <summary>Requires that each counted event occurred, so that a scenario cannot pass vacuously.</summary>
+    public void ExpectNonZero(ReadOnlySpan<(string Name, double Value)> totals)
+    {
+        foreach ((string name, double value) in totals)
+            Expect("Totals", value > 0, $"the count '{name}' is 0 for the whole run");
+    }
+
     /// <summary>Checks recovery after the last fault: every network becomes connected, and broadcasts reach every member exactly once.</summary>
     public void CheckRecovery()
     {
@@ -226,7 +246,8 @@ internal sealed class ScenarioContext : IDisposable
         World.Dispose();
     }
 
-    private T Watch<T>(T checker)
+    /// <summary>Registers an observer with the world, and returns it.</summary>
+    public T Watch<T>(T checker)
         where T : WorldObserver
     {
         World.Observers.Add(checker);

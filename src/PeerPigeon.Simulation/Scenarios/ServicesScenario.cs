@@ -54,11 +54,10 @@ internal static class ServicesScenario
             ("topicMessages", checks.Topics.Deliveries), ("durableMessages", checks.Durable.Deliveries),
             ("strangerCalls", checks.Isolation.StrangerCalls),
         ];
-        foreach ((string name, double value) in totals)
-            scenario.Expect("Totals", value > 0, $"there were no {name} in the whole run");
+        scenario.ExpectNonZero(totals);
         return scenario.Result([.. totals, ("outcomeUnknown", checks.CountOutcomes(MeshErrors.OutcomeUnknown))]);
 
-        void Every(double seconds, Action action) => RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(seconds), action);
+        void Every(double seconds, Action action) => scenario.Every(end, TimeSpan.FromSeconds(seconds), action);
     }
 
     // A client that misses the reset of its session loses its next call, and is notified of that. It must not be the call of the final check.

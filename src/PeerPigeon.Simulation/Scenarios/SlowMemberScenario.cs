@@ -38,11 +38,9 @@ internal static class SlowMemberScenario
     private static ScenarioResult Play(Plan plan, ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace, HoconConfig.Parse($"peerpigeon {{ {plan.Settings} }}"));
-        var accounts = new DeliveredOrReported(scenario.World, scenario.Findings);
-        var delays = new FastMembersNotDelayed(scenario.World, scenario.Findings, scenario.Ledger);
-        scenario.World.Observers.Add(accounts);
-        scenario.World.Observers.Add(delays);
-        SimulatedPeer[] members = [.. Enumerable.Range(0, Math.Max(3, arguments.Nodes)).Select(_ => scenario.AddPeer("gaming", JoinWithin, strict: true))];
+        DeliveredOrReported accounts = scenario.Watch(new DeliveredOrReported(scenario.World, scenario.Findings));
+        FastMembersNotDelayed delays = scenario.Watch(new FastMembersNotDelayed(scenario.World, scenario.Findings, scenario.Ledger));
+        SimulatedPeer[] members = scenario.AddPeers(Math.Max(3, arguments.Nodes), "gaming", JoinWithin, strict: true);
         scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
 
         scenario.Random.Shuffle(members);

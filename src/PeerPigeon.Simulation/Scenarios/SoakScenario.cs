@@ -59,8 +59,8 @@ internal sealed class SoakParticipants
             .. Many(Math.Max(1, nodes / 15), _ => scenario.AddLegacyPeer("global", JoinWithin, LegacyHub)),
         ];
         Strict = [.. Many(2, number => scenario.AddPeer(string.Create(CultureInfo.InvariantCulture, $"strict{number}"), JoinWithin, strict: true))];
-        Team = [.. Many(Math.Max(3, nodes / 5), _ => scenario.AddPeer("team", JoinWithin))];
-        Residents = [.. Many(2, _ => scenario.AddPeer("global", JoinWithin, LegacyHub))];
+        Team = scenario.AddPeers(Math.Max(3, nodes / 5), "team", JoinWithin);
+        Residents = scenario.AddPeers(2, "global", JoinWithin, LegacyHub);
         FarPairs = new(scenario, LegacyHub, nodes: 4, prefix: "far");
         Pairs = new(scenario, nodes: Math.Max(6, nodes - LegacyPeers.Count - Strict.Count - Team.Count - Residents.Count - 4));
         All = scenario.World.Peers;

@@ -19,9 +19,9 @@ internal static class StorageScenario
     {
         using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
         var checks = new DocumentChecks(scenario);
-        SimulatedPeer[] team = [.. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(_ => scenario.AddPeer("team", Join))];
-        SimulatedPeer[] shop = [.. Enumerable.Range(0, 3).Select(_ => scenario.AddPeer("shop", Join))];
-        SimulatedPeer[] residents = [.. Enumerable.Range(0, 2).Select(_ => scenario.AddPeer("global", Join))];
+        SimulatedPeer[] team = scenario.AddPeers(Math.Max(4, arguments.Nodes), "team", Join);
+        SimulatedPeer[] shop = scenario.AddPeers(3, "shop", Join);
+        SimulatedPeer[] residents = scenario.AddPeers(2, "global", Join);
         var forger = new DocumentForger(scenario, checks.Ledger, checks.Owners, scenario.AddPeer("team", Join));
         SimulatedPeer[] honest = [.. team, .. shop, .. residents];
         foreach (SimulatedPeer peer in scenario.World.Peers)
@@ -31,10 +31,10 @@ internal static class StorageScenario
         DateTimeOffset end = scenario.World.Now + Busy;
         var editors = new DocumentEditors(scenario, checks, end);
         var faults = new DocumentFaults(scenario, team, shop);
-        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(1), () => editors.Act(scenario.Pick(team)));
-        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(5), () => editors.Act(scenario.Pick(shop)));
-        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(10), () => editors.Act(scenario.Pick(residents)));
-        RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(5), () => forger.Offer(team));
+        scenario.Every(end, TimeSpan.FromSeconds(1), () => editors.Act(scenario.Pick(team)));
+        scenario.Every(end, TimeSpan.FromSeconds(5), () => editors.Act(scenario.Pick(shop)));
+        scenario.Every(end, TimeSpan.FromSeconds(10), () => editors.Act(scenario.Pick(residents)));
+        scenario.Every(end, TimeSpan.FromSeconds(5), () => forger.Offer(team));
         scenario.World.Later(Busy / 2, () => forger.RestartWithForgeries(team));
         faults.Schedule(end);
         scenario.Advance(Busy);
@@ -55,8 +55,7 @@ internal static class StorageScenario
             ("additions", checks.Counts.Additions),
             ("refused", editors.Refused), ("lies", forger.Offered), .. faults.Totals,
         ];
-        foreach ((string name, double value) in totals)
-            scenario.Expect("Totals", value > 0, $"there were no {name} in the whole run");
+        scenario.ExpectNonZero(totals);
         return scenario.Result([.. totals, ("documents", team[0].Disk.Entries.Count), ("secondsToAgree", agreed)]);
     }
 }

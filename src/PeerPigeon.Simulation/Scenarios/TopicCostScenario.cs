@@ -17,10 +17,8 @@ internal static class TopicCostScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        var meter = new ByteMeter();
-        scenario.World.Observers.Add(meter);
-        SimulatedPeer[] members =
-            [.. Enumerable.Range(0, Math.Max(Subscribers + 1, arguments.Nodes)).Select(_ => scenario.AddPeer("team", JoinWithin))];
+        ByteMeter meter = scenario.Watch(new ByteMeter());
+        SimulatedPeer[] members = scenario.AddPeers(Math.Max(Subscribers + 1, arguments.Nodes), "team", JoinWithin);
         IPeerPigeonMesh publisher = members[^1].Mesh;
         var received = 0;
         foreach (SimulatedPeer member in members[..Subscribers])

@@ -10,6 +10,9 @@ internal sealed class SimulatedDisk(SimulatedPeer peer) : VirtualDisk(() => peer
     /// <summary>The stored entries of the home network.</summary>
     public IReadOnlyList<StoredEntry> Entries => Read(peer.Home);
 
+    public bool HasSameEntries(SimulatedDisk other) =>
+        Entries.Select(row => row.Entry!.Entry.Id).ToHashSet().SetEquals(other.Entries.Select(row => row.Entry!.Entry.Id));
+
     /// <summary>Replaces or removes a document directly on the disk, bypassing the peer.</summary>
     /// <param name="key">The stored key of the document.</param>
     /// <param name="entry">The new entry; null removes the document.</param>

@@ -107,8 +107,7 @@ public sealed class SimulatedPeer : Participant
     {
         if (IsUp)
             return;
-        if (!_runs)
-            Start();
+        StartOffline();
         IsUp = true;
         Comings++;
         Host.Begin(() => Mesh.ConnectAsync());

@@ -55,6 +55,9 @@ public sealed partial class SimulatedWorld
     /// <summary>Whether any partition or forbidden link is in effect.</summary>
     internal bool IsCut => _cuts.Count > 0 || _forbidden.Count > 0;
 
+    /// <summary>Whether a fault prevents a link between a peer and another member of its home network.</summary>
+    internal bool HasUnreachableMember(Participant peer) => IsCut && MembersOf(peer.Home).Any(other => other != peer && !CanLink(peer, other));
+
     internal bool Loses(LinkFrame frame)
     {
         if (Loss <= 0 || frame.IsBinary || !Wire.IsLossy(frame.Payload.Span) || _losses.NextDouble() >= Loss)

@@ -98,14 +98,14 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
     /// <summary>Retries an assertion until it passes. On timeout, its exception propagates.</summary>
     public void Assertion(Action assertion, TimeSpan? max, CancellationToken stop)
     {
-        if (!Holds(() => Record(assertion) is null, RemainingOrDilated(max), stop))
+        if (!Holds(() => Passes(assertion), RemainingOrDilated(max), stop))
             assertion();
     }
 
     /// <inheritdoc cref="Assertion" />
     public async Task AssertionAsync(Func<Task> assertion, TimeSpan? max, CancellationToken stop)
     {
-        if (!await HoldsAsync(async () => await RecordAsync(assertion) is null, RemainingOrDilated(max), stop))
+        if (!await HoldsAsync(async () => await PassesAsync(assertion), RemainingOrDilated(max), stop))
             await assertion();
     }
 
@@ -157,29 +157,29 @@ internal sealed class TestClock(DeterministicRuntime runtime, TestKitSettings se
 
     private static string ConditionFailure(TimeSpan within, string? hint) => $"the condition did not become true within {within}{Show.Hint(hint)}";
 
-    private static Exception? Record(Action assertion)
+    private static bool Passes(Action assertion)
     {
         try
         {
             assertion();
-            return null;
+            return true;
         }
-        catch (Exception failure)
+        catch (Exception)
         {
-            return failure;
+            return false;
         }
     }
 
-    private static async Task<Exception?> RecordAsync(Func<Task> assertion)
+    private static async Task<bool> PassesAsync(Func<Task> assertion)
     {
         try
         {
             await assertion();
-            return null;
+            return true;
         }
-        catch (Exception failure)
+        catch (Exception)
         {
-            return failure;
+            return false;
         }
     }
 

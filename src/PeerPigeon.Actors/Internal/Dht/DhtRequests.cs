@@ -185,21 +185,9 @@ internal sealed class DhtRequests : IDhtWork
             waiting.Failed();
     }
 
-    private sealed class Request(
-        PeerId to, Func<long, RecordMessage> make, Action<DhtResponse> answered, Action failed, Action? slowed, Func<bool>? isObsolete)
+    private sealed record Request(
+        PeerId To, Func<long, RecordMessage> Make, Action<DhtResponse> Answered, Action Failed, Action? Slowed, Func<bool>? IsObsolete)
     {
-        public PeerId To => to;
-
-        public Func<long, RecordMessage> Make => make;
-
-        public Action<DhtResponse> Answered => answered;
-
-        public Action Failed => failed;
-
-        public Action? Slowed => slowed;
-
-        public Func<bool>? IsObsolete => isObsolete;
-
         public RawJson Content { get; set; }
 
         public int Tries { get; set; }

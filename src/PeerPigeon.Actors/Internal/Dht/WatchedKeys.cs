@@ -134,12 +134,8 @@ internal sealed class WatchedKeys(
         }
     }
 
-    private sealed class Watched(DhtKey key, Action<DhtChange> changed)
+    private sealed record Watched(DhtKey Key, Action<DhtChange> Changed)
     {
-        public DhtKey Key => key;
-
-        public Action<DhtChange> Changed => changed;
-
         public ProvenRecord? Last { get; set; }
 
         public bool IsRenewing { get; set; }

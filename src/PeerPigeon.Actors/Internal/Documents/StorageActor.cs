@@ -71,7 +71,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case ICommand when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case ICommand when !_isLoaded: Stash.Stash(); break;
             case AwaitCopies m: _home.Sync.Confirmations.Begin(Sender, m.Members, m.Within); break;
-            case IWrite m: OnWrite(m, Sender); break;
+            case IWrite m: _home.Write(m, Sender.Tell); break;
             case ICommand m: OnRead(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
@@ -193,8 +193,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             Sender.Tell(new MeshProtocol.Refused(refused.Code, refused.Message));
         }
     }
-
-    private void OnWrite(IWrite write, IActorRef asker) => _home.Write(write, asker.Tell);
 
     private void RefuseStashed(MeshProtocol.Refused refused)
     {
