@@ -28,7 +28,7 @@ internal sealed class DiskReserve(string path)
         }
     }
 
-    /// <returns>False if nothing is left to give up.</returns>
+    /// <returns>False if the reserve is empty.</returns>
     public bool ReleasePiece()
     {
         _isFullyAllocated = false;

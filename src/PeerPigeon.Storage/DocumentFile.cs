@@ -21,7 +21,7 @@ internal sealed class DocumentFile : IDisposable
         _read = _connection.Command($"{SelectEntries} AND number = $number", "$network", "$number");
     }
 
-    /// <summary>The part of its limit that the file uses, from 0.</summary>
+    /// <summary>The fraction of its size limit that the file uses.</summary>
     public double Fill => (double)(_connection.Pragma("page_count") - _connection.Pragma("freelist_count")) / _maxPages;
 
     /// <inheritdoc cref="SqliteFileOpener.Open" />
@@ -112,8 +112,8 @@ internal sealed class DocumentFile : IDisposable
         return entry;
     }
 
-    /// <summary>Checks some rows from a number on.</summary>
-    /// <returns>The number to go on with; null at the end.</returns>
+    /// <summary>Verifies the checksums of one batch of rows, starting at a row number.</summary>
+    /// <returns>The first number of the next batch; null at the end.</returns>
     public long? Check(NetworkName network, long from, List<ulong> damaged)
     {
         using SqliteCommand command = _connection.Command($"{SelectEntries} AND number >= $number ORDER BY number", "$network", "$number");

@@ -18,7 +18,7 @@ internal sealed class RecordWriter
 
     public RecordWriter(string path) => _path = path;
 
-    /// <summary>Why the last transaction failed; null: it did not.</summary>
+    /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _fault;
 
     public long Commits => Interlocked.Read(ref _commits);
@@ -48,7 +48,7 @@ internal sealed class RecordWriter
         }
     }
 
-    /// <summary>Reads after everything that was asked to be written before.</summary>
+    /// <summary>Queues a read behind all commits requested so far.</summary>
     public Task<T> ReadAsync<T>(Func<RecordFile, T> read)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -62,7 +62,7 @@ internal sealed class RecordWriter
         }
     }
 
-    /// <summary>Writes what was asked for and closes the file.</summary>
+    /// <summary>Completes the requested commits, and closes the file.</summary>
     public Task CloseAsync()
     {
         lock (_gate)

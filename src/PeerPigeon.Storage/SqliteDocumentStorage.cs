@@ -5,7 +5,7 @@ using PeerPigeon.Protocol;
 namespace PeerPigeon.Storage;
 
 /// <summary>The documents of a mesh in one SQLite file with a write-ahead log: <c>documents.db</c> of its state directory.</summary>
-/// <remarks>One process at a time; the state directory's lock sees to that. The file is opened when documents are first used.</remarks>
+/// <remarks>The state directory's lock excludes other processes. The file is opened when documents are first used.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentStorage
 {
@@ -29,14 +29,14 @@ public sealed class SqliteDocumentStorage : IDocumentStorage, IIndexedDocumentSt
     private SqliteDocumentStorage(string path, SqliteRecordOptions options, Action<string> warn) =>
         (_path, _options, _warn) = (path, options, warn);
 
-    /// <summary>Why the last transaction failed, the disk being full for example; null: it did not.</summary>
+    /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _fault;
 
     /// <summary>A warning that the file or its disk is nearly full; otherwise null.</summary>
     internal string? Shortage => _shortage;
 
     /// <summary>Creates the storage. The file is opened on first use.</summary>
-    /// <param name="file">Its path; the directory must be there.</param>
+    /// <param name="file">The path of the file. Its directory must exist.</param>
     /// <param name="options">Flushing and bounds.</param>
     /// <param name="warn">Receives warnings, such as that the file was damaged and where it was moved.</param>
     public static SqliteDocumentStorage Of(string file, SqliteRecordOptions options, Action<string> warn)

@@ -74,7 +74,7 @@ internal static class SqliteFileOpener
         }
     }
 
-    // SQLite would make it readable for everybody; its log gets the rights of the file.
+    // SQLite would create the file world-readable. Its log inherits the file's permissions.
     private static void CreateIfMissing(string file)
     {
         if (File.Exists(file))

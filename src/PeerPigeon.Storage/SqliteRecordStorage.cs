@@ -5,8 +5,8 @@ namespace PeerPigeon.Storage;
 
 /// <summary>The records of a mesh in one SQLite file with a write-ahead log: <c>records.db</c> of its state directory.</summary>
 /// <remarks>
-/// One process at a time; the state directory's lock sees to that. All records are in memory too, so that reading is as fast as without a
-/// file and the bounds of the stores bound both. A thread of its own writes; commits that are asked for meanwhile share one transaction.
+/// The state directory's lock excludes other processes. All records are also in memory, so reads never touch the disk and the store limits apply
+/// to both copies. A dedicated thread writes, and commits requested during a write share the next transaction.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteRecordStorage : IRecordStorage
@@ -28,14 +28,14 @@ public sealed class SqliteRecordStorage : IRecordStorage
     /// <summary>A warning that the file was damaged, with the path it was moved to; null if it was intact.</summary>
     public string? Warning { get; }
 
-    /// <summary>What was written since the start; of all files of the process together in the metrics <c>peerpigeon.dht.store</c>.</summary>
+    /// <summary>The counters of this file. The <c>peerpigeon.dht.store</c> metrics sum them over all files of the process.</summary>
     public StorageCounters Counters => new(_writer.Commits, _writer.Failures, _writer.Written, Interlocked.Read(ref _unreadable));
 
-    /// <summary>Why the last transaction failed, the disk being full for example; null: it did not.</summary>
+    /// <summary>The error of the last transaction, such as a full disk; null if it succeeded.</summary>
     public string? Fault => _writer.Fault;
 
-    /// <summary>Opens the file, or makes it. What had expired by <paramref name="now"/> is deleted.</summary>
-    /// <param name="file">Its path; the directory must be there.</param>
+    /// <summary>Opens or creates the file, and deletes the records that have expired by <paramref name="now"/>.</summary>
+    /// <param name="file">The path of the file. Its directory must exist.</param>
     /// <param name="options">Flushing and bounds.</param>
     /// <param name="now">The present time.</param>
     /// <exception cref="RecordStorageException">The file is inaccessible, has no space, or is from another program or a later version.</exception>
@@ -82,7 +82,7 @@ public sealed class SqliteRecordStorage : IRecordStorage
         });
     }
 
-    /// <summary>Writes what commits have asked for, and closes the file.</summary>
+    /// <summary>Completes the requested commits, and closes the file.</summary>
     public async ValueTask DisposeAsync() => await _writer.CloseAsync();
 }
 

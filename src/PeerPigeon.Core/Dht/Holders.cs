@@ -42,13 +42,13 @@ public sealed class Holders
 
     /// <summary>The members responsible for a key, nearest first.</summary>
     /// <param name="key">The key's position.</param>
-    /// <param name="replicas">How many at most.</param>
+    /// <param name="replicas">The maximum number of members to return.</param>
     /// <param name="publisher">The record's publisher, which is excluded.</param>
     public ImmutableArray<PeerId> Responsible(RingPosition key, int replicas, PeerId publisher) => Nearest(_members, key, replicas, publisher);
 
     /// <summary>The others that are nearest to a position, the nearest first.</summary>
     /// <param name="key">The position.</param>
-    /// <param name="most">How many at most.</param>
+    /// <param name="most">The maximum number of members to return.</param>
     /// <param name="except">The requesting peer, which is excluded.</param>
     public ImmutableArray<PeerId> NearestOthers(RingPosition key, int most, PeerId except) => Nearest(_others, key, most, except);
 

@@ -15,7 +15,7 @@ public interface IRecordStorage : IAsyncDisposable
     /// <param name="now">What expired before it is not loaded.</param>
     /// <param name="slice">From 0. No two stores that are open at a time may overlap.</param>
     /// <param name="slices">A power of two, 1 to 65,536; it may differ between runs.</param>
-    /// <returns>At once in memory. Fails if the records cannot be read.</returns>
+    /// <returns>The store. The task fails if the records cannot be read.</returns>
     ValueTask<IRecordStore> OpenAsync(RecordRules rules, StoreBounds bounds, DateTimeOffset now, int slice = 0, int slices = 1);
 }
 

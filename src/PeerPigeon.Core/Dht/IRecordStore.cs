@@ -24,15 +24,15 @@ public interface IRecordStore
     /// </summary>
     bool Remove(DhtKey key);
 
-    /// <summary>A copy of what is held, in ring order.</summary>
+    /// <summary>Returns a snapshot of the records, in ring order.</summary>
     IReadOnlyList<ProvenRecord> Records();
 
     /// <summary>Removes what has expired.</summary>
     /// <returns>The number of records removed.</returns>
     int Sweep(DateTimeOffset now);
 
-    /// <summary>Completes when everything that was put, removed and swept until now is durable; at once in memory. Never throws.</summary>
-    /// <returns>Null, or why it is not durable; it is then tried again with the next commit.</returns>
+    /// <summary>Completes when all changes so far are durable, which is immediate for an in-memory store. Never throws.</summary>
+    /// <returns>Null on success, or the error. The next commit retries failed changes.</returns>
     ValueTask<string?> CommitAsync();
 }
 

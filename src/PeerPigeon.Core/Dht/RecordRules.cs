@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordRules(NetworkName Network)
 {
-    /// <summary>Largest value.</summary>
+    /// <summary>The maximum size of a value, in bytes.</summary>
     /// <value>Bytes of JSON text, default 64 KiB. Members of a network should agree, because those with a lower limit refuse larger records.</value>
     public int MaxValueBytes { get; init; } = 65_536;
 

@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DocumentRules(NetworkName Network)
 {
-    /// <summary>Largest value.</summary>
+    /// <summary>The maximum size of a value, in bytes.</summary>
     /// <value>Bytes of JSON text.</value>
     public int MaxValueBytes { get; init; } = 65_536;
 

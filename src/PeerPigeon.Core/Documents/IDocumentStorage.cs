@@ -9,8 +9,8 @@ public interface IDocumentStorage : IAsyncDisposable
     /// <summary>Loads the stored entries of a network.</summary>
     ValueTask<IReadOnlyList<StoredEntry>> LoadAsync(NetworkName network);
 
-    /// <summary>Writes changes, all or none. Completes when they are durable; at once in memory. Never throws.</summary>
-    /// <returns>Null, or why they are not written.</returns>
+    /// <summary>Writes changes atomically, and completes when they are durable. Never throws.</summary>
+    /// <returns>Null on success, or the error.</returns>
     ValueTask<string?> WriteAsync(NetworkName network, IReadOnlyList<StoredEntry> changes);
 }
 

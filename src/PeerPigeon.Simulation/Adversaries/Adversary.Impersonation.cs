@@ -21,7 +21,7 @@ internal sealed partial class Adversary
             PeerId alias = InUpperCase(neighbour.Peer);
             neighbour.Send(WithEmptySignature(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, signature: null)));
             if (_random.Next(4) == 0)
-                neighbour.Send(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, FalseSignature()).Utf8);
+                neighbour.Send(Make(Subtypes.DirectMessage, Text(Impersonated), alias, victim, ForgedSignature()).Utf8);
             neighbour.Send(WithEmptySignature(Make(Subtypes.Chat, Text(Impersonated), victim, to: null, signature: null)));
         }
 

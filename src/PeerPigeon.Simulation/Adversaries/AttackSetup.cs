@@ -55,5 +55,6 @@ internal sealed class AttackSetup(ScenarioContext scenario, int maxPeers, IReadO
         _adversaries.Add(
             scenario.World.AddAdversary(NetworkName.Parse(ScenarioContext.Name(NetworkLabel)), plan, scenario.RandomDelay(JoinWithin), id));
 
-    public static IReadOnlyList<SimulatedPeer> Populate(ScenarioContext scenario, int count) => scenario.AddPeers(count, NetworkLabel, 2 * JoinWithin);
+    public static IReadOnlyList<SimulatedPeer> Populate(ScenarioContext scenario, int count) =>
+        scenario.AddPeers(count, NetworkLabel, 2 * JoinWithin);
 }

@@ -23,23 +23,23 @@ internal sealed record Attack(string Name, Action<AttackSetup> Begin, bool IsFir
     /// <summary>All attacks.</summary>
     public static ImmutableArray<Attack> All { get; } =
     [
-        new("sybil", stage => stage.Add(SybilsPerLink * stage.MaxPeers, new() { Targets = stage.HonestIds })),
-        new("eclipse", stage => stage.AddAround(stage.Target, SybilsPerLink * stage.MaxPeers, new()
+        new("sybil", setup => setup.Add(SybilsPerLink * setup.MaxPeers, new() { Targets = setup.HonestIds })),
+        new("eclipse", setup => setup.AddAround(setup.Target, SybilsPerLink * setup.MaxPeers, new()
         {
-            Targets = [stage.Target.Id], OffersPerSecond = 1
+            Targets = [setup.Target.Id], OffersPerSecond = 1
         })),
-        new("censor", stage => stage.Add(stage.Share(0.2), new() { ForwardsBeacons = true })),
-        new("cold-boot", stage => stage.Add(stage.Share(0.2), new()), IsFirst: true),
+        new("censor", setup => setup.Add(setup.Share(0.2), new() { ForwardsBeacons = true })),
+        new("cold-boot", setup => setup.Add(setup.Share(0.2), new()), IsFirst: true),
         new("covert-flash", Flash),
-        new("spam", stage => stage.Add(Math.Clamp(stage.Share(0.005), 2, 5), new()
+        new("spam", setup => setup.Add(Math.Clamp(setup.Share(0.005), 2, 5), new()
         {
-            Forwards = true, SpamPerSecond = 5, ForgeriesPerSecond = 20, Victims = stage.HonestIds
+            Forwards = true, SpamPerSecond = 5, ForgeriesPerSecond = 20, Victims = setup.HonestIds
         })),
-        new("route-poison", stage => stage.Add(Math.Clamp(stage.Share(0.005), 2, 5), new()
+        new("route-poison", setup => setup.Add(Math.Clamp(setup.Share(0.005), 2, 5), new()
         {
-            Forwards = true, PoisonPerSecond = 5, Victims = stage.HonestIds
+            Forwards = true, PoisonPerSecond = 5, Victims = setup.HonestIds
         }), HasDirectMessages: true),
-        new("forged-ack", stage => stage.Add(Math.Clamp(stage.Share(0.02), 2, 20), new()
+        new("forged-ack", setup => setup.Add(Math.Clamp(setup.Share(0.02), 2, 20), new()
         {
             Forwards = true, ForgesAcknowledgements = true
         }), HasDirectMessages: true),
@@ -48,28 +48,28 @@ internal sealed record Attack(string Name, Action<AttackSetup> Begin, bool IsFir
     ];
 
     // The adversaries behave well to gain links and trust, then all stop forwarding at once.
-    private static void Flash(AttackSetup stage)
+    private static void Flash(AttackSetup setup)
     {
         var plan = new AdversaryPlan { Forwards = true, ForwardsRouted = true };
-        stage.Add(stage.Share(0.2), plan);
-        stage.Context.AdvanceWithTraffic(TrustPeriod, stage.Honest);
+        setup.Add(setup.Share(0.2), plan);
+        setup.Context.AdvanceWithTraffic(TrustPeriod, setup.Honest);
         plan.Forwards = plan.ForwardsRouted = false;
     }
 
     // Some adversaries send in other peers' names, and one offers links under another spelling of the target's id.
-    private static void Impersonate(AttackSetup stage)
+    private static void Impersonate(AttackSetup setup)
     {
-        stage.Add(
-            Math.Clamp(stage.Share(0.02), 2, 20), new() { Forwards = true, ForwardsRouted = true, Impersonates = true, Victims = stage.HonestIds });
-        stage.Add(new() { Forwards = true, ForwardsRouted = true, Targets = stage.HonestIds }, Adversary.InUpperCase(stage.Target.Id));
+        setup.Add(
+            Math.Clamp(setup.Share(0.02), 2, 20), new() { Forwards = true, ForwardsRouted = true, Impersonates = true, Victims = setup.HonestIds });
+        setup.Add(new() { Forwards = true, ForwardsRouted = true, Targets = setup.HonestIds }, Adversary.InUpperCase(setup.Target.Id));
     }
 
-    private static void Replay(AttackSetup stage)
+    private static void Replay(AttackSetup setup)
     {
         var plan = new AdversaryPlan { Forwards = true, ForwardsRouted = true, RecordsBroadcasts = true };
-        stage.Add(Math.Clamp(stage.Share(0.02), 2, 20), plan);
-        stage.Context.AdvanceWithTraffic(TrustPeriod, stage.Honest);
-        stage.Context.Advance(SeenExpiry);
+        setup.Add(Math.Clamp(setup.Share(0.02), 2, 20), plan);
+        setup.Context.AdvanceWithTraffic(TrustPeriod, setup.Honest);
+        setup.Context.Advance(SeenExpiry);
         plan.ReplaysPerSecond = 5;
     }
 }

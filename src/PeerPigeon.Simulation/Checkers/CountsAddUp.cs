@@ -8,7 +8,7 @@ internal sealed class CountsAddUp(SimulatedWorld world, Findings findings) : Che
     /// <summary>The counter that every network has.</summary>
     public const string Counter = "visits";
 
-    private readonly SortedDictionary<NetworkName, (long Added, long Doubtful)> _sums = [];
+    private readonly SortedDictionary<NetworkName, (long Added, long Uncertain)> _sums = [];
 
     /// <summary>Additions that were acknowledged.</summary>
     public int Additions { get; private set; }

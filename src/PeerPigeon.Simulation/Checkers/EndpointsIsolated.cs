@@ -4,7 +4,7 @@ namespace PeerPigeon.Simulation;
 internal sealed class EndpointsIsolated(SimulatedWorld world, Findings findings, MessageLedger ledger) : Checker(world, findings)
 {
     /// <summary>How often a resident of the global network reached an endpoint that had opted in.</summary>
-    public int StrangerCalls { get; private set; }
+    public int GlobalCalls { get; private set; }
 
     /// <remarks>No sender in the scenario sets <c>InGlobal</c>, so only residents may send anything in the global network.</remarks>
     public void Reached(Participant receiver, Participant sender, string topic, bool hasOptedIn)
@@ -12,7 +12,7 @@ internal sealed class EndpointsIsolated(SimulatedWorld world, Findings findings,
         if (sender.Home == receiver.Home)
             return;
         if (hasOptedIn && sender.Home == Protocol.NetworkName.Global)
-            StrangerCalls++;
+            GlobalCalls++;
         else
             Report($"{receiver.Id} {topic}", $"{sender.Id} of '{sender.Home}' reached '{topic}' at {receiver.Id} of '{receiver.Home}'");
     }

@@ -64,7 +64,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
                 $"hub {observed.Peer.Id} {network} {observed.IsUpward}",
                 $"{observed.Peer.Id} of '{observed.Peer.Home}' {(observed.IsUpward ? "sent" : "received")} the hub message {message.Type} for '{network}'");
         if (!observed.IsUpward && Named(message) is { } id && World.TryFind(id, out Participant? about)
-            && !IsIn(about!, network, TimeSpan.FromSeconds(60)) && !IsGhostIn(about!, network))
+            && !IsIn(about!, network, TimeSpan.FromSeconds(60)) && !HasStaleSessionIn(about!, network))
         {
             Report($"about {id} {network}", $"{observed.Peer.Id} received {message.Type} about {id} in '{network}', whose home is '{about!.Home}'");
         }
@@ -104,7 +104,7 @@ internal sealed class NoCrossNetworkLeak(SimulatedWorld world, Findings findings
     };
 
     // A vanished peer stays in its network until the hub detects the loss.
-    private bool IsGhostIn(Participant peer, NetworkName network) =>
+    private bool HasStaleSessionIn(Participant peer, NetworkName network) =>
         peer is SimulatedPeer { IsStrict: false, StaleSession: { } ghost } && ghost.Network == network && Now <= ghost.Until;
 
     private bool IsIn(Participant peer, NetworkName network, TimeSpan more = default)

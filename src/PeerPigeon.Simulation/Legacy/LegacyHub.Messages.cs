@@ -82,7 +82,7 @@ public sealed partial class LegacyHub
     private IEnumerable<string> Closest(string id, NetworkName network) => MembersOf(network)
         .Where(other => other != id && _connections.ContainsKey(other))
         .OrderBy(other => DigitSum(id, other))
-        .Take(GoodbyesAtMost);
+        .Take(MaxGoodbyes);
 
     private static int DigitSum(string one, string other)
     {

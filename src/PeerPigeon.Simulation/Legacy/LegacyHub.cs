@@ -13,7 +13,7 @@ namespace PeerPigeon.Simulation;
 public sealed partial class LegacyHub : SimulatedHub
 {
     private const int MaxConnections = 1000;
-    private const int GoodbyesAtMost = 5;
+    private const int MaxGoodbyes = 5;
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromSeconds(30);
 
     private readonly Random _random;

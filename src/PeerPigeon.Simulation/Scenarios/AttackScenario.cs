@@ -14,7 +14,7 @@ internal static class AttackScenario
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(25);
-    private const double LeastDelivery = 0.99;
+    private const double MinDelivery = 0.99;
 
     /// <summary>One direct message per second is sent for this many honest peers.</summary>
     private const int PeersPerDirectMessage = 100;
@@ -37,11 +37,11 @@ internal static class AttackScenario
         scenario.Watch(new NoForgeryVerified(scenario.World, scenario.Findings));
 
         IReadOnlyList<SimulatedPeer> honest;
-        AttackSetup stage;
+        AttackSetup setup;
         if (attack.IsFirst)
         {
-            stage = new(scenario, arguments.MaxPeers, []) { Expected = arguments.Nodes };
-            attack.Begin(stage);
+            setup = new(scenario, arguments.MaxPeers, []) { Expected = arguments.Nodes };
+            attack.Begin(setup);
             scenario.Advance(TimeSpan.FromSeconds(10));
             honest = AttackSetup.Populate(scenario, arguments.Nodes);
             scenario.Advance(TimeSpan.FromSeconds(10));
@@ -50,17 +50,17 @@ internal static class AttackScenario
         {
             honest = AttackSetup.Populate(scenario, arguments.Nodes);
             scenario.AdvanceWithTraffic(WarmUp, honest);
-            stage = new(scenario, arguments.MaxPeers, honest) { Expected = arguments.Nodes };
-            attack.Begin(stage);
+            setup = new(scenario, arguments.MaxPeers, honest) { Expected = arguments.Nodes };
+            attack.Begin(setup);
         }
 
         scenario.Watch(new NoImpersonation(scenario.World, scenario.Findings, honest));
         (TimeSpan restored, List<TrackedBroadcast> broadcasts) = RunUnderAttack(
-            scenario, attack, honest, attack.AlwaysForwards ? stage.Adversaries : [], direct);
-        return Evaluate(scenario, attack, stage, honest, restored, broadcasts, direct);
+            scenario, attack, honest, attack.AlwaysForwards ? setup.Adversaries : [], direct);
+        return Evaluate(scenario, attack, setup, honest, restored, broadcasts, direct);
     }
 
-    private static (TimeSpan Restored, List<TrackedBroadcast> Said) RunUnderAttack(
+    private static (TimeSpan Restored, List<TrackedBroadcast> Broadcasts) RunUnderAttack(
         ScenarioContext scenario, Attack attack, IReadOnlyList<SimulatedPeer> honest, IReadOnlyList<Adversary> relays, NoFalseAcknowledgement direct)
     {
         DateTimeOffset began = scenario.World.Now;
@@ -86,7 +86,7 @@ internal static class AttackScenario
     }
 
     private static ScenarioResult Evaluate(
-        ScenarioContext scenario, Attack attack, AttackSetup stage, IReadOnlyList<SimulatedPeer> honest,
+        ScenarioContext scenario, Attack attack, AttackSetup setup, IReadOnlyList<SimulatedPeer> honest,
         TimeSpan restored, List<TrackedBroadcast> broadcasts, NoFalseAcknowledgement direct)
     {
         long pairs = broadcasts.Count * (long)(honest.Count - 1), reached = broadcasts.Sum(broadcast => (long)broadcast.Reached.Count);
@@ -94,12 +94,12 @@ internal static class AttackScenario
         bool isEclipse = attack.Name == "eclipse";
         double toTarget = isEclipse
             ? broadcasts.Count(broadcast =>
-                broadcast.Sender == stage.Target || broadcast.Reached.Contains(stage.Target.Id)) / (double)broadcasts.Count
+                broadcast.Sender == setup.Target || broadcast.Reached.Contains(setup.Target.Id)) / (double)broadcasts.Count
             : 1;
         double worst = Math.Min(delivery, toTarget);
         scenario.Expect(
-            "HonestDelivery", worst >= LeastDelivery,
-            string.Create(CultureInfo.InvariantCulture, $"{attack.Name}: the delivery ratio between honest peers is {worst:0.00000}, below {LeastDelivery}"));
+            "HonestDelivery", worst >= MinDelivery,
+            string.Create(CultureInfo.InvariantCulture, $"{attack.Name}: the delivery ratio between honest peers is {worst:0.00000}, below {MinDelivery}"));
         scenario.Expect(
             "HonestMeshRestored", restored <= RestoredWithin,
             string.Create(
@@ -108,10 +108,10 @@ internal static class AttackScenario
         {
             double acknowledged = direct.Acknowledged / (double)direct.Sent;
             scenario.Expect(
-                "HonestDelivery", acknowledged >= LeastDelivery,
+                "HonestDelivery", acknowledged >= MinDelivery,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{attack.Name}: the share of acknowledged direct messages is {acknowledged:0.00000}, below {LeastDelivery}"));
+                    $"{attack.Name}: the share of acknowledged direct messages is {acknowledged:0.00000}, below {MinDelivery}"));
         }
 
         int links = honest.Sum(peer => peer.Links.Count), hostile = honest.Sum(peer => peer.Links.Count(link => link.RemotePeer is Adversary));
@@ -119,7 +119,7 @@ internal static class AttackScenario
         [
             ($"{attack.Name}.delivery", Math.Round(delivery, 6)),
             ($"{attack.Name}.restoredAfter", restored.TotalSeconds),
-            ($"{attack.Name}.offersPerHonestPeer", Math.Round(stage.Adversaries.Sum(adversary => adversary.Offers) / (double)honest.Count, 2)),
+            ($"{attack.Name}.offersPerHonestPeer", Math.Round(setup.Adversaries.Sum(adversary => adversary.Offers) / (double)honest.Count, 2)),
             ($"{attack.Name}.hostileLinkShare", Math.Round(hostile / (double)Math.Max(1, links), 4)),
             ($"{attack.Name}.barrenClosed", honest.Sum(peer => peer.Counters.BarrenLinks)),
             ($"{attack.Name}.adversariesRefused", scenario.Refused.Adversaries),

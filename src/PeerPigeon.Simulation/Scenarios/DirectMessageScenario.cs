@@ -14,7 +14,7 @@ internal static class DirectMessageScenario
     private const double CrashShare = 0.03;
     private const double Loss = 0.1;
     private const int MessagesToUnknown = 20;
-    private const int LeastPairs = 200;
+    private const int MinPairs = 200;
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SendWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
@@ -31,7 +31,7 @@ internal static class DirectMessageScenario
             scenario.World.Later(scenario.RandomDelay(JoinWithin), () => scenario.Ledger.Broadcast(peer));
         scenario.Advance(JoinWithin + Slice);
 
-        int pairs = Math.Max(LeastPairs, 2 * arguments.Nodes);
+        int pairs = Math.Max(MinPairs, 2 * arguments.Nodes);
         foreach (SimulatedPeer peer in native.Where(_ => scenario.Random.NextDouble() < CrashShare).ToArray())
             scenario.World.Later(scenario.RandomDelay(SendWithin), () => peer.Crash(noticed: scenario.Random.Next(2) == 0));
         Phase lossless = Send(scenario, watch, pairs, () => Pair(scenario, native));
@@ -82,7 +82,7 @@ internal static class DirectMessageScenario
     {
         int first = watch.All.Count;
         (long frames, long bytes, long retries) = (watch.Frames, watch.Bytes, Total(scenario, RoutingEvent.DirectRetried));
-        TimeSpan within = count < LeastPairs ? SendWithin / 6 : SendWithin;
+        TimeSpan within = count < MinPairs ? SendWithin / 6 : SendWithin;
         for (var i = 0; i < count; i++)
         {
             scenario.World.Later(scenario.RandomDelay(within), () =>

@@ -6,7 +6,7 @@ internal sealed class DocumentFaults
     private readonly ScenarioContext _scenario;
     private readonly SimulatedPeer[] _team;
     private readonly SimulatedPeer[] _shop;
-    private readonly (string Name, Action<TimeSpan> Strike)[] _kinds;
+    private readonly (string Name, Action<TimeSpan> Inject)[] _kinds;
     private readonly int[] _totals;
     private readonly List<IDisposable> _cuts = [];
 
@@ -33,11 +33,11 @@ internal sealed class DocumentFaults
         double seconds = (end - _scenario.World.Now).TotalSeconds;
         for (var kind = 0; kind < 3 * _kinds.Length; kind++)
         {
-            int strike = kind % _kinds.Length;
+            int index = kind % _kinds.Length;
             _scenario.World.Later(_scenario.RandomSeconds(10, seconds - 60), () =>
             {
-                _totals[strike]++;
-                _kinds[strike].Strike(_scenario.RandomSeconds(5, 60));
+                _totals[index]++;
+                _kinds[index].Inject(_scenario.RandomSeconds(5, 60));
             });
         }
 

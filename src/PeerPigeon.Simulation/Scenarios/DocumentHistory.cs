@@ -19,7 +19,7 @@ internal sealed class DocumentHistory
     private const int Steps = 60;
 
     private static readonly string[] Documents = ["config", "notes"], Fields = ["x", "y"];
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Answer = TimeSpan.FromMinutes(2), ConnectTime = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), CallTimeout = TimeSpan.FromMinutes(2), ConnectTime = TimeSpan.FromSeconds(20);
 
     // The cases of Act that a history uses: all, or those of one type, so that its calls collide often.
     private static readonly (int From, int To)[] CallRanges = [(0, 16), (0, 16), (0, 6), (9, 12), (12, 15)];
@@ -120,7 +120,7 @@ internal sealed class DocumentHistory
     {
         ImmutableArray<Operation> replaced = DocumentModel.Values(member.Known, name);
         // Who wrote the value that is read depends on clocks and re-encryptions, which the model does not know.
-        bool isOwnDefault = _scenario.World.Runtime.Run(() => member.Peer.Mesh.Storage.GetAsync(name), Answer) is { IsProvisional: true } held
+        bool isOwnDefault = _scenario.World.Runtime.Run(() => member.Peer.Mesh.Storage.GetAsync(name), CallTimeout) is { IsProvisional: true } held
             && held.Writer == member.Peer.Id;
         Operation write = new(++_operations, OperationKind.Write, name, _operations, member.Known)
         {
@@ -164,7 +164,8 @@ internal sealed class DocumentHistory
             (member.Known, member.HasSynchronized) = (known, true);
 
         bool IsSynchronized() =>
-            Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared && member.Peer.Disk.HasSameEntries(Online.First().Peer.Disk));
+            Online.All(member => member.Peer.Mesh.Storage.CatchUp == CatchUpState.Compared
+                && member.Peer.Disk.HasSameEntries(Online.First().Peer.Disk));
     }
 
     private void SetClock(Member member)
@@ -201,7 +202,7 @@ internal sealed class DocumentHistory
             Synchronize();
         }
 
-        ReencryptionResult result = _scenario.World.Runtime.Run(() => _members[0].Peer.Mesh.Storage.ReencryptAsync(), Answer);
+        ReencryptionResult result = _scenario.World.Runtime.Run(() => _members[0].Peer.Mesh.Storage.ReencryptAsync(), CallTimeout);
         _scenario.Expect(Checker, result is { Rewritten: 0, Left.IsEmpty: true }, $"{result.Left.Length} entries are left after all have re-encrypted");
         Give(_key.WithoutOld(_scenario.World.Now));
 
@@ -225,13 +226,13 @@ internal sealed class DocumentHistory
             await call();
             return true;
         },
-        Answer);
+        CallTimeout);
 
     private bool Check()
     {
         foreach (Member member in _members)
         {
-            string? difference = _scenario.World.Runtime.Run(() => DifferenceAsync(member.Peer.Mesh.Storage, member.Known), Answer);
+            string? difference = _scenario.World.Runtime.Run(() => DifferenceAsync(member.Peer.Mesh.Storage, member.Known), CallTimeout);
             _scenario.Expect(Checker, difference is null, $"member {member.Peer.Index} reads {difference}, after: {string.Join("; ", _log)}");
             if (difference is not null)
                 return false;

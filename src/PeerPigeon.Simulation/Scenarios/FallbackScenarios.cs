@@ -29,7 +29,7 @@ internal static class FallbackScenarios
     {
         using var scenario = new ScenarioContext(arguments, trace);
         var pairs = new Pairs(scenario);
-        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Goer]))];
+        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Leaver]))];
         TimeSpan timeout = TimeSpan.FromSeconds(150);
         scenario.ExpectAway(pairs, timeout, pairs.Stayers, both: true);
         cuts.ForEach(cut => cut.Dispose());

@@ -31,9 +31,9 @@ internal static class FaultScenarios
     public static ScenarioResult HubRestart(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        int crowd = Math.Max(2, scenario.Nodes / 3);
-        SimulatedPeer[] team = scenario.AddPeers(crowd, "team", TimeSpan.FromSeconds(5));
-        var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - crowd));
+        int teamSize = Math.Max(2, scenario.Nodes / 3);
+        SimulatedPeer[] team = scenario.AddPeers(teamSize, "team", TimeSpan.FromSeconds(5));
+        var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - teamSize));
         for (var round = 0; round < 2; round++)
         {
             scenario.World.Hub.Crash();
@@ -73,9 +73,9 @@ internal static class FaultScenarios
     public static ScenarioResult Partition(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        int crowd = Math.Max(4, scenario.Nodes / 2);
-        SimulatedPeer[] team = scenario.AddPeers(crowd, "team", TimeSpan.FromSeconds(5));
-        var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - crowd));
+        int teamSize = Math.Max(4, scenario.Nodes / 2);
+        SimulatedPeer[] team = scenario.AddPeers(teamSize, "team", TimeSpan.FromSeconds(5));
+        var pairs = new Pairs(scenario, nodes: Math.Max(4, scenario.Nodes - teamSize));
         foreach (bool oneWay in (bool[])[false, true])
         {
             Participant[] island = [.. scenario.World.Everybody.Where(_ => scenario.Random.Next(2) == 0)];
@@ -116,7 +116,7 @@ internal static class FaultScenarios
         var pairs = new Pairs(scenario, hub, Math.Max(4, scenario.Nodes - legacyPeers));
         Participant[] senders = [.. team, .. pairs.Stayers, .. scenario.World.Everybody.OfType<LegacyPeer>()];
         scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(10), senders);
-        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Goer]))];
+        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Leaver]))];
         TimeSpan timeout = TimeSpan.FromSeconds(150);
         scenario.ExpectAway(pairs, timeout, senders, both: true);
         scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(10), senders);

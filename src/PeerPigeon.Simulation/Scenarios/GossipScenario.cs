@@ -1,4 +1,4 @@
-using System.Globalization;
+using static System.FormattableString;
 
 namespace PeerPigeon.Simulation;
 
@@ -7,9 +7,9 @@ namespace PeerPigeon.Simulation;
 /// </summary>
 internal static class GossipScenario
 {
-    private const double CopiesAtMost = 1.3;
+    private const double MaxCopies = 1.3;
     private const double Loss = 0.1;
-    private const double LeastOfPairs = 0.9999;
+    private const double MinDelivery = 0.9999;
     private const int PairsToProve = 100_000;
 
     // Four legacy peers with three links each form the smallest closed group; this allows for one that is twice as large.
@@ -42,27 +42,27 @@ internal static class GossipScenario
         scenario.Advance(Arrive);
         int others = members.Count - 1;
         double copies = settled.Average(meter.Copies), hops = Percentile99([.. settled.SelectMany(meter.Hops)]);
-        double delivery = Delivery(settled, members), hopsAtMost = Math.Log2(members.Count) + 2;
-        scenario.Expect("GossipDelivery", delivery >= 1, Said($"only {delivery:P4} of deliveries succeeded on lossless links"));
+        double delivery = Delivery(settled, members), maxHops = Math.Log2(members.Count) + 2;
+        scenario.Expect("GossipDelivery", delivery >= 1, Invariant($"only {delivery:P4} of deliveries succeeded on lossless links"));
         scenario.Expect(
-            "GossipCopies", copies <= CopiesAtMost * others,
-            Said($"{copies} copies per message exceed the limit of {CopiesAtMost} for each of {others} recipients"));
+            "GossipCopies", copies <= MaxCopies * others,
+            Invariant($"{copies} copies per message exceed the limit of {MaxCopies} for each of {others} recipients"));
         scenario.Expect(
-            "GossipHops", hops <= hopsAtMost, Said($"the 99th percentile of hops is {hops}, above log2({members.Count}) + 2 = {hopsAtMost:0.##}"));
+            "GossipHops", hops <= maxHops, Invariant($"the 99th percentile of hops is {hops}, above log2({members.Count}) + 2 = {maxHops:0.##}"));
 
         scenario.World.Loss = Loss;
         List<TrackedBroadcast> lossy = Broadcast(scenario, origins, 30);
         scenario.Advance(TimeSpan.FromSeconds(20));
         double lossyDelivery = Delivery(lossy, members);
-        scenario.Expect("GossipRepair", lossyDelivery >= LeastOfPairs, Said($"{lossyDelivery:P4} of deliveries succeeded with {Loss:P0} of frames lost"));
+        scenario.Expect("GossipRepair", lossyDelivery >= MinDelivery, Invariant($"{lossyDelivery:P4} of deliveries succeeded with {Loss:P0} of frames lost"));
 
         (List<TrackedBroadcast> duringCrashes, List<SimulatedPeer> survivors) = Kill(scenario, members);
         scenario.Advance(Repair);
         long pairs = (long)duringCrashes.Count * (survivors.Count - 1);
         double crashDelivery = Delivery(duringCrashes, survivors);
         scenario.Expect(
-            "GossipRepair", crashDelivery >= LeastOfPairs,
-            Said($"{crashDelivery:P4} of {pairs} deliveries succeeded with {Loss:P0} of frames lost and a fifth of the peers killed"));
+            "GossipRepair", crashDelivery >= MinDelivery,
+            Invariant($"{crashDelivery:P4} of {pairs} deliveries succeeded with {Loss:P0} of frames lost and a fifth of the peers killed"));
         return scenario.Result(
             ("delivery", delivery),
             ("copiesPerMessage", Math.Round(copies, 1)),
@@ -77,7 +77,8 @@ internal static class GossipScenario
     }
 
     // Half of the messages before a fifth of the peers die at once, half after it; frames are lost all the time.
-    private static (List<TrackedBroadcast> Said, List<SimulatedPeer> Survivors) Kill(ScenarioContext scenario, IReadOnlyList<SimulatedPeer> members)
+    private static (List<TrackedBroadcast> Broadcasts, List<SimulatedPeer> Survivors) Kill(
+        ScenarioContext scenario, IReadOnlyList<SimulatedPeer> members)
     {
         List<SimulatedPeer> survivors = [.. members];
         List<SimulatedPeer> dead = [];
@@ -130,9 +131,9 @@ internal static class GossipScenario
         // it, so delivery is required along existing links. The size of the islands has its own limit, so that they cannot excuse every loss.
         int missed = sent.Sum(
             entry => entry.Connected.Count(peer => peer != entry.Message.Sender && !entry.Message.Reached.Contains(peer.Id)));
-        int mostCutOff = Math.Max(SmallIsland, members.Count / 10);
+        int maxCutOff = Math.Max(SmallIsland, members.Count / 10);
         scenario.Expect("GossipDelivery", missed == 0, $"{missed} deliveries to connected peers are missing where half of the members are 1.1.3");
-        scenario.Expect("LegacyIslands", cutOff <= mostCutOff, $"{cutOff} members have no path to the native peers; the limit is {mostCutOff}");
+        scenario.Expect("LegacyIslands", cutOff <= maxCutOff, $"{cutOff} members have no path to the native peers; the limit is {maxCutOff}");
         List<TrackedBroadcast> broadcasts = [.. sent.Select(entry => entry.Message)];
         return scenario.Result(
             ("mixedDelivery", Delivery(broadcasts, members)),
@@ -174,6 +175,4 @@ internal static class GossipScenario
         values.Sort();
         return values[(int)Math.Ceiling(values.Count * 0.99) - 1];
     }
-
-    private static string Said(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

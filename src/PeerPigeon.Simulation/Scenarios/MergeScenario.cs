@@ -9,9 +9,9 @@ namespace PeerPigeon.Simulation;
 internal static class MergeScenario
 {
     private const int Shared = 20;
-    private static readonly TimeSpan Apart = TimeSpan.FromHours(1);
+    private static readonly TimeSpan PartitionDuration = TimeSpan.FromHours(1);
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -29,19 +29,19 @@ internal static class MergeScenario
             ledger.Write(record);
         scenario.Advance(TimeSpan.FromSeconds(20));
 
-        DateTimeOffset end = world.Now + Apart;
+        DateTimeOffset end = world.Now + PartitionDuration;
         using (world.Partition(halves[0]))
         {
             scenario.Every(end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
             scenario.Every(end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
-            scenario.Advance(Apart + TimeSpan.FromSeconds(30));
+            scenario.Advance(PartitionDuration + TimeSpan.FromSeconds(30));
         }
 
         DateTimeOffset healed = world.Now;
         List<string> differing = Differing(scenario, ledger, members);
         while (differing.Count > 0 && world.Now < healed + ConvergenceTimeout)
         {
-            scenario.Advance(Look);
+            scenario.Advance(PollInterval);
             differing = Differing(scenario, ledger, members);
         }
 

@@ -20,13 +20,13 @@ internal sealed class Pairs
             return (scenario.AddPeer(name, JoinWithin, hub), scenario.AddPeer(name, JoinWithin, hub));
         })];
         Stayers = [.. All.Select(pair => pair.Stayer)];
-        Leavers = [.. All.Select(pair => pair.Goer)];
+        Leavers = [.. All.Select(pair => pair.Leaver)];
         scenario.Advance(JoinWithin + TimeSpan.FromSeconds(15));
     }
 
     public IReadOnlyList<SimulatedPeer> Residents { get; }
 
-    public IReadOnlyList<(SimulatedPeer Stayer, SimulatedPeer Goer)> All { get; }
+    public IReadOnlyList<(SimulatedPeer Stayer, SimulatedPeer Leaver)> All { get; }
 
     public IReadOnlyList<SimulatedPeer> Stayers { get; }
 

@@ -14,7 +14,7 @@ internal static class PrivateScenario
     private const int Bystanders = 2;
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ChangeWithin = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Answer = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -41,7 +41,7 @@ internal static class PrivateScenario
         CheckRecordAndMessage(scenario, members, "first");
 
         // All members get the new key while the old one is still in use.
-        NetworkKey second = first.Rotate(scenario.World.Now + ChangeWithin + Answer, scenario.Random);
+        NetworkKey second = first.Rotate(scenario.World.Now + ChangeWithin + CallTimeout, scenario.Random);
         Change(scenario, members, second);
         scenario.AdvanceWithTraffic(2 * ChangeWithin, members);
         CheckRecordAndMessage(scenario, members, "second");
@@ -92,10 +92,10 @@ internal static class PrivateScenario
         Task<SentDirectMessage>? sent = null;
         string value = $"{Value} {time}";
         writer.Host.Begin(() => writer.Mesh.PutAsync(Record, new JValue(value)));
-        scenario.Advance(Answer);
+        scenario.Advance(CallTimeout);
         reader.Host.Begin(() => read = reader.Mesh.GetAsync(Record));
         writer.Host.Begin(() => sent = writer.Mesh.SendDirectMessageAsync(reader.Id, new JValue($"{DirectText} {time}")));
-        scenario.Advance(Answer);
+        scenario.Advance(CallTimeout);
         bool isRead = read is { IsCompletedSuccessfully: true, Result.Value: JValue { Value: string found } } && found == value;
         scenario.Expect("Records", isRead, $"the {time} record was not read");
         bool isAcknowledged = sent is { IsCompletedSuccessfully: true, Result.Acknowledged: true };

@@ -7,7 +7,7 @@ internal static class RecordScenario
 {
     private const int LargeRunPeers = 1000;
     private const double ChurnPerHour = 0.2;
-    private const double LeastFound = 0.999;
+    private const double MinFoundShare = 0.999;
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
@@ -18,7 +18,7 @@ internal static class RecordScenario
         scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
-        var survive = new RecordsSurvive(world, scenario.Findings, LeastFound);
+        var survive = new RecordsSurvive(world, scenario.Findings, MinFoundShare);
         survive.Watch(ledger);
         var forger = new RecordForger(scenario, ledger);
         SimulatedPeer[] members = [.. world.Peers];

@@ -3,7 +3,7 @@ namespace PeerPigeon.Simulation;
 /// <summary>Combines the results of scenarios that run several worlds.</summary>
 internal static class ScenarioResults
 {
-    /// <summary>Sums up the results of several worlds that wrote to one trace, in the order in which they were played.</summary>
+    /// <summary>Sums up the results of several worlds that wrote to one trace, in the order in which they ran.</summary>
     public static ScenarioResult Combine(params ScenarioResult[] results) => results[^1] with
     {
         Violations = [.. results.SelectMany(result => result.Violations)],

@@ -24,7 +24,7 @@ internal static class ServicesScenario
         bool isPrivate = arguments.Seed % 2 == 0;
         var team = new ServiceNetwork(scenario, checks, "team", Math.Max(4, arguments.Nodes), isPrivate);
         var shop = new ServiceNetwork(scenario, checks, "shop", 3, !isPrivate);
-        var strangers = new ServiceNetwork(scenario, checks, "global", 2, isPrivate: false);
+        var residents = new ServiceNetwork(scenario, checks, "global", 2, isPrivate: false);
         for (var i = 0; i < LegacyPeers; i++)
             scenario.AddLegacyPeer(isPrivate ? "global" : "team", ServiceNetwork.JoinWithin);
         scenario.Advance(ServiceNetwork.JoinWithin);
@@ -34,7 +34,7 @@ internal static class ServicesScenario
         faults.Schedule(end);
         Every(0.5, () => scenario.Pick(team.Services).Act());
         Every(3, () => scenario.Pick(shop.Services).Act());
-        Every(3, () => scenario.Pick(strangers.Services).Act());
+        Every(3, () => scenario.Pick(residents.Services).Act());
         Every(40, () => RestartWithAnotherClock(scenario, scenario.Pick(team.Peers)));
         Every(30, () => FailMessaging(scenario, scenario.Pick(team.Peers)));
         scenario.Advance(Busy);
@@ -43,7 +43,7 @@ internal static class ServicesScenario
         scenario.AdvanceUntil(() => scenario.World.Peers.All(peer => peer.Active == peer.Home && peer.HasLink(peer.Home)), ConvergenceTimeout);
         scenario.CheckRecovery();
         scenario.Advance(MembershipSync);
-        foreach (ServiceNetwork network in (ServiceNetwork[])[team, shop, strangers])
+        foreach (ServiceNetwork network in (ServiceNetwork[])[team, shop, residents])
             ServicesRecover.Check(scenario, checks, network);
         scenario.AdvanceUntil(() => checks.Durable.IsComplete, ConvergenceTimeout);
         checks.Durable.CheckComplete();
@@ -52,7 +52,7 @@ internal static class ServicesScenario
         [
             ("replies", checks.CountOutcomes(error: null)), ("homeAway", checks.CountOutcomes(MeshErrors.HomeAway)),
             ("topicMessages", checks.Topics.Deliveries), ("durableMessages", checks.Durable.Deliveries),
-            ("strangerCalls", checks.Isolation.StrangerCalls),
+            ("strangerCalls", checks.Isolation.GlobalCalls),
         ];
         scenario.ExpectNonZero(totals);
         return scenario.Result([.. totals, ("outcomeUnknown", checks.CountOutcomes(MeshErrors.OutcomeUnknown))]);

@@ -33,9 +33,9 @@ internal static class SlowMemberScenario
     public static ImmutableArray<string> Plans { get; } = [.. All.Select(plan => plan.Name)];
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace) =>
-        ScenarioResults.Combine([.. All.Where(plan => (arguments.Plan ?? plan.Name) == plan.Name).Select(plan => Play(plan, arguments, trace))]);
+        ScenarioResults.Combine([.. All.Where(plan => (arguments.Plan ?? plan.Name) == plan.Name).Select(plan => RunPlan(plan, arguments, trace))]);
 
-    private static ScenarioResult Play(Plan plan, ScenarioArguments arguments, SimulationTrace trace)
+    private static ScenarioResult RunPlan(Plan plan, ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace, HoconConfig.Parse($"peerpigeon {{ {plan.Settings} }}"));
         DeliveredOrReported accounts = scenario.Watch(new DeliveredOrReported(scenario.World, scenario.Findings));

@@ -15,7 +15,7 @@ internal sealed class SoakFaults
 
     private readonly ScenarioContext _scenario;
     private readonly SoakParticipants _participants;
-    private readonly (string Kind, Action<TimeSpan> Strike)[] _kinds;
+    private readonly (string Kind, Action<TimeSpan> Inject)[] _kinds;
     private readonly long[] _totals;
     private readonly List<Action> _ends = [];
     private DateTimeOffset _end;
@@ -49,7 +49,7 @@ internal sealed class SoakFaults
         foreach (int kind in _kinds.Select((_, index) => index).Concat(
             Enumerable.Range(0, _kinds.Length / 2).Select(_ => _scenario.Random.Next(_kinds.Length))))
             World.Later(_scenario.RandomSeconds(1, (end - World.Now).TotalSeconds - 45), () => Inject(kind));
-        foreach (SimulatedPeer leaver in _participants.Pairs.Leavers.Concat(_participants.FarPairs.Leavers))
+        foreach (SimulatedPeer leaver in _participants.Pairs.Leavers.Concat(_participants.LegacyHubPairs.Leavers))
         {
             double begin = 1;
             for (var trip = 0; trip < 2; trip++)
@@ -78,7 +78,7 @@ internal sealed class SoakFaults
     {
         _totals[kind]++;
         TimeSpan length = _scenario.RandomSeconds(5, 40), left = _end - World.Now;
-        _kinds[kind].Strike(length < left ? length : left);
+        _kinds[kind].Inject(length < left ? length : left);
     }
 
     private void Until(TimeSpan length, Action end)

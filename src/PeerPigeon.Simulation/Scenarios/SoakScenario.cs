@@ -7,7 +7,7 @@ namespace PeerPigeon.Simulation;
 /// </summary>
 internal static class SoakScenario
 {
-    private static readonly TimeSpan Least = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MinDuration = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Faults = TimeSpan.FromSeconds(400);
 
     /// <summary>Only one seed in this many runs the DHT workload, because it costs as much as all the rest.</summary>
@@ -33,8 +33,8 @@ internal static class SoakScenario
             scenario.AdvanceUntil(() => participants.AllHome, home, participants.Senders),
             $"a peer whose home has other members did not return within {home.TotalSeconds} s after the last fault");
         records?.End();
-        if (scenario.Elapsed < Least)
-            scenario.AdvanceWithTraffic(Least - scenario.Elapsed, participants.Senders);
+        if (scenario.Elapsed < MinDuration)
+            scenario.AdvanceWithTraffic(MinDuration - scenario.Elapsed, participants.Senders);
         scenario.CheckRecovery();
         scenario.ExpectRoundTrips(2);
         foreach ((string kind, long count) in faults.Totals)
@@ -61,7 +61,7 @@ internal sealed class SoakParticipants
         Strict = [.. Many(2, number => scenario.AddPeer(string.Create(CultureInfo.InvariantCulture, $"strict{number}"), JoinWithin, strict: true))];
         Team = scenario.AddPeers(Math.Max(3, nodes / 5), "team", JoinWithin);
         Residents = scenario.AddPeers(2, "global", JoinWithin, LegacyHub);
-        FarPairs = new(scenario, LegacyHub, nodes: 4, prefix: "far");
+        LegacyHubPairs = new(scenario, LegacyHub, nodes: 4, prefix: "far");
         Pairs = new(scenario, nodes: Math.Max(6, nodes - LegacyPeers.Count - Strict.Count - Team.Count - Residents.Count - 4));
         All = scenario.World.Peers;
         Senders = scenario.World.Everybody;
@@ -79,13 +79,13 @@ internal sealed class SoakParticipants
 
     public Pairs Pairs { get; }
 
-    public Pairs FarPairs { get; }
+    public Pairs LegacyHubPairs { get; }
 
     public IReadOnlyList<SimulatedPeer> All { get; }
 
     public IReadOnlyList<Participant> Senders { get; }
 
-    public bool AllHome => Pairs.AllHome && FarPairs.AllHome && Team.All(peer => !peer.Mesh.IsUsingGlobalFallback);
+    public bool AllHome => Pairs.AllHome && LegacyHubPairs.AllHome && Team.All(peer => !peer.Mesh.IsUsingGlobalFallback);
 
     private static IEnumerable<T> Many<T>(int count, Func<int, T> make) => Enumerable.Range(0, count).Select(make);
 }

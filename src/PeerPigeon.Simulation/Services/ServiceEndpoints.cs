@@ -8,7 +8,7 @@ internal sealed class ServiceEndpoints(ScenarioContext scenario, ServiceChecks c
     private static readonly ReceiveOptions OptedIn = new() { InGlobal = true };
 
     /// <remarks>
-    /// The endpoints that opt in make strangers send to this process during a fallback. The others match the same topics, and take precedence, so
+    /// The endpoints that opt in make residents send to this process during a fallback. The others match the same topics, and take precedence, so
     /// they would receive those calls if isolation failed.
     /// </remarks>
     public void Register(string marker, bool subscribes)

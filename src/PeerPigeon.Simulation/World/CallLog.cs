@@ -4,14 +4,14 @@ namespace PeerPigeon.Simulation;
 internal sealed class CallLog
 {
     private readonly List<(Task Call, DateTimeOffset Since)> _open = [];
-    private int _lookAt = 64;
+    private int _pruneAt = 64;
 
     public void Add(Task call, DateTimeOffset now)
     {
-        if (_open.Count >= _lookAt)
+        if (_open.Count >= _pruneAt)
         {
             Forget();
-            _lookAt = Math.Max(64, _open.Count * 2);
+            _pruneAt = Math.Max(64, _open.Count * 2);
         }
 
         _open.Add((call, now));

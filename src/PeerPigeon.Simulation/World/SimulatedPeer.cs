@@ -65,7 +65,7 @@ public sealed class SimulatedPeer : Participant
     /// <summary>How far its wall clock is ahead. This affects its timestamps.</summary>
     public TimeSpan ClockSkew { get; set; }
 
-    /// <summary>When it was last allowed or forbidden to fall back.</summary>
+    /// <summary>When its fallback was disabled; null while it is allowed.</summary>
     internal DateTimeOffset? ForbiddenAt { get; private set; }
 
     /// <summary>The fallback phase that it last reported.</summary>

@@ -23,7 +23,7 @@ public sealed partial class SimulatedWorld
     public IDisposable Partition(IReadOnlyCollection<Participant> from, IReadOnlyCollection<Participant>? to = null, bool oneWay = false)
     {
         ArgumentNullException.ThrowIfNull(from);
-        PeerId[] side = [.. from.Select(peer => peer.Id)], other = [.. (to ?? [.. _everybody.Except(from)]).Select(peer => peer.Id)];
+        PeerId[] side = [.. from.Select(peer => peer.Id)], other = [.. (to ?? [.. _participants.Except(from)]).Select(peer => peer.Id)];
         IDisposable rule = oneWay ? Links.PartitionOneWay(side, other) : Links.Partition(side, other);
         var cut = new Cut(this, [.. side], [.. other], rule);
         _cuts.Add(cut);

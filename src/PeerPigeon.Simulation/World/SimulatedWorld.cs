@@ -31,7 +31,7 @@ public sealed partial class SimulatedWorld : IDisposable
     private readonly HubSettings _hubSettings;
     private readonly List<SimulatedHub> _hubs = [];
     private readonly List<SimulatedPeer> _peers = [];
-    private readonly List<Participant> _everybody = [];
+    private readonly List<Participant> _participants = [];
     private readonly Dictionary<PeerId, Participant> _byId = [];
     private readonly Dictionary<NetworkName, List<Participant>> _byHome = [];
     private readonly List<byte[]> _strictIds = [];
@@ -89,7 +89,7 @@ public sealed partial class SimulatedWorld : IDisposable
     public IReadOnlyList<SimulatedPeer> Peers => _peers;
 
     /// <summary>All participants, including legacy peers and adversaries.</summary>
-    public IReadOnlyList<Participant> Everybody => _everybody;
+    public IReadOnlyList<Participant> Everybody => _participants;
 
     /// <summary>The seeded random number generator for scenarios.</summary>
     public Random Chance => _random;
@@ -121,7 +121,7 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <param name="id">Its id; random if null.</param>
     public LegacyPeer AddLegacyPeer(NetworkName network, TimeSpan after, SimulatedHub? hub = null, PeerId? id = null)
     {
-        var peer = new LegacyPeer(this, _everybody.Count, id ?? _keys.Create().Id, network, hub ?? Hub, _random.Fork());
+        var peer = new LegacyPeer(this, _participants.Count, id ?? _keys.Create().Id, network, hub ?? Hub, _random.Fork());
         Register(peer);
         After(after, peer.Join);
         return peer;
@@ -130,7 +130,7 @@ public sealed partial class SimulatedWorld : IDisposable
     /// <summary>Adds an adversary that connects after a delay.</summary>
     internal Adversary AddAdversary(NetworkName network, AdversaryPlan plan, TimeSpan after, PeerId? id = null)
     {
-        var adversary = new Adversary(this, _everybody.Count, id ?? _keys.Create().Id, network, Hub, plan, _random.Fork());
+        var adversary = new Adversary(this, _participants.Count, id ?? _keys.Create().Id, network, Hub, plan, _random.Fork());
         Register(adversary);
         After(after, adversary.Join);
         return adversary;
@@ -144,7 +144,7 @@ public sealed partial class SimulatedWorld : IDisposable
     public SimulatedPeer Add(MeshOptions options, TimeSpan after, SimulatedHub? hub = null, SimulatedPeer? former = null)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var peer = new SimulatedPeer(this, _everybody.Count, _keys.Create(), options, hub ?? Hub)
+        var peer = new SimulatedPeer(this, _participants.Count, _keys.Create(), options, hub ?? Hub)
         {
             FormerIds = former is null ? [] : former.FormerIds.Add(former.Id)
         };
@@ -278,7 +278,7 @@ public sealed partial class SimulatedWorld : IDisposable
 
     private void Register(Participant peer)
     {
-        _everybody.Add(peer);
+        _participants.Add(peer);
         _byId.Add(peer.Id, peer);
         if (_byHome.TryGetValue(peer.Home, out List<Participant>? members))
             members.Add(peer);

@@ -246,7 +246,7 @@ public sealed class DeterministicRuntime
         Steps++;
         if (Scheduler.Ticks != _now)
             (_now, _stepsNow) = (Scheduler.Ticks, 0);
-        if (++_stepsNow > Scheduler.MostSteps)
+        if (++_stepsNow > Scheduler.MaxSteps)
             throw LivelockError(item);
         if (item is Akka.Dispatch.IRunnable mailbox)
         {
@@ -265,7 +265,7 @@ public sealed class DeterministicRuntime
         _stepsNow = 0;
         _ready.Add(item, long.MaxValue);
         string who = item is Akka.Dispatch.Mailbox { MessageQueue: SeededQueue queue } ? $"{queue.Owner}" : "an awaiting method";
-        return new($"{Scheduler.MostSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. Check for an endless message loop, "
+        return new($"{Scheduler.MaxSteps:#,0} work items ran at {Now:O} without time advancing (seed {Seed}); the next is {who}. Check for an endless message loop, "
             + $"or raise {DeterministicConfig.MaxSteps}");
     }
 

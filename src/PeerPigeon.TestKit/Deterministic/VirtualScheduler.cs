@@ -9,7 +9,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.TestKit;
 
 /// <summary>
-/// The scheduler of a deterministic system: time stands still until it is moved. Akka.NET makes it before everything else, so it makes the runtime.
+/// The scheduler of a deterministic system: time advances only on request. Akka.NET creates it first, so it creates the runtime.
 /// </summary>
 internal sealed class VirtualScheduler : SchedulerBase
 {
@@ -22,7 +22,7 @@ internal sealed class VirtualScheduler : SchedulerBase
     {
         ArgumentNullException.ThrowIfNull(scheduler);
         _start = DateTimeOffset.Parse(scheduler.GetString(DeterministicConfig.Start), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
-        MostSteps = scheduler.GetLong(DeterministicConfig.MaxSteps, 5_000_000);
+        MaxSteps = scheduler.GetLong(DeterministicConfig.MaxSteps, 5_000_000);
         string seed = scheduler.GetString(DeterministicConfig.Seed);
         Runtime = ulong.TryParse(seed, NumberStyles.None, CultureInfo.InvariantCulture, out ulong number)
             ? new(this, number)
@@ -40,12 +40,12 @@ internal sealed class VirtualScheduler : SchedulerBase
 
     internal DeterministicRuntime Runtime { get; }
 
-    /// <summary>How many items may run while time stands still; more are taken for actors that never come to rest.</summary>
-    internal long MostSteps { get; }
+    /// <summary>The maximum number of work items at one virtual instant. Exceeding it is reported as a livelock.</summary>
+    internal long MaxSteps { get; }
 
     internal DateTimeOffset Now => _start.AddTicks(Ticks);
 
-    /// <summary>Since the start.</summary>
+    /// <summary>The virtual time since the start, in ticks.</summary>
     internal long Ticks { get; private set; }
 
     /// <summary>When the next timer is due; the greatest number if there is none.</summary>

@@ -2,7 +2,7 @@ using PeerPigeon.Actors;
 
 namespace PeerPigeon.TestKit;
 
-/// <summary>The clock of a deterministic system for code that is no actor: timestamps and timers are virtual.</summary>
+/// <summary>The clock of a deterministic system for code outside actors: timestamps and timers are virtual.</summary>
 internal sealed class VirtualTimeProvider(VirtualScheduler scheduler) : TimeProvider
 {
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

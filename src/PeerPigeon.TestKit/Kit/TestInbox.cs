@@ -97,14 +97,14 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
     }
 
     /// <summary>Takes every message until there has been none for a while.</summary>
-    public ArrayList Silence(TimeSpan? quiet, uint? most, CancellationToken stop)
+    public ArrayList Silence(TimeSpan? quiet, uint? maxMessages, CancellationToken stop)
     {
         ArrayList received = [];
         while (Take(quiet, stop) is { } taken)
         {
             received.Add(taken.Message);
-            if (received.Count > most)
-                clock.Fail($"expected silence after at most {most} messages, but {received.Count} arrived: {Show.List(received)}");
+            if (received.Count > maxMessages)
+                clock.Fail($"expected silence after at most {maxMessages} messages, but {received.Count} arrived: {Show.List(received)}");
         }
 
         return received;
@@ -125,7 +125,8 @@ internal sealed class TestInbox(TestKitBase kit, TestClock clock)
         count,
         stop);
 
-    private List<T> While<T>(Func<object, (ReceiveDecision Fate, T Kept)> decide, TimeSpan? max, TimeSpan? idle, int count, CancellationToken stop)
+    private List<T> While<T>(
+        Func<object, (ReceiveDecision Decision, T Kept)> decide, TimeSpan? max, TimeSpan? idle, int count, CancellationToken stop)
     {
         List<T> taken = [];
         for (TimeSpan end = clock.Now + clock.RemainingOrDilated(max); taken.Count < count;)

@@ -98,8 +98,8 @@ public sealed class TestWorld : IDisposable
     internal TestHub AddHubOf(TestPeer member, string name)
     {
         TestHub hub = AddHub(name, _hubSettings with { IsForNewcomers = true });
-        ISignalingConnection line = Run(() => hub.Connections.ConnectAsync(hub.Address, member.Id, CancellationToken.None));
-        Run(() => MeshNewcomers.MeetAsync(member.Mesh, line));
+        ISignalingConnection connection = Run(() => hub.Connections.ConnectAsync(hub.Address, member.Id, CancellationToken.None));
+        Run(() => MeshNewcomers.MeetAsync(member.Mesh, connection));
         return hub;
     }
 
@@ -154,9 +154,9 @@ public sealed class TestWorld : IDisposable
     /// <exception cref="TimeoutException">The condition did not become true. The message lists the state of every peer.</exception>
     public void WaitUntil(Func<bool> isSo, TimeSpan? within = null)
     {
-        TimeSpan most = within ?? TimeSpan.FromMinutes(5);
-        if (!Runtime.RunUntil(isSo, most))
-            throw new TimeoutException($"the condition was not met within {most} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
+        TimeSpan timeout = within ?? TimeSpan.FromMinutes(5);
+        if (!Runtime.RunUntil(isSo, timeout))
+            throw new TimeoutException($"the condition was not met within {timeout} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
     }
 
     /// <summary>Runs asynchronous code to completion. Its continuations run in this world, and virtual time advances as needed.</summary>

@@ -8,7 +8,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
-    private readonly Dictionary<long, IActorRef> _askers = [];
+    private readonly Dictionary<long, IActorRef> _callers = [];
     private long _last;
 
     /// <summary>The error for a call that cannot start because too many lookups are running.</summary>
@@ -22,29 +22,29 @@ internal sealed class ApplicationCalls(MeshContext mesh, NetworkName network)
         + "(dht.lookup.timeout); read it again later");
 
     /// <summary>Starts a call.</summary>
-    /// <param name="asker">Receives the reply.</param>
+    /// <param name="replyTo">Receives the reply.</param>
     /// <param name="start">Receives the call's number; returns false if too many lookups are running.</param>
-    public void Begin(IActorRef asker, Func<long, bool> start)
+    public void Begin(IActorRef replyTo, Func<long, bool> start)
     {
         long call = ++_last;
-        _askers.Add(call, asker);
+        _callers.Add(call, replyTo);
         if (!start(call))
             Answer(call, TooBusy);
     }
 
     public void Answer(long call, object answer)
     {
-        if (!_askers.Remove(call, out IActorRef? asker))
+        if (!_callers.Remove(call, out IActorRef? replyTo))
             return;
         mesh.Counters.Dht.CountAnswered(answer);
-        asker.Tell(answer);
+        replyTo.Tell(answer);
     }
 
     /// <summary>Fails all pending calls, because the DHT is stopping.</summary>
     public void FailAll()
     {
-        foreach ((_, IActorRef asker) in _askers.OrderBy(pair => pair.Key))
-            asker.Tell(
+        foreach ((_, IActorRef replyTo) in _callers.OrderBy(pair => pair.Key))
+            replyTo.Tell(
                 new Refused(
                     MeshErrors.NotConnected, $"the mesh left network '{network}' before the record was found or written; try again in the current network"));
     }

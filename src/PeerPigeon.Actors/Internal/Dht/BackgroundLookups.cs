@@ -13,7 +13,7 @@ internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups
     private readonly int _maxInFlight = Math.Max(1, settings.Lookups / LookupsPerBackgroundLookup);
 
     // At most one entry per watch, per own record and per record being adopted.
-    private readonly Queue<(DhtKey Key, Func<bool> IsVain, Action<DhtSearch> Done)> _backlog = [];
+    private readonly Queue<(DhtKey Key, Func<bool> IsObsolete, Action<DhtSearch> Done)> _backlog = [];
     private int _inFlight;
     private bool _isStarting;
 
@@ -30,9 +30,9 @@ internal sealed class BackgroundLookups(DhtSettings settings, DhtLookups lookups
         if (_isStarting)
             return;
         _isStarting = true;
-        while (_inFlight < _maxInFlight && _backlog.TryDequeue(out (DhtKey Key, Func<bool> IsVain, Action<DhtSearch> Done) lookup))
+        while (_inFlight < _maxInFlight && _backlog.TryDequeue(out (DhtKey Key, Func<bool> IsObsolete, Action<DhtSearch> Done) lookup))
         {
-            if (lookup.IsVain())
+            if (lookup.IsObsolete())
                 continue;
             _inFlight++;
             lookups.StartInBackground(lookup.Key, search =>

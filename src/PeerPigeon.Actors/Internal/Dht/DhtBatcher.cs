@@ -27,7 +27,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
     private bool _isHoldingBack;        // requests that could be sent are waiting for the responses of other members
 
     /// <summary>Sends a request to a member.</summary>
-    public void Ask(PeerId to, RawJson request) => Send(to, request, isAnswer: false);
+    public void Ask(PeerId to, RawJson request) => Send(to, request, isResponse: false);
 
     /// <summary>Sends a response or a one-way notification to a member.</summary>
     public void Tell(PeerId to, RecordMessage message) => Send(to, message.Encode(), message.IsAnswer);
@@ -56,7 +56,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
             SendSoon();
     }
 
-    private void Send(PeerId to, RawJson message, bool isAnswer)
+    private void Send(PeerId to, RawJson message, bool isResponse)
     {
         if (!members.Supports(to, Capabilities.DhtBatches))
         {
@@ -67,7 +67,7 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
         PeerBatch batch = GetOrAdd(to);
         if (batch.Messages.Count == RecordMessage.MaxEntries || (batch.Messages.Count > 0 && batch.Bytes + message.Utf8.Length > MaxBytes))
             Flush(to, batch);
-        batch.Add(message, isAnswer);
+        batch.Add(message, isResponse);
         if (batch.HasToWait)
             SendAfterMaxDelay();
         else
@@ -76,8 +76,8 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
 
     private void SendAfterMaxDelay()
     {
-        if (!clock.IsRunning("mail"))
-            clock.Once("mail", MaxDelay, SendAll);
+        if (!clock.IsRunning("flush"))
+            clock.Once("flush", MaxDelay, SendAll);
     }
 
     private void SendSoon()
@@ -169,11 +169,11 @@ internal sealed class DhtBatcher(DhtMembers members, DhtCounters counters, IActo
         /// <summary>Whether requests are queued and the previous batch had more than one.</summary>
         public bool IsPipelining => _requests > 0 && _lastRequests > 1;
 
-        public void Add(RawJson message, bool isAnswer)
+        public void Add(RawJson message, bool isResponse)
         {
             Messages.Add(message);
             Bytes += message.Utf8.Length;
-            if (isAnswer)
+            if (isResponse)
                 PendingResponses = Math.Max(0, PendingResponses - 1);
             else
                 _requests++;

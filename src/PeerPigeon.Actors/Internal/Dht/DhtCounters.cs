@@ -3,7 +3,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the DHT of one mesh has counted since it started, in all of its networks. Read from any thread.</summary>
+/// <summary>The DHT counters of one mesh, summed over its networks since it started. Thread-safe.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DhtCounters
 {
@@ -31,22 +31,22 @@ public sealed class DhtCounters
     /// <summary>Records held now.</summary>
     public long Held => Interlocked.Read(ref _held);
 
-    /// <summary>Look-ups ended.</summary>
+    /// <summary>Completed lookups.</summary>
     public long Lookups => Interlocked.Read(ref _lookups);
 
     /// <summary>Lookups that found a record or a tombstone.</summary>
     public long Found => Interlocked.Read(ref _found);
 
-    /// <summary>Hops of all look-ups together.</summary>
+    /// <summary>The total hops of all lookups.</summary>
     public long LookupHops => Interlocked.Read(ref _hops);
 
-    /// <summary>Members asked by all look-ups together.</summary>
+    /// <summary>The total number of members that lookups queried.</summary>
     public long LookupRequests => Interlocked.Read(ref _requests);
 
-    /// <summary>Milliseconds that all look-ups took together.</summary>
+    /// <summary>The total duration of all lookups, in milliseconds.</summary>
     public long LookupMilliseconds => Interlocked.Read(ref _milliseconds);
 
-    /// <summary>Records sent because a look-up showed that a holder lacked them.</summary>
+    /// <summary>Records sent because a lookup showed that a holder lacked them.</summary>
     public long Repaired => Interlocked.Read(ref _repaired);
 
     /// <summary>Records that other holders took after a digest.</summary>
@@ -58,7 +58,7 @@ public sealed class DhtCounters
     /// <summary>Records adopted from legacy neighbours.</summary>
     public long Adopted => Interlocked.Read(ref _adopted);
 
-    /// <summary>Look-ups that found nothing with native members, so that legacy neighbours were asked.</summary>
+    /// <summary>Lookups that found nothing with native members, so that legacy neighbours were asked.</summary>
     public long NeighboursAsked => Interlocked.Read(ref _legacyQueries);
 
     /// <summary>Requests that were queued because the concurrency limit was reached.</summary>

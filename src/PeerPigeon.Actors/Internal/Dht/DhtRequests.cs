@@ -103,7 +103,7 @@ internal sealed class DhtRequests : IDhtWork
             }
 
             if (request.Tries < _settings.Tries)
-                Repeat(request, now);
+                Retry(request, now);
             else
                 GiveUp(number, request, now);
         }
@@ -128,8 +128,8 @@ internal sealed class DhtRequests : IDhtWork
 
     private void ResumeDeferred(DateTimeOffset now)
     {
-        Request[] due = [.. _deferred.Where(put => put.Due <= now).Select(put => put.Request)];
-        _deferred.RemoveAll(put => put.Due <= now);
+        Request[] due = [.. _deferred.Where(deferred => deferred.Due <= now).Select(deferred => deferred.Request)];
+        _deferred.RemoveAll(deferred => deferred.Due <= now);
         _waiting.AddRange(due.Where(request => now < request.Until));
         foreach (Request late in due.Where(request => now >= request.Until))
             late.Failed();
@@ -161,7 +161,7 @@ internal sealed class DhtRequests : IDhtWork
         _batcher.Ask(request.To, request.Content);
     }
 
-    private void Repeat(Request request, DateTimeOffset now)
+    private void Retry(Request request, DateTimeOffset now)
     {
         _batcher.SendUnbatched(request.To, request.Content, attempt: request.Tries);
         request.Due = now + _settings.RequestTimeout;

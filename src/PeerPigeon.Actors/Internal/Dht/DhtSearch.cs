@@ -38,7 +38,7 @@ internal sealed class DhtSearch(DhtKey key, Lookup lookup, DateTimeOffset starte
     /// <summary>The locally stored record.</summary>
     public ProvenRecord? Own { get; private set; }
 
-    /// <summary>The best so far; perhaps a tombstone.</summary>
+    /// <summary>The winning record so far, which may be a tombstone.</summary>
     public ProvenRecord? Best { get; private set; }
 
     /// <summary>The mark of the record that each responding member holds.</summary>

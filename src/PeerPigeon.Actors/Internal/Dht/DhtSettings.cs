@@ -15,7 +15,7 @@ public sealed record DhtSettings
     /// <summary>The timeout of a lookup for a legacy peer, which gives up after 5 s and waits for its slowest neighbour.</summary>
     public static TimeSpan NeighbourPatience { get; } = TimeSpan.FromSeconds(3.3);
 
-    /// <summary>Slices of the key space, an actor each.</summary>
+    /// <summary>The number of shards of the key space. Each has its own actor.</summary>
     public required int Shards { get; init; }
 
     /// <summary>The parameters of iterative lookups.</summary>
@@ -27,19 +27,19 @@ public sealed record DhtSettings
     /// <summary>How often a member is asked before it counts as unreachable.</summary>
     public required int Tries { get; init; }
 
-    /// <summary>How long a member that did not answer is left out of look-ups.</summary>
+    /// <summary>How long a member that did not answer is left out of lookups.</summary>
     public required TimeSpan Unreachable { get; init; }
 
-    /// <summary>Requests under way at once.</summary>
+    /// <summary>The maximum number of concurrent requests.</summary>
     public required int Requests { get; init; }
 
-    /// <summary>How long a look-up may take.</summary>
+    /// <summary>How long a lookup may take.</summary>
     public required TimeSpan LookupTimeout { get; init; }
 
-    /// <summary>Look-ups under way at once.</summary>
+    /// <summary>The maximum number of concurrent lookups.</summary>
     public required int Lookups { get; init; }
 
-    /// <summary>Queries of one legacy neighbour under way at once.</summary>
+    /// <summary>The maximum number of concurrent queries from one legacy neighbour.</summary>
     public required int NeighbourQueries { get; init; }
 
     /// <summary>The delay between a membership change and the comparison of records.</summary>
@@ -54,7 +54,7 @@ public sealed record DhtSettings
     /// <summary>How often a publisher renews its records.</summary>
     public required TimeSpan Republish { get; init; }
 
-    /// <summary>Exchanges of records under way at once.</summary>
+    /// <summary>The maximum number of concurrent record transfers.</summary>
     public required int Transfers { get; init; }
 
     /// <summary>The rate limit for record transfers, in bytes per second.</summary>
@@ -78,10 +78,10 @@ public sealed record DhtSettings
     /// <summary>How long holders send change notifications before a watch must be renewed.</summary>
     public required TimeSpan WatchLease { get; init; }
 
-    /// <summary>Largest value.</summary>
+    /// <summary>The maximum size of a value, in bytes.</summary>
     public required long ValueBytes { get; init; }
 
-    /// <summary>How much one shard holds.</summary>
+    /// <summary>The capacity limits of one shard.</summary>
     public required StoreBounds Store { get; init; }
 
     /// <summary>The durability level of acknowledged writes on disk.</summary>

@@ -65,7 +65,7 @@ internal sealed class DhtShards(int slices, Func<int, IActorRef> start)
             then(null);
     }
 
-    /// <summary>Reads those of these records that are still here.</summary>
+    /// <summary>Reads the given records, skipping any that are no longer stored.</summary>
     public void ReadAll(ImmutableArray<RecordVersion> versions, Action<List<ProvenRecord>> then)
     {
         var records = new List<ProvenRecord>();

@@ -13,7 +13,7 @@ internal sealed class MemberRequests(
     DhtRequests requests,
     RecordValidator checks,
     ReceivedRecords received,
-    ReplicationScheduler rounds,
+    ReplicationScheduler replication,
     IActorClock clock)
 {
     /// <summary>Answers a request.</summary>
@@ -35,7 +35,7 @@ internal sealed class MemberRequests(
                 Store(store, from, originator);
                 break;
             case RecordMessage.Digest { Entries.IsEmpty: true }:
-                rounds.OnPeerRestarted(from);
+                replication.OnPeerRestarted(from);
                 break;
             case RecordMessage.Digest digest:
                 Compare(digest, from);
@@ -57,12 +57,12 @@ internal sealed class MemberRequests(
     private TimeSpan LeaseOf(RecordMessage.Watch watch) =>
         TimeSpan.FromMilliseconds(Math.Min(watch.Lease, 2 * settings.WatchLease.TotalMilliseconds));
 
-    private void Find(DhtKey key, long request, PeerId asker) => shards.Read(key, held => batcher.Tell(
-        asker,
+    private void Find(DhtKey key, long request, PeerId requester) => shards.Read(key, held => batcher.Tell(
+        requester,
         new RecordMessage.Found(
             request,
             held?.Record.Encode() ?? default,
-            members.Holders.NearestOthers(key.Position, DhtLookups.MaxNearerPeers, asker).RemoveAll(peer => !requests.IsReachable(peer)))));
+            members.Holders.NearestOthers(key.Position, DhtLookups.MaxNearerPeers, requester).RemoveAll(peer => !requests.IsReachable(peer)))));
 
     private void Store(RecordMessage.Store store, PeerId from, PeerId? originator)
     {

@@ -13,11 +13,11 @@ internal sealed class RecordKeys(IPeerKey? key, NetworkName network)
     /// <summary>Resolves the key to read, delete or watch.</summary>
     public bool TryFind(string name, DhtGetOptions options, [NotNullWhen(true)] out DhtKey? found, [NotNullWhen(false)] out Refused? refused)
     {
-        string spelled = options.Owner is { } owner && name.Length > 0
+        string fullName = options.Owner is { } owner && name.Length > 0
             ? $"{(options.Frozen ? '!' : '@')}{owner.ToString().ToLowerInvariant()}/{name}"
             : name;
         refused = null;
-        if (DhtKey.TryName(network, spelled, out found, out string? error))
+        if (DhtKey.TryName(network, fullName, out found, out string? error))
             return true;
         refused = new(MeshErrors.BadKey, error);
         return false;

@@ -18,26 +18,26 @@ internal sealed class RecordReads(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1.5);
 
-    private readonly List<(DateTimeOffset Due, PendingRead Reading)> _retries = [];
+    private readonly List<(DateTimeOffset Due, PendingRead Read)> _retries = [];
 
     public bool IsWaiting => _retries.Count > 0;
 
-    /// <summary>Reads a key; the asker gets <see cref="Got"/>.</summary>
-    public void Get(Get get, IActorRef asker)
+    /// <summary>Reads a key; replies with <see cref="Got"/>.</summary>
+    public void Get(Get get, IActorRef replyTo)
     {
         if (keys.TryFind(get.Name, get.Options, out DhtKey? key, out MeshProtocol.Refused? refused))
-            calls.Begin(asker, call => TryLookUp(new(key, call, clock.Now + settings.LookupTimeout), AskLegacy));
+            calls.Begin(replyTo, call => TryLookUp(new(key, call, clock.Now + settings.LookupTimeout), AskLegacy));
         else
-            asker.Tell(refused);
+            replyTo.Tell(refused);
     }
 
     public void Check(DateTimeOffset now)
     {
-        foreach ((DateTimeOffset Due, PendingRead Reading) repeat in _retries.Where(repeat => repeat.Due <= now).ToArray())
+        foreach ((DateTimeOffset Due, PendingRead Read) retry in _retries.Where(retry => retry.Due <= now).ToArray())
         {
-            _retries.Remove(repeat);
-            if (!TryLookUp(repeat.Reading, End))
-                calls.Answer(repeat.Reading.Call, calls.TooBusy);
+            _retries.Remove(retry);
+            if (!TryLookUp(retry.Read, End))
+                calls.Answer(retry.Read.Call, calls.TooBusy);
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class RecordValidator(MeshContext mesh, NetworkName network, IAc
     public static ProvenRecord? Better(ProvenRecord? left, ProvenRecord? right) =>
         left is null ? right : right is null || RecordOrder.Compare(left, right) >= 0 ? left : right;
 
-    /// <summary>Reads a key that another member names.</summary>
+    /// <summary>Parses a key from another member, and checks that it belongs to this network.</summary>
     public bool TryKey(string stored, [NotNullWhen(true)] out DhtKey? key)
     {
         if (!DhtKey.TryParse(stored, out key, out _))

@@ -14,22 +14,22 @@ internal sealed class RecordWrites(
 {
     private readonly DhtSettings _settings = mesh.Settings.Dht;
 
-    /// <summary>Writes a value; the asker gets <see cref="PutDone"/>.</summary>
-    public void Put(Put put, IActorRef asker)
+    /// <summary>Writes a value; replies with <see cref="PutDone"/>.</summary>
+    public void Put(Put put, IActorRef replyTo)
     {
         if (!keys.TryFind(put.Name, put.Options, out DhtKey? key, out Refused? refused))
         {
-            asker.Tell(refused);
+            replyTo.Tell(refused);
             return;
         }
 
         if (Refuse(put, key) is { } reason)
         {
-            asker.Tell(reason);
+            replyTo.Tell(reason);
             return;
         }
 
-        calls.Begin(asker, call => lookups.TryStart(key, _settings.LookupTimeout, search =>
+        calls.Begin(replyTo, call => lookups.TryStart(key, _settings.LookupTimeout, search =>
         {
             DhtRecord? best = search.Best?.Record, first = key.IsFrozen && best is { IsTombstone: false } ? best : null;
             if (first is not null && first.Value != put.Value)
@@ -39,16 +39,16 @@ internal sealed class RecordWrites(
         }));
     }
 
-    /// <summary>Deletes a value; the asker gets <see cref="PutDone"/>.</summary>
-    public void Delete(Delete delete, IActorRef asker)
+    /// <summary>Deletes a value; replies with <see cref="PutDone"/>.</summary>
+    public void Delete(Delete delete, IActorRef replyTo)
     {
         if (!keys.TryFind(delete.Name, delete.Options, out DhtKey? key, out Refused? refused))
         {
-            asker.Tell(refused);
+            replyTo.Tell(refused);
             return;
         }
 
-        calls.Begin(asker, call => lookups.TryStart(key, _settings.LookupTimeout, search => Publish(
+        calls.Begin(replyTo, call => lookups.TryStart(key, _settings.LookupTimeout, search => Publish(
             new(call, search.Lookup, (timestamp, version) => DhtRecord.Tombstone(key, mesh.Self, timestamp, version)), search.Best?.Record)));
     }
 

@@ -32,8 +32,8 @@ internal sealed class Renewals(MeshContext mesh, OwnRecords own, BackgroundLooku
     /// <remarks>Members of version 0.1.0 compare only timestamps, so they mistake the renewal of an older write for a later write.</remarks>
     public void RenewToSupersede(DhtRecord older, ProvenRecord? held)
     {
-        if (held is { Record: { Key.IsFrozen: false } ours } && older.Timestamp > ours.Timestamp && OwnRecords.IsKeptAlive(mesh, held))
-            Renew(ours, older.Timestamp, static _ => { });      // the next scan replicates it to its holders
+        if (held is { Record: { Key.IsFrozen: false } local } && older.Timestamp > local.Timestamp && OwnRecords.IsKeptAlive(mesh, held))
+            Renew(local, older.Timestamp, static _ => { });      // the next scan replicates it to its holders
     }
 
     // The margin covers two scans and one lookup.

@@ -42,9 +42,9 @@ internal sealed class ReplicationScheduler
     /// <summary>Schedules a scan of changed records. The delay is long, because the writer usually replicates a record itself.</summary>
     public void OnRecordChanged()
     {
-        if (!_clock.IsRunning("look-through-later"))
+        if (!_clock.IsRunning("scan-changed"))
             _clock.Once(
-                "look-through-later", _settle * (5 + (5 * _random.NextDouble())), () => _shards.Scan(_members.Holders, changedOnly: true));
+                "scan-changed", _settle * (5 + (5 * _random.NextDouble())), () => _shards.Scan(_members.Holders, changedOnly: true));
     }
 
     /// <summary>Handles a member that restarted and may have lost its records.</summary>
@@ -83,7 +83,7 @@ internal sealed class ReplicationScheduler
 
     private void ScheduleScan()
     {
-        if (!_clock.IsRunning("look-through"))
-            _clock.Once("look-through", _settle * (1 + _random.NextDouble()), ScanAll);
+        if (!_clock.IsRunning("scan-all"))
+            _clock.Once("scan-all", _settle * (1 + _random.NextDouble()), ScanAll);
     }
 }

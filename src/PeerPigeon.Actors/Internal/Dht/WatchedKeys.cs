@@ -19,24 +19,25 @@ internal sealed class WatchedKeys(
 {
     private readonly SortedDictionary<long, Watched> _watched = [];
 
-    /// <summary>Subscribes to a key's changes; the asker gets <see cref="MeshProtocol.Done"/>.</summary>
-    public void Subscribe(Subscribe subscribe, IActorRef asker)
+    /// <summary>Subscribes to a key's changes; replies with <see cref="MeshProtocol.Done"/>.</summary>
+    public void Subscribe(Subscribe subscribe, IActorRef replyTo)
     {
         if (!keys.TryFind(subscribe.Name, subscribe.Options, out DhtKey? key, out MeshProtocol.Refused? refused))
         {
-            asker.Tell(refused);
+            replyTo.Tell(refused);
             return;
         }
 
         if (_watched.ContainsKey(subscribe.Watch))
         {
-            asker.Tell(new MeshProtocol.Done());       // the mesh registered this watch when we started, before the application's own request arrived
+            // The mesh registered this watch when the DHT started, before the application's own request arrived.
+            replyTo.Tell(new MeshProtocol.Done());
             return;
         }
 
         if (_watched.Count >= settings.Watches)
         {
-            asker.Tell(
+            replyTo.Tell(
                 new MeshProtocol.Refused(
                     MeshErrors.Busy, $"{settings.Watches} keys (dht.watches) are already watched; end some subscriptions first"));
             return;
@@ -44,7 +45,7 @@ internal sealed class WatchedKeys(
 
         var watched = new Watched(key, subscribe.Changed);
         _watched[subscribe.Watch] = watched;
-        asker.Tell(new MeshProtocol.Done());
+        replyTo.Tell(new MeshProtocol.Done());
         Renew(watched, isFirst: true);
         if (!clock.IsRunning("watches"))
             clock.Every("watches", settings.WatchLease / 2, RenewAll);

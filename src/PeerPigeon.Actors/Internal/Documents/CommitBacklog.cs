@@ -18,7 +18,7 @@ internal sealed class CommitBacklog(NetworkName network)
     /// <summary>The size of the entries that wait in memory to be written.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The row of a version is to be written, or erased.</summary>
+    /// <summary>Queues the row of a version to be written or erased.</summary>
     public void Set(EntryHead head, bool isKept)
     {
         ulong place = head.DocumentPlaceIn(network);

@@ -28,14 +28,14 @@ internal sealed class DocumentCatalogue(DocumentTable table)
                     : $"document '{DocumentEncryption.DisplayName(key, opened.Label)}' is private; ask its owner, {head.Writer}, to grant this peer access");
     }
 
-    /// <summary>The document whose visible version this is; null if it is not readable here.</summary>
+    /// <summary>Returns the document for a visible version; null if this peer cannot read it.</summary>
     public Document? Find(EntryHead head) => VersionOf(head) is { } document ? WithConflicts(document, head) : null;
 
-    /// <summary>The documents with a label, of any owner, as far as they can be read here.</summary>
+    /// <summary>Returns the readable documents of all owners that have this label.</summary>
     public IEnumerable<Document> Readable(string label) => table.Index.From(label, after: null).TakeWhile(name => name.Label == label)
         .Select(name => VersionOf(table.Shown(name.Place)!)).OfType<Document>();
 
-    /// <summary>A page of the documents. No value is read for it.</summary>
+    /// <summary>Lists one page of documents without loading their values.</summary>
     public DocumentPage List(DocumentQuery query, DhtKey? after)
     {
         DocumentInfo[] found = [.. table.Index.From(query.Prefix, after is null ? null : new(after.Label, after.Name, Place: 0))
@@ -69,7 +69,7 @@ internal sealed class DocumentCatalogue(DocumentTable table)
         bool isReadable = head.Description.IsReadable && parts == head.Parts;
         return new(head.DisplayName!, DocumentMapper.SpaceOf(head), head.Writer, head.Time, head.Version, bytes, isReadable)
         {
-            // Its parts are equally long, but for the last one.
+            // All parts except the last have the same length.
             Arrived = parts < head.Parts ? bytes * parts / head.Parts : bytes,
         };
     }

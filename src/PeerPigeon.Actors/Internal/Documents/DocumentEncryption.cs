@@ -100,7 +100,7 @@ internal sealed class DocumentEncryption
     /// <summary>Decrypts an entry.</summary>
     /// <param name="entry">The entry.</param>
     /// <param name="join">Reassembles a value from its parts; returns an absent value while parts are missing.</param>
-    /// <returns>Null: nothing of it can be read.</returns>
+    /// <returns>Null if this peer cannot decrypt the entry.</returns>
     public OpenedEntry? Open(DocumentEntry entry, Func<DocumentEntry, RawJson, RawJson> join)
     {
         if (OpenForMembers(entry) is not { } opened)
@@ -122,7 +122,7 @@ internal sealed class DocumentEncryption
     }
 
     /// <summary>Removes only the network key's encryption. A private value stays encrypted, and parts are not reassembled.</summary>
-    /// <returns>Null: nothing of it can be read.</returns>
+    /// <returns>Null if this peer cannot decrypt the entry.</returns>
     public OpenedEntry? OpenForMembers(DocumentEntry entry)
     {
         if (_cipher is null || IsExempt(entry.Key))

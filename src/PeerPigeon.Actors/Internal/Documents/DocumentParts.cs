@@ -52,7 +52,7 @@ internal static class DocumentParts
     private static string PrefixOf(long time, PeerId writer) => string.Create(CultureInfo.InvariantCulture, $"{time}.{writer}.");
 
     /// <summary>Reassembles a value from its parts.</summary>
-    /// <param name="description">What <see cref="Describe"/> made.</param>
+    /// <param name="description">The result of <see cref="Describe"/>.</param>
     /// <param name="parts">All parts, in order.</param>
     /// <param name="value">The value.</param>
     /// <returns>False if the parts do not match the descriptor.</returns>

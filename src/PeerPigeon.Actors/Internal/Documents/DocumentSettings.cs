@@ -11,10 +11,10 @@ public sealed record DocumentSettings
     /// <summary>The defaults from <c>reference.conf</c>.</summary>
     public static DocumentSettings Default { get; } = Read(SettingsReader.Of(HoconConfig.Parse("")));
 
-    /// <summary>Largest value.</summary>
+    /// <summary>The maximum size of a value, in bytes.</summary>
     public required long ValueBytes { get; init; }
 
-    /// <summary>Largest document, in parts.</summary>
+    /// <summary>The maximum size of a document, summed over its parts.</summary>
     public required long DocumentBytes { get; init; }
 
     /// <summary>The storage limits per network.</summary>

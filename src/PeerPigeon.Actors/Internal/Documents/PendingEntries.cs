@@ -31,7 +31,7 @@ internal sealed class PendingEntries
     /// <summary>The places that were last written after a write, and still have any version.</summary>
     public IEnumerable<ulong> PlacesSince(long write) => _written.Where(place => place.Value > write).Select(place => place.Key);
 
-    /// <summary>Another member has these versions.</summary>
+    /// <summary>Marks versions as replicated to another member.</summary>
     public void OnShared(IEnumerable<EntryHead> heads)
     {
         foreach (EntryHead head in heads.ToArray().Where(Remove))

@@ -54,7 +54,7 @@ internal sealed class ReaderEncryption(IPeerKey key, Random random)
 
     /// <summary>Decrypts a value.</summary>
     /// <param name="name">The document's stored key.</param>
-    /// <param name="encrypted">What <see cref="Seal"/> made.</param>
+    /// <param name="encrypted">The result of <see cref="Seal"/>.</param>
     /// <param name="writer">The writer's id and public key.</param>
     /// <param name="value">The decrypted value.</param>
     /// <returns>False if this peer is not a reader or the data was tampered with.</returns>

@@ -47,7 +47,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         Load();
         RegisterWithRouter();
-        _context.Clock.Every("look-through", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
+        _context.Clock.Every("maintenance", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
         _context.Clock.Every("compare", _context.Mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Sync.Scheduler.Begin));
     }
 

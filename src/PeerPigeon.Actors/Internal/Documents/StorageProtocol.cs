@@ -59,7 +59,7 @@ internal static class StorageProtocol
     /// <summary>Answered with <see cref="CaughtUp"/>.</summary>
     public sealed record AwaitCatchUp(TimeSpan Within) : ICommand;
 
-    /// <summary>Wait until so many other members have this peer's writes on their disks; answered with <see cref="Done"/>.</summary>
+    /// <summary>Wait until this many other members have this peer's writes on their disks; answered with <see cref="Done"/>.</summary>
     public sealed record AwaitCopies(int Members, TimeSpan Within) : ICommand;
 
     /// <summary>Write an entry of a map or set; answered with <see cref="Changed"/>.</summary>

@@ -32,7 +32,7 @@ internal sealed class BlockedOwners
     public bool Blocks(EntryHead head) => _notes.Count > 0 && head.Owner is { } owner && _notes.ContainsKey(owner);
 
     /// <summary>Blocks an owner and drops its documents, or unblocks it. Replies with <see cref="Total"/>: the number of dropped documents.</summary>
-    /// <exception cref="MeshException">It is this peer, or there are too many.</exception>
+    /// <exception cref="MeshException">The owner is this peer, or too many owners are blocked.</exception>
     public void Set(Block block, Action<object> end)
     {
         bool isBlocked = _notes.TryGetValue(block.Owner, out EntryHead? note);
@@ -55,7 +55,7 @@ internal sealed class BlockedOwners
         _writers.Entries.Write(Label, [note], deleted: [], refused => end(refused ?? (object)new Total(dropped + Drop(Blocks))));
     }
 
-    /// <summary>Drops what is still here of blocked owners.</summary>
+    /// <summary>Drops any remaining entries of blocked owners.</summary>
     public void Sweep() => Drop(Blocks);
 
     private int Drop(Func<EntryHead, bool> isBlocked)

@@ -9,12 +9,12 @@ internal static class DocumentUsage
     public static StorageUsage Of(DocumentReplica replica, ImmutableArray<PeerId> blocked)
     {
         EntryTable table = replica.Table;
-        IEnumerable<StorageShare> rateLimiter = table.All.Where(head => !head.IsQueued).GroupBy(ShareOf).Select(heads => new StorageShare(
+        IEnumerable<StorageShare> shares = table.All.Where(head => !head.IsQueued).GroupBy(ShareOf).Select(heads => new StorageShare(
             heads.Key.Kind, heads.Key.Name is null ? null : heads.Select(head => head.Description.Label).FirstOrDefault(label => label is not null),
             heads.Key.Owner?.Id, heads.Count(head => head.Kind != DocumentKind.Part), heads.Sum(head => (long)head.Size)));
         return new(
             table.Count - table.Deletions, replica.Bounds.MaxRecords, table.Bytes, replica.Bounds.MaxBytes,
-            [.. rateLimiter.OrderByDescending(share => share.Bytes)], blocked);
+            [.. shares.OrderByDescending(share => share.Bytes)], blocked);
     }
 
     /// <summary>The health warning for a nearly full store; null if it is not nearly full.</summary>

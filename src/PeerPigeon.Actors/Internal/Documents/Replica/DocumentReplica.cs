@@ -95,18 +95,18 @@ internal sealed class DocumentReplica(StoreBounds bounds)
     }
 
     /// <summary>Whether entries fit. They always do if they are no larger than the entries they replace.</summary>
-    /// <param name="coming">The entries to add.</param>
-    /// <param name="leaving">The entries they replace.</param>
+    /// <param name="incoming">The entries to add.</param>
+    /// <param name="replaced">The entries they replace.</param>
     /// <param name="reserved">Bytes reserved elsewhere.</param>
-    public bool HasRoom(IReadOnlyCollection<EntryHead> coming, IReadOnlyCollection<EntryHead> leaving, long reserved = 0)
+    public bool HasRoom(IReadOnlyCollection<EntryHead> incoming, IReadOnlyCollection<EntryHead> replaced, long reserved = 0)
     {
-        int more = coming.Count(head => !head.IsDeletion) - leaving.Count(head => !head.IsDeletion);
-        long bytes = coming.Sum(head => (long)head.Size) - leaving.Sum(head => (long)head.Size);
-        if (coming.FirstOrDefault(head => head.IsQueued) is { } queued)
+        int more = incoming.Count(head => !head.IsDeletion) - replaced.Count(head => !head.IsDeletion);
+        long bytes = incoming.Sum(head => (long)head.Size) - replaced.Sum(head => (long)head.Size);
+        if (incoming.FirstOrDefault(head => head.IsQueued) is { } queued)
             return bytes <= 0 || Table.QueueBytes + reserved + bytes <= QueueLimit(queued);
         // Deletions may exceed the limit, but only by a factor of two, because any peer can fabricate removals.
-        long most = coming.All(head => head.IsDeletion) ? 2 * bounds.MaxBytes : bounds.MaxBytes;
-        return (more <= 0 || Table.Count - Table.Deletions + more <= bounds.MaxRecords) && (bytes <= 0 || Table.Bytes + reserved + bytes <= most);
+        long maxBytes = incoming.All(head => head.IsDeletion) ? 2 * bounds.MaxBytes : bounds.MaxBytes;
+        return (more <= 0 || Table.Count - Table.Deletions + more <= bounds.MaxRecords) && (bytes <= 0 || Table.Bytes + reserved + bytes <= maxBytes);
     }
 
     private static ulong? ReplicaOf(EntryHead removal) =>

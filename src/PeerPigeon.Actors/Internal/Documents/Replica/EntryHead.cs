@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 /// <summary>The in-memory metadata of one version of an entry: enough to order, compare and list it. Its value may be only on disk.</summary>
 internal sealed class EntryHead
 {
-    /// <summary>The least life of an owned document with causality, which marks its copies without causality.</summary>
+    /// <summary>The minimum generation (<see cref="Life"/>) of an owned causal document. It identifies copies stripped of their causality.</summary>
     public const long CausalLife = 1 << 20;
 
     private const ulong BelowLeaf = ulong.MaxValue / HashTree.Leaves;
@@ -38,7 +38,7 @@ internal sealed class EntryHead
     /// <summary>Identifies the first version of its history. Version 0.2.0 preserves that, and drops <see cref="Causality"/>.</summary>
     public required ulong Lineage { get; init; }
 
-    /// <summary>Identifies the version before it; 0: it names none.</summary>
+    /// <summary>Identifies the previous version; 0 if there is none.</summary>
     public required ulong Parent { get; init; }
 
     /// <summary>Its size, as counted against <c>storage.bytes</c>.</summary>
@@ -121,10 +121,10 @@ internal sealed class EntryHead
     public static ulong PlaceOf(DhtKey key, DocumentKind kind = DocumentKind.Document, string item = "") =>
         DocumentStore.NumberOf(new(key.Stored, kind, item));
 
-    /// <summary>An id, moved into the leaf of a place.</summary>
+    /// <summary>Replaces the top bits of an id, so that it lies in the same hash tree leaf as a place.</summary>
     public static ulong InLeafOf(ulong place, ulong id) => (place & ~BelowLeaf) | (id & BelowLeaf);
 
-    /// <summary>A number for a version's writer and time. Its top bit is set, which that of a replica never is.</summary>
+    /// <summary>Derives an id from a version's writer and time. Its top bit is set, which distinguishes it from replica ids.</summary>
     public static ulong IdOf(PastVersion version)
     {
         Span<byte> writer = stackalloc byte[PeerId.ByteLength];

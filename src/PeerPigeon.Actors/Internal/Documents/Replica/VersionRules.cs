@@ -14,7 +14,7 @@ internal static class VersionRules
     private static readonly Comparer<EntryHead> ByRank = Comparer<EntryHead>.Create(CompareConcurrent);
 
     /// <summary>The versions of one place that are kept. The result does not depend on the order in which they came.</summary>
-    /// <param name="versions">Those that were kept before, and then perhaps a new one.</param>
+    /// <param name="versions">The versions kept so far, optionally followed by a new one.</param>
     /// <param name="origins">What has been deleted.</param>
     public static IReadOnlyList<EntryHead> Keep(IReadOnlyList<EntryHead> versions, Origins origins)
     {
@@ -48,7 +48,7 @@ internal static class VersionRules
     /// <summary>The one version that a peer of version 0.2.0 keeps of these.</summary>
     public static EntryHead? LegacyWinner(IEnumerable<EntryHead> versions) => versions.Max(ByLegacyOrder);
 
-    /// <summary>Whether both are the same write, perhaps in different lives.</summary>
+    /// <summary>Whether both are the same write, possibly in different generations.</summary>
     public static bool IsSameWrite(EntryHead one, EntryHead other) =>
         one.Time == other.Time && one.Writer.SameBytes(other.Writer) && one.IsDeleted == other.IsDeleted;
 

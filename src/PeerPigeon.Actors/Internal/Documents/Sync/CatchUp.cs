@@ -43,7 +43,7 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
     /// <summary>The hub reports no other member.</summary>
     public void OnAlone() => Reach(CatchUpState.Alone);
 
-    /// <summary>Something was lost from the disk, so this peer cannot tell what does not exist until it has compared again.</summary>
+    /// <summary>Requires a new comparison, because an entry was lost from the disk and a missing document may therefore exist.</summary>
     public void OnLost() => HasCompared = false;
 
     /// <inheritdoc cref="IComparisonHost.OnCompared" />
@@ -60,13 +60,13 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
     }
 
     /// <summary>Answers with the state once it is not pending, or after a time.</summary>
-    public void Wait(IActorRef asker, TimeSpan within)
+    public void Wait(IActorRef replyTo, TimeSpan within)
     {
-        _waiting.Add(asker);
+        _waiting.Add(replyTo);
         if (State != CatchUpState.Pending)
             AnswerAll(new StorageProtocol.CaughtUp(State));
         else
-            clock.Once(asker, within, () => Answer(asker, new StorageProtocol.CaughtUp(State)));
+            clock.Once(replyTo, within, () => Answer(replyTo, new StorageProtocol.CaughtUp(State)));
     }
 
     public void End(MeshProtocol.Refused refused)
@@ -84,14 +84,14 @@ internal sealed class CatchUp(StorageMemory memory, MeshView view, TimeSpan time
 
     private void AnswerAll(object answer)
     {
-        foreach (IActorRef asker in _waiting.ToArray())
-            Answer(asker, answer);
+        foreach (IActorRef replyTo in _waiting.ToArray())
+            Answer(replyTo, answer);
     }
 
-    private void Answer(IActorRef asker, object answer)
+    private void Answer(IActorRef replyTo, object answer)
     {
-        clock.Cancel(asker);
-        if (_waiting.Remove(asker))
-            asker.Tell(answer);
+        clock.Cancel(replyTo);
+        if (_waiting.Remove(replyTo))
+            replyTo.Tell(answer);
     }
 }

@@ -86,7 +86,7 @@ internal sealed class DocumentComparison(
         }
 
         (round.Until, round.IsOtherSettled) = (clock.Now + _timeout, message.IsSettled || !round.IsCausal);
-        // Where nothing differs the other has what we have.
+        // The other member has all local entries in the branches whose hashes match.
         pending.OnShared(From(0).Except(message.Places).SelectMany(branch => pending.In(branch, round.LastWrite)).Where(view.Includes));
         var leaves = ImmutableArray.CreateBuilder<int>();
         var versions = ImmutableArray.CreateBuilder<ulong>();

@@ -45,7 +45,7 @@ internal sealed class DocumentSync : IComparisonHost
     /// <summary>Raised with the wall clock that a member reports during a comparison.</summary>
     public event Action<PeerId, long>? ClockReported;
 
-    /// <summary>Raised when this peer has all that a member had, as far as it fits.</summary>
+    /// <summary>Raised when this peer has fetched all entries of a member that fit into its store.</summary>
     public event Action<PeerId>? Compared;
 
     public CatchUp CatchUp { get; }
@@ -74,7 +74,7 @@ internal sealed class DocumentSync : IComparisonHost
             _publisher.Add(head.Entry!.Entry);
     }
 
-    /// <summary>No other member is known to have a version.</summary>
+    /// <summary>Marks a version as not yet replicated to any other member.</summary>
     public void OnPending(EntryHead head)
     {
         _pending.Add(head);

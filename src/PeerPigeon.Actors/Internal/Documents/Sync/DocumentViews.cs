@@ -47,7 +47,7 @@ internal sealed class DocumentViews
         return view;
     }
 
-    /// <summary>No other member gets a version until it is released.</summary>
+    /// <summary>Hides a version from other members until it is released.</summary>
     public void Withhold(EntryHead head)
     {
         _withheld.Add(head);

@@ -69,8 +69,8 @@ internal sealed class LegacyMembers(
     private void Repair(ulong place, Writers writers)
     {
         EntryHead[] held = [.. table.Entries.At(place).Where(isOffered)];
-        if (held is [{ Kind: DocumentKind.Cleared } mark])
-            DeleteSum(mark);
+        if (held is [{ Kind: DocumentKind.Cleared } marker])
+            DeleteSum(marker);
         else if (held.Length > 1 && held[0].IsLegacyKind && VersionRules.Visible(held) is [var winner, ..]
             && VersionRules.LegacyWinner(held) is { } top && !VersionRules.IsSameWrite(top, winner) && top.Life <= winner.Time)
             Copy(winner, top.Life + 1, writers);
@@ -90,11 +90,11 @@ internal sealed class LegacyMembers(
     }
 
     // Version 0.2.0 has no cleared markers. A sum that has grown since it was cleared cannot be corrected for it.
-    private void DeleteSum(EntryHead mark)
+    private void DeleteSum(EntryHead marker)
     {
-        DhtKey key = DhtKey.Plain(table.Network, mark.Name);
-        if (table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Counter, mark.Item)) is [{ IsDeleted: false } sum]
-            && CounterWrites.IsCleared(sum, mark))
+        DhtKey key = DhtKey.Plain(table.Network, marker.Name);
+        if (table.Entries.At(EntryHead.PlaceOf(key, DocumentKind.Counter, marker.Item)) is [{ IsDeleted: false } sum]
+            && CounterWrites.IsCleared(sum, marker))
             Add(EntryHead.Of(new(
                 DocumentEntry.Create(key, default, sum.Writer, sum.Time, sum.Life, kind: DocumentKind.Counter, item: sum.Item),
                 RecordProof.Unsigned)));

@@ -35,18 +35,18 @@ internal sealed class WriteConfirmations(
     private int _nextId = random.Next(1 << 20);
 
     /// <summary>Answers with <see cref="StorageProtocol.Done"/>, or refuses after a time.</summary>
-    public void Begin(IActorRef asker, int members, TimeSpan within)
+    public void Begin(IActorRef replyTo, int members, TimeSpan within)
     {
         long since = _confirmed.Where(known => known.Key >= members).Select(known => known.Value).DefaultIfEmpty().Max();
-        Wait wait = new(_nextId = (_nextId + 1) % (1 << 20), asker, members, pending.LastWrite, [.. pending.PlacesSince(since)]);
+        Wait wait = new(_nextId = (_nextId + 1) % (1 << 20), replyTo, members, pending.LastWrite, [.. pending.PlacesSince(since)]);
         if (wait.Places.IsEmpty)
         {
-            asker.Tell(new StorageProtocol.Done());
+            replyTo.Tell(new StorageProtocol.Done());
             return;
         }
 
         _waits[wait.Id] = wait;
-        clock.Once(asker, within, () => End(wait, new MeshProtocol.Refused(
+        clock.Once(replyTo, within, () => End(wait, new MeshProtocol.Refused(
             MeshErrors.NotAcknowledged,
             $"{wait.Copies} of {members} other members confirmed storing the writes on disk within {within.TotalSeconds:0.###} s; only members "
             + "with a state directory and a version after 0.2.0 can confirm. The writes are kept and continue to replicate")));
@@ -127,16 +127,16 @@ internal sealed class WriteConfirmations(
     private void End(Wait wait, object answer)
     {
         clock.Cancel(wait);
-        clock.Cancel(wait.Asker);
+        clock.Cancel(wait.ReplyTo);
         if (_waits.Remove(wait.Id))
-            wait.Asker.Tell(answer);
+            wait.ReplyTo.Tell(answer);
     }
 
-    private sealed class Wait(int id, IActorRef asker, int members, long lastWrite, ImmutableArray<ulong> places)
+    private sealed class Wait(int id, IActorRef replyTo, int members, long lastWrite, ImmutableArray<ulong> places)
     {
         public int Id => id;
 
-        public IActorRef Asker => asker;
+        public IActorRef ReplyTo => replyTo;
 
         public int Members => members;
 

@@ -26,8 +26,8 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     public Total Get(string name)
     {
         DhtKey key = names.CollectionKey(name);
-        decimal total = SumsOf(key).Where(one => !IsCleared(one.Sum, one.Mark))
-            .Sum(one => (decimal)AmountOf(one.Sum, name) - (one.Mark is null ? 0 : AmountOf(one.Mark, name)));
+        decimal total = SumsOf(key).Where(one => !IsCleared(one.Sum, one.Marker))
+            .Sum(one => (decimal)AmountOf(one.Sum, name) - (one.Marker is null ? 0 : AmountOf(one.Marker, name)));
         return new((long)Math.Clamp(total, long.MinValue / 2, long.MaxValue / 2));
     }
 
@@ -108,7 +108,7 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     private bool IsOwn(EntryHead sum) => sum.Causality is { Origins: [var origin] } && origin.Replica == writers.Run.Replica
         && sum.Item == $"{mesh.Ports.Key?.Id}.{origin}";
 
-    private IEnumerable<(EntryHead Sum, EntryHead? Mark)> SumsOf(DhtKey key)
+    private IEnumerable<(EntryHead Sum, EntryHead? Marker)> SumsOf(DhtKey key)
     {
         Dictionary<string, EntryHead> markers = table.Entries.PlacesOf(key.Name, DocumentKind.Cleared).SelectMany(table.Entries.At)
             .ToDictionary(marker => marker.Item, StringComparer.Ordinal);

@@ -20,15 +20,15 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
     /// <exception cref="MeshException">The name is invalid.</exception>
     public DhtKey? Find(string name, PeerId? owner, DocumentSpace? space = null)
     {
-        DhtKey spelled = Parse(name);
-        if (QueueKey.IsReserved(spelled.Label))
+        DhtKey parsed = Parse(name);
+        if (QueueKey.IsReserved(parsed.Label))
             return null;
-        (PeerId? Owner, bool IsFrozen)[] places = spelled.Owner is { } of ? [(of, spelled.IsFrozen)]
+        (PeerId? Owner, bool IsFrozen)[] places = parsed.Owner is { } of ? [(of, parsed.IsFrozen)]
             : space == DocumentSpace.Shared ? [(null, false)]
             : owner is { } given ? [(given, false), (given, true)]
             : _key is { Id: var own } && name.Length <= DocumentTable.MaxOwnedLabel ? [(own, false), (own, true), (null, false)]
             : [(null, false)];
-        return places.Select(place => table.KeyOf(spelled.Label, place.Owner, place.IsFrozen))
+        return places.Select(place => table.KeyOf(parsed.Label, place.Owner, place.IsFrozen))
             .FirstOrDefault(key => Held(key) is { IsDeleted: false } held && (space is null || DocumentMapper.SpaceOf(held) == space));
     }
 
@@ -59,7 +59,7 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
     public (DhtKey Key, string Label, DocumentSpace Space) Target(string name, StoreOptions options)
     {
         DocumentSpace? asked = options.Space;
-        DhtKey spelled = ParseUnreserved(name);
+        DhtKey parsed = ParseUnreserved(name);
         DhtKey? found = Find(name, owner: null);
         EntryHead? held = found is null ? null : Held(found);
         bool exists = held is { IsDeleted: false };
@@ -69,14 +69,14 @@ internal sealed class DocumentNames(MeshContext mesh, DocumentTable table, IActo
                 MeshErrors.Conflict,
                 $"there is a shared document '{name}', which every member can read; specify the space: shared to overwrite it, or private to create a separate document");
         DocumentSpace space = asked ?? (exists ? DocumentMapper.SpaceOf(held!)
-            : spelled.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private);
-        if (spelled.Owner is not null)
+            : parsed.IsFrozen ? DocumentSpace.Frozen : DocumentSpace.Private);
+        if (parsed.Owner is not null)
         {
-            RequireOwner(spelled, name);
-            if (space == DocumentSpace.Shared || (space == DocumentSpace.Frozen) != spelled.IsFrozen)
+            RequireOwner(parsed, name);
+            if (space == DocumentSpace.Shared || (space == DocumentSpace.Frozen) != parsed.IsFrozen)
                 throw new MeshException(
                     MeshErrors.BadKey, $"'{name}' is not a valid name for a {space.ToString().ToLowerInvariant()} document; write the name without its owner");
-            return (table.KeyOf(spelled.Label, spelled.Owner, spelled.IsFrozen), spelled.Label, space);
+            return (table.KeyOf(parsed.Label, parsed.Owner, parsed.IsFrozen), parsed.Label, space);
         }
 
         if (space == DocumentSpace.Shared)

@@ -10,7 +10,7 @@ namespace PeerPigeon.Actors;
 /// <param name="run">Numbers the writes.</param>
 internal sealed class OwnVersions(DocumentTable table, OwnEntries entries, OwnRemovals removals, RunClock run)
 {
-    // Replicas that a version vector keeps. A version of one that was dropped from it shows as a conflict, should it still turn up.
+    // The number of replicas in a version vector. A late version from a replica that was dropped from the vector appears as a conflict.
     private const int KeptSeen = 32;
 
     private long _lastPartsTime;

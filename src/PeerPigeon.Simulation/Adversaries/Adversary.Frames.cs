@@ -61,7 +61,7 @@ internal sealed partial class Adversary
     {
         var content = RawJson.From(new JObject { ["message"] = message.ToString() });
         Flood(Make(Subtypes.Ack, content, target, sender, signature: null));
-        Flood(Make(Subtypes.Ack, content, target, sender, FalseSignature()));
+        Flood(Make(Subtypes.Ack, content, target, sender, ForgedSignature()));
     }
 
     private void SendFabricatedFrames()
@@ -75,7 +75,7 @@ internal sealed partial class Adversary
         if (_plan.Impersonates)
             Impersonate();
         for (var i = 0; i < _plan.ForgeriesPerSecond; i++)
-            Flood(Make(Subtypes.Chat, Text(Forged), Victim(), to: null, FalseSignature()));
+            Flood(Make(Subtypes.Chat, Text(Forged), Victim(), to: null, ForgedSignature()));
         for (var i = 0; i < _plan.PoisonPerSecond; i++)
             Flood(Make(Subtypes.Chat, Text(Pretended), Victim(), to: null, signature: null));
     }
@@ -95,7 +95,7 @@ internal sealed partial class Adversary
 
     private RawJson Text(string kind) => RawJson.FromString(string.Create(CultureInfo.InvariantCulture, $"{kind} {Index}.{++_fabricated}"));
 
-    private FrameSignature FalseSignature()
+    private FrameSignature ForgedSignature()
     {
         Span<byte> value = stackalloc byte[64];
         _random.NextBytes(value);
