@@ -74,7 +74,7 @@ public class DamageTests
     [Theory]
     [InlineData("PRAGMA user_version = 2", "layout 2")]
     [InlineData("PRAGMA application_id = 7", "another program")]
-    public async Task A_file_of_a_later_build_or_of_another_program_is_left_alone(string change, string told)
+    public async Task A_file_of_a_later_build_or_of_another_program_is_left_alone(string change, string expected)
     {
         using var directory = new StorageDirectory();
         await FillAsync(directory);
@@ -88,7 +88,7 @@ public class DamageTests
 
         byte[] before = File.ReadAllBytes(directory.File);
         var error = await Assert.ThrowsAsync<RecordStorageException>(() => directory.OpenAsync());
-        Assert.Contains(told, error.Message, StringComparison.Ordinal);
+        Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.Equal(before, File.ReadAllBytes(directory.File));
     }
 

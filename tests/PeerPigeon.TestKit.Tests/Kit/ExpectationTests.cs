@@ -99,10 +99,10 @@ public sealed class ExpectationTests : KitTest
             TestActor.Tell(text);
         Assert.Equal(["c", "a", "b"], ExpectMsgAllOf("a", "b", "c"));
         TestActor.Tell("a");
-        Says(Failure(() => ExpectMsgAllOf(Moment, "a", "b")), "missed \"b\"");
+        Says(Failure(() => ExpectMsgAllOf(Moment, "a", "b")), "did not receive \"b\"");
         TestActor.Tell("a");
         TestActor.Tell("a");
-        Says(Failure(() => ExpectMsgAllOf(Moment, "a", "b")), "\"a\" came");
+        Says(Failure(() => ExpectMsgAllOf(Moment, "a", "b")), "\"a\" arrived");
     }
 
     [Fact]

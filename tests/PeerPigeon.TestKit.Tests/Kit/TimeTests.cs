@@ -71,8 +71,8 @@ public sealed class TimeTests : KitTest
     public void Log_entries_are_counted_exactly()
     {
         EventFilter.Info("one").ExpectOne(() => Log.Info("one"));
-        Says(Failure(() => EventFilter.Info("one").Expect(2, Moment, () => Log.Info("one"))), "2 log events", "1 came", "\"one\"");
-        Says(Failure(() => EventFilter.Info("one").Expect(0, Moment, () => Log.Info("one"))), "0 log events", "1 came");
+        Says(Failure(() => EventFilter.Info("one").Expect(2, Moment, () => Log.Info("one"))), "2 log events", "1 arrived", "\"one\"");
+        Says(Failure(() => EventFilter.Info("one").Expect(0, Moment, () => Log.Info("one"))), "0 log events", "1 arrived");
         EventFilter.Info("one").And.Warning("two").Expect(2, () =>
         {
             Log.Info("one");

@@ -171,7 +171,7 @@ public sealed class LivelockTests() : KitTest("akka.actor.deterministic.steps-at
         var one = Sys.ActorOf(Props.Create(() => new AlwaysReplies()), "one");
         one.Tell("after you", Sys.ActorOf(Props.Create(() => new AlwaysReplies()), "other"));
         Says(
-            Assert.Throws<InvalidOperationException>(() => ExpectNoMsg(TimeSpan.FromMilliseconds(10))).Message, "1,000 items", "/user/",
+            Assert.Throws<InvalidOperationException>(() => ExpectNoMsg(TimeSpan.FromMilliseconds(10))).Message, "1,000 work items", "/user/",
             "steps-at-once");
         one.Tell(PoisonPill.Instance);
     }
