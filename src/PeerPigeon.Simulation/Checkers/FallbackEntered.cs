@@ -31,7 +31,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             State state = Of(peer);
             bool hasOthers = HasOtherMemberAtHub(peer);
             state.SeenAgain |= hasOthers && peer.AnnouncedSince is not null;
-            if (World.IsCut && HasUnreachableMember(peer))
+            if (World.HasUnreachableMember(peer))
                 state.LastPartitionedAt = now;
             state.OthersPresentSince = hasOthers ? state.OthersPresentSince ?? now : null;
             // A slow hub reports other members late. Also, an unreachable member is ignored for a while, and home then counts as empty.
@@ -108,7 +108,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
             if (link.Network == peer.Home && Now - link.OpenedAt > TimeSpan.FromSeconds(1))
                 Report(
                     $"flip {peer.Id}",
-                    $"{peer.Id} speaks in the global network from now on although {link.Remote} has come back to '{peer.Home}' and is linked");
+                    $"{peer.Id} switched to the global network although {link.Remote} has come back to '{peer.Home}' and is linked");
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         if (peer.AnnouncedSince is not { } announced)
         {
             if (Now - peer.SessionEndedAt > TimeSpan.FromMilliseconds(50))
-                Report($"unknown {peer.Id}", $"{peer.Id} leaves '{peer.Home}' although its hub connection is down: unknown is not empty");
+                Report($"unknown {peer.Id}", $"{peer.Id} leaves '{peer.Home}' although its hub connection is down, so it cannot know that the network is empty");
             return;
         }
 
@@ -187,17 +187,6 @@ internal sealed class FallbackEntered(SimulatedWorld world, Findings findings, F
         }
 
         return true;
-    }
-
-    private bool HasUnreachableMember(SimulatedPeer peer)
-    {
-        foreach (Participant other in World.MembersOf(peer.Home))
-        {
-            if (other != peer && !World.CanLink(peer, other))
-                return true;
-        }
-
-        return false;
     }
 
     // A hub crash breaks all connections one after another at the same virtual instant.

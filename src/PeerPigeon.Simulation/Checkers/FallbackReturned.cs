@@ -23,11 +23,10 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
 
     public override void Sample(DateTimeOffset now)
     {
-        bool cut = World.IsCut;
         foreach (SimulatedPeer peer in World.Peers)
         {
             State state = Of(peer);
-            if (cut && HasUnreachableMember(peer))
+            if (World.HasUnreachableMember(peer))
                 state.LastPartitionedAt = now;
             if (peer.Active != NetworkName.Global || peer.Home == NetworkName.Global || !CanReturn(peer))
                 state.ReturnableSince = null;
@@ -43,7 +42,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             if (now - since > most)
                 Report(
                     $"away {peer.Id} {since}",
-                    $"{peer.Id} stays in the global network although somebody of '{peer.Home}' has been there for {(now - since).TotalSeconds:0} s (phase {peer.Phase})");
+                    $"{peer.Id} stays in the global network although a member of '{peer.Home}' has been reachable for {(now - since).TotalSeconds:0} s (phase {peer.Phase})");
         }
     }
 
@@ -84,7 +83,7 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
             if (dwell < rules.ReturnDwell - TimeSpan.FromMilliseconds(50) && !isFault)
                 Report(
                     $"soon {peer.Id}",
-                    $"{peer.Id} returned to '{peer.Home}' after {dwell.TotalSeconds:0.0} s of company there, before return-dwell {rules.ReturnDwell.TotalSeconds} s");
+                    $"{peer.Id} returned to '{peer.Home}' {dwell.TotalSeconds:0.0} s after another member appeared, before return-dwell {rules.ReturnDwell.TotalSeconds} s");
         }
 
         state.Active = active;
@@ -133,17 +132,6 @@ internal sealed class FallbackReturned(SimulatedWorld world, Findings findings, 
                 continue;
             // A legacy hub reports nothing about home to a peer that is away, so the peer only sees members that fall back too.
             if (peer.Hub.IsOurs || other is SimulatedPeer { AllowsFallback: true })
-                return true;
-        }
-
-        return false;
-    }
-
-    private bool HasUnreachableMember(SimulatedPeer peer)
-    {
-        foreach (Participant other in World.MembersOf(peer.Home))
-        {
-            if (other != peer && !World.CanLink(peer, other))
                 return true;
         }
 

@@ -23,12 +23,10 @@ internal static class BridgeScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace, HoconConfig.Parse(Grants));
-        var checker = new BridgedOnce(scenario.World, scenario.Findings, Alpha, Beta);
-        scenario.World.Observers.Add(checker);
+        BridgedOnce checker = scenario.Watch(new BridgedOnce(scenario.World, scenario.Findings, Alpha, Beta));
         SimulatedPeer[] members = [
             .. Enumerable.Range(0, Math.Max(4, arguments.Nodes)).Select(number => Join(scenario, number % 2 == 0 ? Alpha : Beta))];
-        for (var i = 0; i < 3; i++)
-            scenario.AddPeer("gamma", JoinWithin);
+        scenario.AddPeers(3, "gamma", JoinWithin);
         Bridge[] bridges = [new(scenario, Grants), new(scenario, Grants), new(scenario, Forged)];
         scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
         Connectivity.CheckOneComponent(scenario.World, scenario.Findings);
@@ -53,15 +51,15 @@ internal static class BridgeScenario
         checker.CheckReached(members);
         scenario.Expect(
             nameof(BridgedOnce), bridges[2].Counters.Of(BridgeVerdict.Relay) > 0,
-            "the bridge with forged grants told nothing, so nothing was there to be refused");
+            "the bridge with forged grants forwarded no message, so their rejection was not tested");
         scenario.Expect(
             nameof(BridgedOnce),
             members.Sum(member => member.Counters.Drops(DropReason.BridgedNotGranted)) > 0,
-            "nobody refused what the bridge with forged grants told");
+            "no member rejected the messages of the bridge with forged grants");
         scenario.Expect(
             nameof(BridgedOnce),
             members.All(member => member.Counters.Drops(DropReason.BridgedMalformed) == 0),
-            "somebody was told by a bridge what was said in its own network");
+            "a bridge forwarded a message back into its network of origin");
         CheckRateLimit(scenario, checker, members, bridges[1]);
 
         foreach (Bridge bridge in bridges)
@@ -89,8 +87,8 @@ internal static class BridgeScenario
         double most = rules.Burst + (rules.MessagesPerSecond * RateWindow.TotalSeconds);
         long relayed = bridge.Counters.Of(BridgeVerdict.Relay) - before;
         scenario.Expect(
-            nameof(BridgedOnce), relayed <= most && relayed > 0, $"{relayed} of {Flood} messages at once were carried; at most {most} may be");
-        scenario.Expect(nameof(BridgedOnce), bridge.Counters.Of(BridgeVerdict.TooFast) > refused, "no message of a flood was too fast");
+            nameof(BridgedOnce), relayed <= most && relayed > 0, $"the bridge forwarded {relayed} messages of a burst of {Flood}; expected 1 to {most}");
+        scenario.Expect(nameof(BridgedOnce), bridge.Counters.Of(BridgeVerdict.TooFast) > refused, "the rate limit dropped no message of a burst");
     }
 
     private static SimulatedPeer Join(ScenarioContext scenario, string network) =>

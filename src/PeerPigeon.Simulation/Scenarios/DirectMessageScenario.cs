@@ -14,7 +14,7 @@ internal static class DirectMessageScenario
     private const double CrashShare = 0.03;
     private const double Loss = 0.1;
     private const int MessagesToUnknown = 20;
-    private const int LeastPairs = 200;
+    private const int MinPairs = 200;
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SendWithin = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Slice = TimeSpan.FromSeconds(1);
@@ -22,9 +22,8 @@ internal static class DirectMessageScenario
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace);
-        var watch = new AcknowledgedArrived(scenario.World, scenario.Findings);
-        scenario.World.Observers.Add(watch);
-        SimulatedPeer[] native = [.. Enumerable.Range(0, arguments.Nodes).Select(_ => scenario.AddPeer("gaming", JoinWithin))];
+        AcknowledgedArrived watch = scenario.Watch(new AcknowledgedArrived(scenario.World, scenario.Findings));
+        SimulatedPeer[] native = scenario.AddPeers(arguments.Nodes, "gaming", JoinWithin);
         LegacyPeer[] legacyPeers = [.. Enumerable.Range(0, Math.Max(2, arguments.Nodes / 50)).Select(_ => scenario.AddLegacyPeer("gaming", JoinWithin))];
         scenario.Advance(JoinWithin + ScenarioContext.RecoveryTime);
         // Every peer broadcasts once, so that routes to it are known without a search.
@@ -32,7 +31,7 @@ internal static class DirectMessageScenario
             scenario.World.Later(scenario.RandomDelay(JoinWithin), () => scenario.Ledger.Broadcast(peer));
         scenario.Advance(JoinWithin + Slice);
 
-        int pairs = Math.Max(LeastPairs, 2 * arguments.Nodes);
+        int pairs = Math.Max(MinPairs, 2 * arguments.Nodes);
         foreach (SimulatedPeer peer in native.Where(_ => scenario.Random.NextDouble() < CrashShare).ToArray())
             scenario.World.Later(scenario.RandomDelay(SendWithin), () => peer.Crash(noticed: scenario.Random.Next(2) == 0));
         Phase lossless = Send(scenario, watch, pairs, () => Pair(scenario, native));
@@ -46,12 +45,12 @@ internal static class DirectMessageScenario
         scenario.Expect(
             nameof(AcknowledgedArrived),
             legacy.ArrivedShare >= MinLegacyArrivedShare,
-            $"{legacy.Messages.Count(message => message.Arrivals == 1)} of {legacy.Messages.Count} direct messages reached their peer of 1.1.3");
+            $"{legacy.Messages.Count(message => message.Arrivals == 1)} of {legacy.Messages.Count} direct messages to legacy peers arrived");
 
         Phase unknown = Send(scenario, watch, MessagesToUnknown, () => (scenario.Pick(left), UnknownId(scenario)));
         scenario.Expect(
             nameof(AcknowledgedArrived), unknown.Messages.All(message => message.Error == MeshErrors.UnknownPeer),
-            "a direct message to nobody did not fail with unknown_peer");
+            "a direct message to an unknown id did not fail with unknown_peer");
 
         int losslessHops = watch.Hops.Count;
         scenario.World.Loss = Loss;
@@ -83,7 +82,7 @@ internal static class DirectMessageScenario
     {
         int first = watch.All.Count;
         (long frames, long bytes, long retries) = (watch.Frames, watch.Bytes, Total(scenario, RoutingEvent.DirectRetried));
-        TimeSpan within = count < LeastPairs ? SendWithin / 6 : SendWithin;
+        TimeSpan within = count < MinPairs ? SendWithin / 6 : SendWithin;
         for (var i = 0; i < count; i++)
         {
             scenario.World.Later(scenario.RandomDelay(within), () =>

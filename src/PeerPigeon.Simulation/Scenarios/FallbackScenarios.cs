@@ -29,7 +29,7 @@ internal static class FallbackScenarios
     {
         using var scenario = new ScenarioContext(arguments, trace);
         var pairs = new Pairs(scenario);
-        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Goer]))];
+        List<IDisposable> cuts = [.. pairs.All.Select(pair => scenario.World.Partition([pair.Stayer], [pair.Leaver]))];
         TimeSpan timeout = TimeSpan.FromSeconds(150);
         scenario.ExpectAway(pairs, timeout, pairs.Stayers, both: true);
         cuts.ForEach(cut => cut.Dispose());
@@ -59,7 +59,7 @@ internal static class FallbackScenarios
             scenario.AdvanceWithTraffic(TimeSpan.FromSeconds(30), pairs.Stayers);
         }
 
-        scenario.Expect(nameof(FallbackEntered), scenario.Fallbacks == 0, $"{scenario.Fallbacks} falls took place although home had filled again");
+        scenario.Expect(nameof(FallbackEntered), scenario.Fallbacks == 0, $"{scenario.Fallbacks} fallbacks completed although the other member had returned");
         scenario.ExpectHome(pairs, WaitLimit, pairs.Stayers);
         return scenario.Result();
     }
@@ -111,7 +111,7 @@ internal static class FallbackScenarios
         scenario.Expect(
             nameof(StatusTruthful),
             pairs.Stayers.All(peer => !peer.Mesh.IsUsingGlobalFallback && peer.Links.Count == 0),
-            "somebody who must not fall back is still there");
+            "a peer is still in the global network after fallback was disabled");
         foreach (SimulatedPeer stayer in pairs.Stayers)
             stayer.AllowFallback(true);
         scenario.ExpectAway(pairs, WaitLimit, pairs.Stayers);

@@ -9,17 +9,16 @@ namespace PeerPigeon.Simulation;
 internal static class MergeScenario
 {
     private const int Shared = 20;
-    private static readonly TimeSpan Apart = TimeSpan.FromHours(1);
+    private static readonly TimeSpan PartitionDuration = TimeSpan.FromHours(1);
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(30);
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
         SimulatedWorld world = scenario.World;
         TimeSpan joinWithin = TimeSpan.FromSeconds(10);
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", joinWithin);
+        scenario.AddPeers(arguments.Nodes, "gaming", joinWithin);
         scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
@@ -30,26 +29,25 @@ internal static class MergeScenario
             ledger.Write(record);
         scenario.Advance(TimeSpan.FromSeconds(20));
 
-        DateTimeOffset end = world.Now + Apart;
+        DateTimeOffset end = world.Now + PartitionDuration;
         using (world.Partition(halves[0]))
         {
-            RecordScenario.Every(
-                scenario, end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
-            RecordScenario.Every(scenario, end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
-            scenario.Advance(Apart + TimeSpan.FromSeconds(30));
+            scenario.Every(end, TimeSpan.FromSeconds(20), () => ledger.Write(scenario.Pick(shared), scenario.Pick(scenario.Pick(halves))));
+            scenario.Every(end, TimeSpan.FromSeconds(60), () => ledger.Write(ledger.Add(scenario.Pick(members))));
+            scenario.Advance(PartitionDuration + TimeSpan.FromSeconds(30));
         }
 
         DateTimeOffset healed = world.Now;
         List<string> differing = Differing(scenario, ledger, members);
         while (differing.Count > 0 && world.Now < healed + ConvergenceTimeout)
         {
-            scenario.Advance(Look);
+            scenario.Advance(PollInterval);
             differing = Differing(scenario, ledger, members);
         }
 
         scenario.Expect(
             nameof(RecordsSurvive), differing.Count == 0,
-            string.Create(CultureInfo.InvariantCulture, $"{ConvergenceTimeout.TotalMinutes:0} minutes after the halves met, members do not read the same winner of {differing.Count} keys: {string.Join(", ", differing.Take(5))}"));
+            string.Create(CultureInfo.InvariantCulture, $"{ConvergenceTimeout.TotalMinutes:0} minutes after the partition healed, members still disagree on {differing.Count} keys: {string.Join(", ", differing.Take(5))}"));
         scenario.CheckRecovery();
         return scenario.Result(
             ("writes", ledger.Written),
@@ -85,7 +83,7 @@ internal static class MergeScenario
 
         scenario.AdvanceUntil(() => answered == asked, TimeSpan.FromSeconds(60));
         if (answered < asked)
-            wrong.Add("reads without an answer");
+            wrong.Add("reads that did not complete");
         return [.. wrong];
     }
 }

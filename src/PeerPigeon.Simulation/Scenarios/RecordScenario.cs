@@ -7,19 +7,18 @@ internal static class RecordScenario
 {
     private const int LargeRunPeers = 1000;
     private const double ChurnPerHour = 0.2;
-    private const double LeastFound = 0.999;
+    private const double MinFoundShare = 0.999;
 
     public static ScenarioResult Run(ScenarioArguments arguments, SimulationTrace trace)
     {
         using var scenario = new ScenarioContext(arguments, trace) { BroadcastProbability = 0 };
         SimulatedWorld world = scenario.World;
         TimeSpan joinWithin = TimeSpan.FromSeconds(arguments.Nodes >= 300 ? 60 : 10);
-        for (var i = 0; i < arguments.Nodes; i++)
-            scenario.AddPeer("gaming", joinWithin);
+        scenario.AddPeers(arguments.Nodes, "gaming", joinWithin);
         scenario.Advance(joinWithin + ScenarioContext.RecoveryTime);
 
         var ledger = new RecordLedger(world);
-        var survive = new RecordsSurvive(world, scenario.Findings, LeastFound);
+        var survive = new RecordsSurvive(world, scenario.Findings, MinFoundShare);
         survive.Watch(ledger);
         var forger = new RecordForger(scenario, ledger);
         SimulatedPeer[] members = [.. world.Peers];
@@ -33,10 +32,10 @@ internal static class RecordScenario
             ledger.Write(ledger.Add(scenario.Pick(members)));
         scenario.Advance(TimeSpan.FromSeconds(10));
 
-        Every(scenario, end, length / (members.Length * ChurnPerHour * length.TotalHours), () => LeaveAndRejoin(scenario, members));
-        Every(scenario, end, TimeSpan.FromSeconds(10), () => Write(scenario, ledger, members));
-        Every(scenario, end, TimeSpan.FromSeconds(2), () => Read(scenario, ledger, members));
-        Every(scenario, end, TimeSpan.FromSeconds(30), forger.Offer);
+        scenario.Every(end, length / (members.Length * ChurnPerHour * length.TotalHours), () => LeaveAndRejoin(scenario, members));
+        scenario.Every(end, TimeSpan.FromSeconds(10), () => Write(scenario, ledger, members));
+        scenario.Every(end, TimeSpan.FromSeconds(2), () => Read(scenario, ledger, members));
+        scenario.Every(end, TimeSpan.FromSeconds(30), forger.Offer);
         scenario.Advance(length);
         scenario.Advance(TimeSpan.FromSeconds(15));
         survive.CheckShare(ledger);
@@ -59,15 +58,6 @@ internal static class RecordScenario
             ("dhtBytesPerMemberSecond", Math.Round(Sum(members, counters => counters.BytesSent) / (double)members.Length / length.TotalSeconds, 1)),
             ("comings", members.Sum(peer => peer.Comings)));
     }
-
-    internal static void Every(ScenarioContext scenario, DateTimeOffset end, TimeSpan period, Action action) =>
-        scenario.World.Later(period * (0.5 + scenario.Random.NextDouble()), () =>
-    {
-        if (scenario.World.Now >= end)
-            return;
-        action();
-        Every(scenario, end, period, action);
-    });
 
     private static long Sum(SimulatedPeer[] members, Func<DhtCounters, long> count) => members.Sum(peer => count(peer.Counters.Dht));
 

@@ -23,7 +23,7 @@ public sealed partial class SimulatedWorld
     public IDisposable Partition(IReadOnlyCollection<Participant> from, IReadOnlyCollection<Participant>? to = null, bool oneWay = false)
     {
         ArgumentNullException.ThrowIfNull(from);
-        PeerId[] side = [.. from.Select(peer => peer.Id)], other = [.. (to ?? [.. _everybody.Except(from)]).Select(peer => peer.Id)];
+        PeerId[] side = [.. from.Select(peer => peer.Id)], other = [.. (to ?? [.. _participants.Except(from)]).Select(peer => peer.Id)];
         IDisposable rule = oneWay ? Links.PartitionOneWay(side, other) : Links.Partition(side, other);
         var cut = new Cut(this, [.. side], [.. other], rule);
         _cuts.Add(cut);
@@ -54,6 +54,9 @@ public sealed partial class SimulatedWorld
 
     /// <summary>Whether any partition or forbidden link is in effect.</summary>
     internal bool IsCut => _cuts.Count > 0 || _forbidden.Count > 0;
+
+    /// <summary>Whether a fault prevents a link between a peer and another member of its home network.</summary>
+    internal bool HasUnreachableMember(Participant peer) => IsCut && MembersOf(peer.Home).Any(other => other != peer && !CanLink(peer, other));
 
     internal bool Loses(LinkFrame frame)
     {

@@ -59,7 +59,7 @@ public sealed class TestWorld : IDisposable
         ArgumentNullException.ThrowIfNull(system);
         System = system;
         Runtime = DeterministicRuntime.Of(system)
-            ?? throw new ArgumentException($"the actor system {system.Name} runs on threads; make it with DeterministicRuntime.Config(seed), or use the one of a DeterministicTestKit", nameof(system));
+            ?? throw new ArgumentException($"the actor system {system.Name} is not deterministic; create it with DeterministicRuntime.Config(seed), or use DeterministicTestKit.Sys", nameof(system));
         _random = new(seed);
         _keys = new(_random.Fork());
         _config = system.Settings.Config.WithFallback(MeshSettings.Reference).WithFallback(HubConfig.Reference);
@@ -84,7 +84,7 @@ public sealed class TestWorld : IDisposable
     /// <summary>The first hub.</summary>
     public TestHub Hub { get; }
 
-    /// <summary>Every hub.</summary>
+    /// <summary>All hubs, in the order in which they were added.</summary>
     public IReadOnlyList<TestHub> Hubs => _hubs;
 
     /// <summary>All peers, in the order in which they were added.</summary>
@@ -98,8 +98,8 @@ public sealed class TestWorld : IDisposable
     internal TestHub AddHubOf(TestPeer member, string name)
     {
         TestHub hub = AddHub(name, _hubSettings with { IsForNewcomers = true });
-        ISignalingConnection line = Run(() => hub.Connections.ConnectAsync(hub.Address, member.Id, CancellationToken.None));
-        Run(() => MeshNewcomers.MeetAsync(member.Mesh, line));
+        ISignalingConnection connection = Run(() => hub.Connections.ConnectAsync(hub.Address, member.Id, CancellationToken.None));
+        Run(() => MeshNewcomers.MeetAsync(member.Mesh, connection));
         return hub;
     }
 
@@ -130,7 +130,7 @@ public sealed class TestWorld : IDisposable
         configure(options);
         options.Validate();
         TestHub hub = options.SignalingUrl is null ? Hub : _hubs.Find(known => known.Address == options.SignalingUrl)
-            ?? throw new ValidationException($"SignalingUrl: no hub of this test is at {options.SignalingUrl}; there are {string.Join(", ", _hubs.Select(known => known.Address))}");
+            ?? throw new ValidationException($"SignalingUrl: this test has no hub at {options.SignalingUrl}; use one of {string.Join(", ", _hubs.Select(known => known.Address))}");
         var peer = new TestPeer(this, options, options.PeerId is null ? _keys.Create() : null, hub);
         _peers.Add(peer);
         return peer;
@@ -154,9 +154,9 @@ public sealed class TestWorld : IDisposable
     /// <exception cref="TimeoutException">The condition did not become true. The message lists the state of every peer.</exception>
     public void WaitUntil(Func<bool> isSo, TimeSpan? within = null)
     {
-        TimeSpan most = within ?? TimeSpan.FromMinutes(5);
-        if (!Runtime.RunUntil(isSo, most))
-            throw new TimeoutException($"the condition was not met within {most} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
+        TimeSpan timeout = within ?? TimeSpan.FromMinutes(5);
+        if (!Runtime.RunUntil(isSo, timeout))
+            throw new TimeoutException($"the condition was not met within {timeout} of virtual time (seed {Runtime.Seed}); the peers:\n{string.Join('\n', _peers)}");
     }
 
     /// <summary>Runs asynchronous code to completion. Its continuations run in this world, and virtual time advances as needed.</summary>

@@ -47,7 +47,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     {
         Load();
         RegisterWithRouter();
-        _context.Clock.Every("look-through", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
+        _context.Clock.Every("maintenance", MaintenanceInterval, () => IfLoaded(_home.RunMaintenance));
         _context.Clock.Every("compare", _context.Mesh.Settings.Documents.CompareEvery, () => IfLoaded(_home.Sync.Scheduler.Begin));
     }
 
@@ -59,7 +59,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
     }
 
     /// <inheritdoc />
-    protected override void PostStop() => _home.End("an internal error ended this call, or the mesh has ended");
+    protected override void PostStop() => _home.End("the call was interrupted by an internal error or by the shutdown of the mesh");
 
     /// <inheritdoc />
     protected override void OnReceive(object message)
@@ -71,7 +71,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             case ICommand when _fault is not null && !_isLoaded: Stash.Stash(); Load(); break;
             case ICommand when !_isLoaded: Stash.Stash(); break;
             case AwaitCopies m: _home.Sync.Confirmations.Begin(Sender, m.Members, m.Within); break;
-            case IWrite m: OnWrite(m, Sender); break;
+            case IWrite m: _home.Write(m, Sender.Tell); break;
             case ICommand m: OnRead(m); break;
             case MoveHome m: OnMoveHome(m.Network); break;
             case DocumentCommits.Committed m: m.Owner.OnCommitted(m); break;
@@ -157,7 +157,7 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
         if (home == _home.Network)
             return;
         _home.End("the mesh has changed its home network");
-        RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again there"));
+        RefuseStashed(new(MeshErrors.Internal, "the mesh has changed its home network; try again"));
         _context.Memory.Clear();
         _context.View.DocumentCatchUp = CatchUpState.Pending;
         _isLoaded = false;
@@ -193,8 +193,6 @@ internal sealed class StorageActor : GuardedActor, IWithTimers, IWithUnboundedSt
             Sender.Tell(new MeshProtocol.Refused(refused.Code, refused.Message));
         }
     }
-
-    private void OnWrite(IWrite write, IActorRef asker) => _home.Write(write, asker.Tell);
 
     private void RefuseStashed(MeshProtocol.Refused refused)
     {

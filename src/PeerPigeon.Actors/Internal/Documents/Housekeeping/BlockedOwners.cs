@@ -32,7 +32,7 @@ internal sealed class BlockedOwners
     public bool Blocks(EntryHead head) => _notes.Count > 0 && head.Owner is { } owner && _notes.ContainsKey(owner);
 
     /// <summary>Blocks an owner and drops its documents, or unblocks it. Replies with <see cref="Total"/>: the number of dropped documents.</summary>
-    /// <exception cref="MeshException">It is this peer, or there are too many.</exception>
+    /// <exception cref="MeshException">The owner is this peer, or too many owners are blocked.</exception>
     public void Set(Block block, Action<object> end)
     {
         bool isBlocked = _notes.TryGetValue(block.Owner, out EntryHead? note);
@@ -45,9 +45,9 @@ internal sealed class BlockedOwners
         }
 
         if (_mesh.Ports.Key?.Id.SameBytes(block.Owner) == true)
-            throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is this one; delete its documents instead");
+            throw new MeshException(MeshErrors.BadPeerId, $"peer {block.Owner} is the local peer, which cannot be blocked; delete its documents instead");
         if (_notes.Count >= MaxOwners)
-            throw new MeshException(MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock those that no member keeps any more");
+            throw new MeshException(MeshErrors.StoreFull, $"{MaxOwners} owners are blocked, which is the limit; unblock owners whose documents no longer exist");
         // Drop first, because the note may not fit otherwise.
         int dropped = Drop(head => head.Owner?.SameBytes(block.Owner) == true);
         note = _writers.Entries.Make(Label, new(_writers.Run.NextWrite(), Clock: 0), () => DocumentEntry.Create(
@@ -55,7 +55,7 @@ internal sealed class BlockedOwners
         _writers.Entries.Write(Label, [note], deleted: [], refused => end(refused ?? (object)new Total(dropped + Drop(Blocks))));
     }
 
-    /// <summary>Drops what is still here of blocked owners.</summary>
+    /// <summary>Drops any remaining entries of blocked owners.</summary>
     public void Sweep() => Drop(Blocks);
 
     private int Drop(Func<EntryHead, bool> isBlocked)
