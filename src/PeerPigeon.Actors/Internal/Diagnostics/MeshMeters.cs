@@ -198,7 +198,7 @@ public static class MeshMeters
             "outcome",
             ["found", "nothing", "unanswered"], isCounter: true, mesh => outcome => mesh.Counters.Dht.LegacyOutcomes(outcome));
         Gauge(
-            "peerpigeon.dht.store.failing", "{mesh}", "Meshes whose last write of records failed, for example on a full disk",
+            "peerpigeon.dht.store.failing", "{mesh}", "Meshes whose last write of records or documents failed, for example on a full disk",
             mesh => mesh.IsStorageFailing ? 1 : 0);
     }
 

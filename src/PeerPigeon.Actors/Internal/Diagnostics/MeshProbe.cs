@@ -48,7 +48,7 @@ public static class MeshProbe
             : new(IsAlive: false, $"no answer within {bound.TotalSeconds:0.###} s from {string.Join(", ", unresponsive)}");
     }
 
-    /// <summary>Why records could not be written to disk the last time; null: they could, or are kept in memory alone.</summary>
+    /// <summary>Why the last disk write of records or documents failed; null if both succeeded, or without a state directory.</summary>
     public static string? StorageFaultOf(IPeerPigeonMesh mesh) => (mesh as PeerPigeonMesh)?.StorageFault();
 
     /// <summary>A warning if the document store, its file or its disk is nearly full; otherwise null.</summary>

@@ -190,7 +190,7 @@ internal sealed class MeshHost
                 throw new InvalidOperationException(((MeshProtocol.Refused)answer).Message);
 
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, $"goodbye-{Mesh.PeerId}", LeaveAsync);
-            _metered = MeshMeters.Add(_view, context.Counters, () => _records?.Fault is not null);
+            _metered = MeshMeters.Add(_view, context.Counters, () => Mesh.StorageFault() is not null);
             // Before Attach, so that calls which have waited for the start find the mesh connecting.
             Task connecting = _options is { AutoConnect: true, ProgramConnects: false, Hubs.IsEmpty: false }
                 ? Mesh.ConnectAsync(hub: null, CancellationToken.None)
