@@ -16,6 +16,11 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
 
     private static readonly LinkDiagnosis Full = new("it has no room for another link", "raise its limit (--max-peers, MaxPeers)");
 
+    // A member that cannot decrypt an offer ignores it, so an outdated key looks the same as a peer that has stopped.
+    private static readonly LinkDiagnosis NoAnswerInPrivateNetwork = new(
+        $"{LinkDiagnosis.NoAnswer.Cause}, possibly because one of the two peers has an outdated network key",
+        $"give both peers the current key file (--network-key-file, NetworkKey), or {LinkDiagnosis.NoAnswer.Remedy}");
+
     private readonly SortedDictionary<PeerId, Failure> _failures = [];
     private ImmutableArray<UnreachablePeer> _reported = [];
 
@@ -32,6 +37,8 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
         Failure? before = _failures.GetValueOrDefault(failed.Peer);
         // Without an answer the kind of link was not put to the test.
         string? kind = diagnosis == LinkDiagnosis.NoAnswer ? null : failed.Kind;
+        if (diagnosis == LinkDiagnosis.NoAnswer && network.IsPrivate)
+            diagnosis = NoAnswerInPrivateNetwork;
         // The first kind that failed explains most; the others are only fallbacks.
         _failures[failed.Peer] = kind is not null && before is { ExplainedKind: { } explained } && explained != kind
             ? before with { Kind = kind, At = clock.Now }
