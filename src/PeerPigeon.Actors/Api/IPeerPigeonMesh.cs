@@ -31,7 +31,7 @@ public partial interface IPeerPigeonMesh
 
     /// <summary>The replicated document store of the home network.</summary>
     /// <exception cref="NotSupportedException">This implementation has no document store.</exception>
-    IMeshStorage Storage => throw new NotSupportedException("this mesh has no documents");
+    IMeshStorage Storage => throw new NotSupportedException("this implementation of the mesh has no document store");
 
     /// <summary>Occurs when the status of the mesh changes, for example its hub connection, its network or a setting.</summary>
     event EventHandler<MeshStatusChanged>? StatusChanged;
@@ -122,7 +122,7 @@ public partial interface IPeerPigeonMesh
     /// send to it. The key is kept until the process exits.
     /// </summary>
     /// <exception cref="NotSupportedException">This implementation does not support groups.</exception>
-    void AddGroupKey(GroupKey key) => throw new NotSupportedException("this mesh has no groups");
+    void AddGroupKey(GroupKey key) => throw new NotSupportedException("this implementation of the mesh does not support groups");
 
     /// <summary>Sends a JSON value to one member of the active network, at any hop distance, and waits for its acknowledgement.</summary>
     /// <exception cref="MeshException">

@@ -35,7 +35,7 @@ public static class MeshErrors
     /// <summary>The content cannot be sent because it is blank or not valid JSON.</summary>
     public const string BadContent = "bad_content";
 
-    /// <summary>The message exceeds the frame limit.</summary>
+    /// <summary>The message or value exceeds its size limit.</summary>
     public const string TooLarge = "too_large";
 
     /// <summary>The outbox is full: too many messages are waiting for a link.</summary>
@@ -71,7 +71,7 @@ public static class MeshErrors
     /// <summary>The key is frozen (write-once) and already has a different value.</summary>
     public const string Frozen = "frozen";
 
-    /// <summary>The store has no room for another record.</summary>
+    /// <summary>The store is full, or cannot be written to disk.</summary>
     public const string StoreFull = "store_full";
 
     /// <summary>The write conflicts with another write to the same key.</summary>
@@ -101,10 +101,12 @@ public static class MeshErrors
     /// <summary>A peer is known, but no link to it could be opened.</summary>
     public const string PeerUnreachable = "peer_unreachable";
 
-    /// <summary>Not a topic: up to 256 bytes of tokens separated by dots, with wildcards only in subscriptions and handlers.</summary>
+    /// <summary>
+    /// The topic is invalid. A topic has up to 256 bytes of tokens separated by dots, with wildcards only in subscriptions and handlers.
+    /// </summary>
     public const string BadTopic = "bad_topic";
 
-    /// <summary>Not a member name (1 to 64 characters without white space) or not a tag.</summary>
+    /// <summary>The member name or tag is invalid. A name has 1 to 64 characters without white space.</summary>
     public const string BadName = "bad_name";
 
     /// <summary>Several members claim the name; the message lists their ids.</summary>
@@ -116,16 +118,16 @@ public static class MeshErrors
     /// <summary>The handler of the request threw an exception.</summary>
     public const string HandlerFailed = "handler_failed";
 
-    /// <summary>The request was sent but no reply came, so it may or may not have run.</summary>
+    /// <summary>The request was sent but no reply arrived, so it may or may not have run.</summary>
     public const string OutcomeUnknown = "outcome_unknown";
 
     /// <summary>The sender or the addressee of a durable message has no state directory.</summary>
     public const string NoState = "no_state";
 
-    /// <summary>The name now belongs to another id than the one that this peer remembers.</summary>
+    /// <summary>The name now belongs to a different id from the one that this peer remembers.</summary>
     public const string NameChanged = "name_changed";
 
-    /// <summary>The durable message expired before its receipt came.</summary>
+    /// <summary>The durable message expired before its receipt arrived.</summary>
     public const string Expired = "expired";
 
     /// <summary>An unexpected internal error occurred.</summary>
@@ -163,7 +165,7 @@ public static class MeshErrors
         (ForeignOrigin, "HTTP: the request is cross-site, or its Host header names another host"),
         (Unauthorized, "HTTP: the request has no valid token"),
         (NotFound, "the resource does not exist, or does not support this HTTP method (405)"),
-        (IdInUse, "an event: another process uses this peer's id; give each its own state directory or id"),
+        (IdInUse, "another process uses this peer's id (reported as an event); give each its own state directory or id"),
         (KeyMissing, "members know this peer's id by a key that it lacks, and ignore it; start it with that key or another id"),
         (PeerUnreachable, "a peer is known, but cannot be reached; the message names the likely cause and the remedy"),
         (BadTopic, "not a topic: up to 256 bytes of tokens separated by dots, with wildcards only in subscriptions and handlers"),
@@ -171,10 +173,10 @@ public static class MeshErrors
         (AmbiguousName, "several members claim the name; the message lists their ids"),
         (NoHandler, "no matching member handles the topic; the request did not run"),
         (HandlerFailed, "the handler of the request threw an exception"),
-        (OutcomeUnknown, "the request was sent but no reply came, so it may or may not have run"),
+        (OutcomeUnknown, "the request was sent but no reply arrived, so it may or may not have run"),
         (NoState, "the sender or the addressee of a durable message has no state directory"),
-        (NameChanged, "the name now belongs to another id than the one that this peer remembers"),
-        (Expired, "the durable message expired before its receipt came"),
+        (NameChanged, "the name now belongs to a different id from the one that this peer remembers"),
+        (Expired, "the durable message expired before its receipt arrived"),
         (Internal, "an internal error occurred; please report it"),
     ];
 }

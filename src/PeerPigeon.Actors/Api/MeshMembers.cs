@@ -7,8 +7,8 @@ namespace PeerPigeon.Actors;
 /// <param name="NetworkName">The network.</param>
 /// <param name="Members">The other members. In a small network (up to 64 by default) the list is complete. In a larger one it holds the closest
 /// members on the id ring, the neighbours, a random sample, and all members with a name, tag, subscription or handler.</param>
-/// <param name="Estimate">The size of the network, including this peer. It is exact if all members are known, and otherwise within about 30
-/// %.</param>
+/// <param name="Estimate">The size of the network, including this peer. It is exact if all members are known, and otherwise an estimate, typically
+/// within 18 %.</param>
 public sealed record MeshMembers(NetworkName NetworkName, ImmutableArray<MeshMember> Members, int Estimate);
 
 /// <summary>A member of a network.</summary>

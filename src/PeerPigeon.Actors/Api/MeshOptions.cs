@@ -118,7 +118,9 @@ public sealed class MeshOptions
     [Range(1, 50)]
     public int MaxPeers { get; set; } = 3;
 
-    /// <summary>The number of links below which the mesh looks for more peers. From 0 to <see cref="MaxPeers"/>; the default is 2.</summary>
+    /// <summary>
+    /// The number of links below which the mesh looks for more peers without pausing. From 0 to <see cref="MaxPeers"/>; the default is 2.
+    /// </summary>
     [Range(0, 50)]
     public int MinPeers { get; set; } = 2;
 

@@ -40,7 +40,7 @@ public sealed record MeshStatus
     /// <summary>The number of links that are open or being opened.</summary>
     public int TotalPeerCount { get; init; }
 
-    /// <summary>The number of links below which the mesh looks for more peers.</summary>
+    /// <summary>The number of links below which the mesh looks for more peers without pausing.</summary>
     public int MinPeers { get; init; }
 
     /// <summary>The maximum number of links, not counting reserve links.</summary>
@@ -104,7 +104,7 @@ public sealed record HubStatus(bool Connected, Uri? Url, int? HomeCount)
 }
 
 /// <summary>A peer that is known in a network, but to which no link could be opened.</summary>
-/// <param name="PeerId">Its id.</param>
+/// <param name="PeerId">The id of the peer.</param>
 /// <param name="NetworkName">The network.</param>
 /// <param name="Cause">A human-readable description of the likely cause.</param>
 /// <param name="Remedy">A human-readable suggestion for fixing it.</param>
@@ -123,7 +123,7 @@ public sealed record FallbackStatus(FallbackPhase State, int? HomePeers, long? S
 }
 
 /// <summary>A remote peer and the state of the link to it.</summary>
-/// <param name="PeerId">Its id.</param>
+/// <param name="PeerId">The id of the peer.</param>
 /// <param name="NetworkName">The network of the link.</param>
 /// <param name="Status"><c>connecting</c> or <c>connected</c>.</param>
 /// <param name="Direction"><c>outgoing</c> if this mesh made the offer, else <c>incoming</c>.</param>

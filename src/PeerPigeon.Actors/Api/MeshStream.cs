@@ -12,7 +12,7 @@ namespace PeerPigeon.Actors;
 /// </remarks>
 public sealed class MeshStream
 {
-    private const string Corrupt = "its content does not have the sender's checksum";
+    private const string Corrupt = "its content does not match the sender's checksum";
 
     private readonly Channel<InboundFrame> _chunks = Channel.CreateUnbounded<InboundFrame>();
     private readonly Action<string> _abort;
@@ -44,7 +44,7 @@ public sealed class MeshStream
     public bool IsProven { get; internal init; }
 
     /// <summary>
-    /// Whether the sender's confirmation is sent only by <see cref="Confirm"/>. By default it is sent when the stream has been read to its end.
+    /// Whether only <see cref="Confirm"/> confirms receipt to the sender. By default, receipt is confirmed when the stream has been read to its end.
     /// </summary>
     /// <remarks>
     /// Set this before reading to confirm only after the data is safely stored. Then always call <see cref="Confirm"/> or <see cref="Abort"/>.
@@ -69,10 +69,10 @@ public sealed class MeshStream
     /// <summary>The size in bytes declared by the sender; null if it declared none.</summary>
     public long? TotalSize { get; }
 
-    /// <summary>Bytes that arrived so far.</summary>
+    /// <summary>The number of bytes received so far.</summary>
     public long BytesReceived => Interlocked.Read(ref _received);
 
-    /// <summary>Bytes that were read so far.</summary>
+    /// <summary>The number of bytes read so far.</summary>
     public long BytesRead => Interlocked.Read(ref _read);
 
     /// <summary>Cancelled when the mesh shuts down, which ends pending reads.</summary>
@@ -143,7 +143,7 @@ public sealed class MeshStream
         if ((_transfer is null ? 0 : await _transfer.OfferAsync(partial, cancellationToken)) is not { } kept)
         {
             await _chunks.Reader.Completion;
-            throw Aborted("it ended before it began");
+            throw Aborted("no data arrived");
         }
 
         partial.SetLength(kept);
@@ -181,7 +181,7 @@ public sealed class MeshStream
 
     // Abort on shutdown even while no data arrives, because the host may be waiting for the reader.
     private CancellationTokenRegistration InterruptOnShutdown() =>
-        ShutdownToken.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh ends"), this);
+        ShutdownToken.UnsafeRegister(static stream => ((MeshStream)stream!).Interrupt("the mesh is shutting down"), this);
 
     // A sender that can restart is not notified, so that it resumes when this process is back.
     private void Interrupt(string reason)

@@ -11,7 +11,7 @@ namespace PeerPigeon.Core;
 /// Home      -- home peers below threshold ------------------------> Thin
 /// Thin      -- enough again --------------------------------------> Home
 ///           -- delay has passed, fallback allowed ----------------> Fallback      enter global; active at its first link, or after drain
-/// Fallback  -- enough in home before the switch took place -------> Home          the fall is called off
+/// Fallback  -- enough in home before the switch took place -------> Home          the fallback is cancelled
 ///           -- enough peers for the return -----------------------> Returning
 /// Returning -- too few again -------------------------------------> Fallback
 ///           -- dwell has passed: enter home; at its first link, or after drain --> Home

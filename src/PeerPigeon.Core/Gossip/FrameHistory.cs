@@ -13,8 +13,8 @@ public sealed class FrameHistory
     private readonly LinkedList<KeptFrame> _byTime = [];
 
     /// <summary>An empty history.</summary>
-    /// <param name="frames">Frames at most, at least 1.</param>
-    /// <param name="bytes">Bytes of frames at most. One larger than this is not kept.</param>
+    /// <param name="frames">The maximum number of frames, at least 1.</param>
+    /// <param name="bytes">Their maximum total size. A larger frame is not kept.</param>
     /// <param name="age">How long one is kept.</param>
     public FrameHistory(int frames, long bytes, TimeSpan age)
     {

@@ -28,7 +28,7 @@ public sealed record GossipRules
     /// <summary>The number of messages kept for neighbours that missed them. Default 1,024.</summary>
     public int HistoryFrames { get; init; } = 1024;
 
-    /// <summary>Bytes of them. Default 8 MiB.</summary>
+    /// <summary>The maximum total size of those frames, in bytes. Default 8 MiB.</summary>
     public long HistoryBytes { get; init; } = 8 << 20;
 
     /// <summary>How long they are kept. Default 2 minutes.</summary>

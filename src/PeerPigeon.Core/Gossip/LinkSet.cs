@@ -11,25 +11,25 @@ public readonly record struct LinkSet(UInt128 Bits)
     /// <summary>The slot value for a frame that did not arrive on a lazy gossip link.</summary>
     public const int None = -1;
 
-    /// <summary>Whether there is none.</summary>
+    /// <summary>Whether the set is empty.</summary>
     public bool IsEmpty => Bits == UInt128.Zero;
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of slots in the set.</summary>
     public int Count => (int)UInt128.PopCount(Bits);
 
-    /// <summary>Whether the slot is among them; <see cref="None"/> never is.</summary>
+    /// <summary>Whether the slot is in the set; <see cref="None"/> never is.</summary>
     public bool Contains(int slot) => slot >= 0 && (Bits & Bit(slot)) != UInt128.Zero;
 
-    /// <summary>These and the slot.</summary>
+    /// <summary>Returns the set with the slot added.</summary>
     public LinkSet With(int slot) => slot < 0 ? this : new(Bits | Bit(slot));
 
-    /// <summary>These without the slot.</summary>
+    /// <summary>Returns the set with the slot removed.</summary>
     public LinkSet Without(int slot) => slot < 0 ? this : new(Bits & ~Bit(slot));
 
     /// <summary>The union of both sets.</summary>
     public LinkSet Or(LinkSet other) => new(Bits | other.Bits);
 
-    /// <summary>These without the others.</summary>
+    /// <summary>The difference of both sets.</summary>
     public LinkSet Except(LinkSet other) => new(Bits & ~other.Bits);
 
     /// <summary>
@@ -43,7 +43,7 @@ public readonly record struct LinkSet(UInt128 Bits)
         return (int)UInt128.TrailingZeroCount(after == UInt128.Zero ? Bits : after);
     }
 
-    /// <summary>The smallest slot that is not among them; <see cref="None"/> if all are taken.</summary>
+    /// <summary>The smallest slot that is not in the set; <see cref="None"/> if all are taken.</summary>
     public int FirstFree()
     {
         var free = (int)UInt128.TrailingZeroCount(~Bits);

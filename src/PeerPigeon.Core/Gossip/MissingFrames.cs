@@ -15,7 +15,7 @@ public sealed class MissingFrames(GossipRules rules)
     /// <summary>The number of ids dropped because the table was full.</summary>
     public long Overflows { get; private set; }
 
-    /// <summary>When the next of them is to be asked for; null: there is none.</summary>
+    /// <summary>When the next request is due; null if no frame is missing.</summary>
     public DateTimeOffset? NextDue
     {
         get
@@ -63,9 +63,9 @@ public sealed class MissingFrames(GossipRules rules)
         ? new(missing.From, missing.AcceptedAt < now ? missing.AcceptedAt : now, missing.Tries > 0, missing.Nearest, missing.NearestHops)
         : new(default, now, WasPulled: false, LinkSet.None, int.MaxValue);
 
-    /// <summary>What is to be asked for now.</summary>
+    /// <summary>Returns the requests that are due.</summary>
     /// <param name="now">The time.</param>
-    /// <param name="abandoned">Gets the slots of neighbours that promised a frame and never gave it.</param>
+    /// <param name="abandoned">Gets the slots of neighbours that advertised a frame but never delivered it.</param>
     public IReadOnlyList<Pull> Due(DateTimeOffset now, List<int> abandoned)
     {
         ArgumentNullException.ThrowIfNull(abandoned);

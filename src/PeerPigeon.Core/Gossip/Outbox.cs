@@ -1,7 +1,7 @@
 namespace PeerPigeon.Core;
 
 /// <summary>Publications that wait for a link of their network, oldest first, bounded in number and age.</summary>
-/// <typeparam name="T">What waits.</typeparam>
+/// <typeparam name="T">The type of the items.</typeparam>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Outbox<T>
 {
@@ -10,7 +10,7 @@ public sealed class Outbox<T>
     private readonly TimeSpan _age;
 
     /// <summary>An empty outbox.</summary>
-    /// <param name="capacity">Items at most, at least 1.</param>
+    /// <param name="capacity">The maximum number of items, at least 1.</param>
     /// <param name="age">How long an item may wait.</param>
     public Outbox(int capacity, TimeSpan age)
     {
@@ -23,7 +23,7 @@ public sealed class Outbox<T>
     public int Count => _waiting.Count;
 
     /// <summary>Adds an item; false if the outbox is full.</summary>
-    /// <param name="item">What waits.</param>
+    /// <param name="item">The item.</param>
     /// <param name="now">When it begins to wait here.</param>
     /// <param name="until">Its expiry time, if it already waited in another outbox. Items are ordered by expiry time.</param>
     public bool TryAdd(T item, DateTimeOffset now, DateTimeOffset? until = null)

@@ -80,8 +80,8 @@ public sealed class Transits
     private DateTimeOffset _soonest = DateTimeOffset.MaxValue;      // nothing is due before
 
     /// <summary>Creates an empty table.</summary>
-    /// <param name="capacity">Frames at most.</param>
-    /// <param name="mostBytes">Bytes of them at most.</param>
+    /// <param name="capacity">The maximum number of frames.</param>
+    /// <param name="mostBytes">Their maximum total size.</param>
     /// <param name="hopTimeout">The minimum acknowledgement timeout, which can grow to half of <paramref name="hold"/>.</param>
     /// <param name="hold">How long an acknowledged frame is kept, in case the neighbour later reports that it has no route.</param>
     public Transits(int capacity, long mostBytes, TimeSpan hopTimeout, TimeSpan hold) =>

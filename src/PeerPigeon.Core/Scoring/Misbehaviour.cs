@@ -13,9 +13,7 @@ public enum Misbehaviour
     /// <summary>A frame with an invalid signature. Legacy peers forward frames without checking, so they are not penalized.</summary>
     ForgedSignature,
 
-    /// <summary>
-    /// An advertised frame that was not delivered, or a repeated request for a tree link during the backoff. Does not apply to legacy peers.
-    /// </summary>
+    /// <summary>An advertised frame that was not delivered on request. Does not apply to legacy peers.</summary>
     BrokenPromise,
 }
 

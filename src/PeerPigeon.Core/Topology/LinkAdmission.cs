@@ -5,10 +5,10 @@ using Step = (PeerPigeon.Core.TopologyState Next, System.Collections.Immutable.I
 namespace PeerPigeon.Core;
 
 /// <summary>A peer's offer of a link.</summary>
-/// <param name="Peer">Who offers.</param>
+/// <param name="Peer">The offering peer.</param>
 /// <param name="IsNative">Whether it is a native peer.</param>
 /// <param name="Need">Why it wants the link.</param>
-/// <param name="Component">The leader of its component, if it said so.</param>
+/// <param name="Component">The leader of its component, if the offer names it.</param>
 internal readonly record struct IncomingOffer(PeerId Peer, bool IsNative, LinkNeed Need, PeerId? Component);
 
 /// <summary>Decides whether an incoming link offer is accepted, and which link is closed to make room for it.</summary>
@@ -28,7 +28,7 @@ internal static class LinkAdmission
         bool isUnsolicited = state.Known.GetValueOrDefault(peer) is not { IsIntroduced: true };
         state = KnownPeers.Discovered(state, peer, new(offer.IsNative, CanLink: true), rules, now, isIntroduced: false);
 
-        // Both offered at once: the greater id's offer stands, as 1.1.3 has it.
+        // Both offered at once: the greater id's offer stands, as in 1.1.3.
         if (state.Attempts.GetValueOrDefault(peer) is { IsOffer: true } && state.Self > peer)
             return (state, [new TopologyEffect.Ignore(peer, LinkReasons.Glare)]);
         if (!offer.IsNative && rules.OffersToJavaScript && state.Self > peer)

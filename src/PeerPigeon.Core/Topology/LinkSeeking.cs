@@ -3,7 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Selects the peers to offer links to when links are missing: the nearest for a third of the links, random ones for the rest.</summary>
+/// <summary>
+/// Decides whether this peer needs more links, and offers them: to fill free slots, replace idle links, keep two <see cref="FullNeighbours"/>, and
+/// complete handovers.
+/// </summary>
+/// <remarks>A third of the links go to the nearest peers by XOR distance, and the rest to random peers.</remarks>
 internal static class LinkSeeking
 {
     /// <summary>Whether the peer has the minimum number of links.</summary>
@@ -18,7 +22,7 @@ internal static class LinkSeeking
         rules.AutoDiscovery && (FullNeighbours.Others(state) > 0 || (IsLacking(state, rules) && !HasEnough(state, rules)));
 
     /// <summary>Offers links to the peers that a neighbour handed over, using reserve links if needed.</summary>
-    /// <remarks>Both ends of the link that was given up were told of each other; the greater id offers at once.</remarks>
+    /// <remarks>The neighbour sends the handover to both peers; the greater id offers at once.</remarks>
     public static TopologyState TakeHandovers(
         TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {

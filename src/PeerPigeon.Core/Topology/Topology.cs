@@ -7,8 +7,8 @@ namespace PeerPigeon.Core;
 /// <summary>The link policy of one network, as pure functions: which peers get offers, which offers are accepted, which links are closed.</summary>
 /// <remarks>
 /// <para>
-/// Three rules keep a network in one piece (docs/algorithms.md, "Links"). A full peer lets in one with fewer than two links and then
-/// gives up a link that is known to be redundant. One link of each peer is random. And the leader of each component keeps asking
+/// Three rules keep a network connected (docs/algorithms.md, "Links"). A full peer accepts one with fewer than two links and then
+/// gives up a link that is known to be redundant. At least one link of each peer is random. The leader of each component keeps asking
 /// others whether they belong to another one, and joins the two.
 /// </para>
 /// <para>
@@ -22,7 +22,7 @@ public static class Topology
     /// <summary>
     /// Runs the link rules and returns their effects. Call it at <see cref="NextDeadline"/> and after each event.
     /// </summary>
-    /// <param name="state">What is known.</param>
+    /// <param name="state">The current state.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="random">The random number source.</param>
     /// <param name="now">The time.</param>
@@ -45,7 +45,7 @@ public static class Topology
     }
 
     /// <summary>The time until which only new input changes a decision, except for an optional extra offer by a peer with enough links.</summary>
-    /// <param name="state">What is known.</param>
+    /// <param name="state">The current state.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     /// <returns>Always later than <paramref name="now"/>. While something is under way it is the next moment, and the caller sets the pace.</returns>
@@ -71,11 +71,11 @@ public static class Topology
         NextDeadline(state, rules, now) is var deadline && deadline - now > TimeSpan.FromTicks(1) ? deadline : DateTimeOffset.MinValue;
 
     /// <summary>A peer offers a link. The first effect is Accept, Refuse or Ignore.</summary>
-    /// <param name="state">What is known.</param>
-    /// <param name="peer">Who offers.</param>
+    /// <param name="state">The current state.</param>
+    /// <param name="peer">The offering peer.</param>
     /// <param name="isOurs">Whether it understands the frames between native peers.</param>
     /// <param name="need">Why it wants the link.</param>
-    /// <param name="component">The leader of its component, if it said so.</param>
+    /// <param name="component">The leader of its component, if the offer names it.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     public static Step Offered(
@@ -83,8 +83,8 @@ public static class Topology
         LinkAdmission.Answer(state, new(peer, isOurs, need, component), rules, now);
 
     /// <summary>Asks a peer that may belong to another component, and joins the two if it does. The leader does so by itself.</summary>
-    /// <param name="state">What is known.</param>
-    /// <param name="peer">Who is asked.</param>
+    /// <param name="state">The current state.</param>
+    /// <param name="peer">The peer to probe.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     public static Step Merge(TopologyState state, PeerId peer, TopologyRules rules, DateTimeOffset now)
@@ -95,9 +95,9 @@ public static class Topology
     }
 
     /// <summary>Records a peer of this network that was introduced, announced itself or was discovered through the mesh.</summary>
-    /// <param name="state">What is known.</param>
+    /// <param name="state">The current state.</param>
     /// <param name="peer">The discovered peer.</param>
-    /// <param name="traits">What it said that it can do.</param>
+    /// <param name="traits">Its reported capabilities.</param>
     /// <param name="rules">The settings.</param>
     /// <param name="now">The time.</param>
     /// <param name="isIntroduced">Whether the hub or a neighbour introduced it.</param>
@@ -110,7 +110,7 @@ public static class Topology
     /// </summary>
     public static TopologyState Vanished(TopologyState state, PeerId peer) => KnownPeers.Vanished(state, peer);
 
-    /// <summary>Do not link with this peer until then.</summary>
+    /// <summary>Bans a peer until the given time.</summary>
     public static TopologyState Shun(TopologyState state, PeerId peer, DateTimeOffset until, TopologyRules rules, DateTimeOffset now) =>
         KnownPeers.Ban(state, peer, until, rules, now);
 
@@ -126,7 +126,7 @@ public static class Topology
         Handshakes.Failed(state, peer, reason, tryInstead, rules, now);
 
     /// <summary>Records a closed link. After a deliberate close, the peer gets no offer for a while.</summary>
-    /// <param name="state">What is known.</param>
+    /// <param name="state">The current state.</param>
     /// <param name="peer">The remote.</param>
     /// <param name="onPurpose">Whether one side chose to end it, rather than losing it.</param>
     /// <param name="rules">The settings.</param>
@@ -134,13 +134,13 @@ public static class Topology
     public static TopologyState Lost(TopologyState state, PeerId peer, bool onPurpose, TopologyRules rules, DateTimeOffset now) =>
         LinkEvents.Lost(state, peer, onPurpose, rules, now);
 
-    /// <summary>The peer said goodbye: everything about it ends.</summary>
+    /// <summary>Removes a peer that left the network, and closes its link or handshake.</summary>
     public static Step LeftNetwork(TopologyState state, PeerId peer) => LinkEvents.LeftNetwork(state, peer);
 
-    /// <summary>A native neighbour says how many links it has.</summary>
-    /// <param name="state">What is known.</param>
+    /// <summary>Records the link count that a native neighbour reported.</summary>
+    /// <param name="state">The current state.</param>
     /// <param name="peer">The neighbour.</param>
-    /// <param name="links">How many.</param>
+    /// <param name="links">Its number of links.</param>
     /// <param name="isPartial">Whether it forwards only some kinds of frames (<see cref="OpenLink.IsPartial"/>).</param>
     public static TopologyState HeardLinks(TopologyState state, PeerId peer, int links, bool isPartial = false) =>
         LinkEvents.OnLinkCount(state, peer, links, isPartial);
@@ -150,7 +150,7 @@ public static class Topology
         IdleLinkPolicy.For(rules).RelayingLinks(state, now) is > 0 and var relaying ? relaying : state.Links.Count;
 
     /// <summary>Updates each link's forwarding statistics after new gossip arrived.</summary>
-    /// <param name="state">What is known.</param>
+    /// <param name="state">The current state.</param>
     /// <param name="passed">The number of new frames since the last call.</param>
     /// <param name="bearing">The neighbours that delivered or announced one of them from another origin.</param>
     /// <param name="own">How many of them each neighbour originated; these do not count as missed by that neighbour.</param>
@@ -164,8 +164,8 @@ public static class Topology
         LinkEvents.HandedOver(state, from, peers, rules, now);
 
     /// <summary>A beacon arrived for the first time.</summary>
-    /// <param name="state">What is known.</param>
-    /// <param name="leader">Who sent it.</param>
+    /// <param name="state">The current state.</param>
+    /// <param name="leader">The origin of the beacon.</param>
     /// <param name="beacon">The frame's id.</param>
     /// <param name="through">The link that brought it.</param>
     /// <param name="rules">The settings.</param>

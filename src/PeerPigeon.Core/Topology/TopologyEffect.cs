@@ -7,7 +7,7 @@ namespace PeerPigeon.Core;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum LinkNeed
 {
-    /// <summary>One link more.</summary>
+    /// <summary>An optional extra link.</summary>
     None,
 
     /// <summary>The offering peer has fewer than two links.</summary>
@@ -31,10 +31,10 @@ public abstract record TopologyEffect
     /// <summary>Begin a handshake.</summary>
     public sealed record Offer(PeerId Peer, LinkNeed Need) : TopologyEffect;
 
-    /// <summary>Answer the offer that was asked about.</summary>
+    /// <summary>Answer the incoming offer.</summary>
     public sealed record Accept(PeerId Peer) : TopologyEffect;
 
-    /// <summary>Decline the offer that was asked about, naming peers that may have room.</summary>
+    /// <summary>Decline the incoming offer, naming peers that may have room.</summary>
     public sealed record Refuse(PeerId Peer, string Reason, ImmutableArray<PeerId> Try) : TopologyEffect;
 
     /// <summary>Do not reply to the offer.</summary>

@@ -7,7 +7,7 @@ public sealed record TopologyRules
     /// <summary>Links below which the mesh looks for more.</summary>
     public required int MinPeers { get; init; }
 
-    /// <summary>Links that are kept at most, but for the reserve.</summary>
+    /// <summary>The maximum number of links, not counting reserve links.</summary>
     public required int MaxPeers { get; init; }
 
     /// <summary>
@@ -24,7 +24,7 @@ public sealed record TopologyRules
     /// <summary>Whether <see cref="NearLinks"/> go to the peers nearest by XOR; the others are random.</summary>
     public bool XorRouting { get; init; } = true;
 
-    /// <summary>Whether legacy peers can be offered to: there is a kind of link that they have too. Default no.</summary>
+    /// <summary>Whether this peer has a transport that legacy peers support. Default false.</summary>
     public bool OffersToJavaScript { get; init; }
 
     /// <summary>
@@ -59,7 +59,7 @@ public sealed record TopologyRules
     /// <summary>The interval between a leader's beacons. Default 4 s.</summary>
     public TimeSpan BeaconInterval { get; init; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>Silence after which the leader of a component is taken for gone. Default 10 s.</summary>
+    /// <summary>The time without a beacon after which the leader of a component is considered lost. Default 10 s.</summary>
     public TimeSpan BeaconExpiry { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Longest pause between two tries of a leader to find another component; a quarter of it at first. Default 8 s.</summary>
@@ -68,16 +68,16 @@ public sealed record TopologyRules
     /// <summary>How long a link may stay above <see cref="MaxPeers"/> before a safe one is handed over. Default 1 s.</summary>
     public TimeSpan ShedAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Peers remembered at most; those heard of longest ago and not linked go first. Default 256.</summary>
+    /// <summary>The maximum number of known peers. The least recently seen unlinked peer is evicted first. Default 256.</summary>
     public int KnownPeers { get; init; } = 256;
 
-    /// <summary>How long a peer that is not linked is remembered without being heard of. Default 5 min, as in 1.1.3.</summary>
+    /// <summary>How long after it was last seen an unlinked peer is evicted from a full table. Default 5 min, as in 1.1.3.</summary>
     public TimeSpan KnownAge { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>The number of frames arriving only over other links after which a link is idle; 0 disables the check.</summary>
     public int BarrenFrames { get; init; }
 
-    /// <summary>Whether links have to relay to keep their place: the defence against idle links is on.</summary>
+    /// <summary>Whether links must forward gossip to stay open: the defence against idle links is on.</summary>
     public bool RequiresRelaying => BarrenFrames > 0;
 
     /// <summary>How long a link must have forwarded nothing before it is idle. Default 10 s.</summary>
@@ -107,7 +107,7 @@ public sealed record TopologyRules
     public double StrangerShare { get; init; } = 0.25;
 
     /// <summary>
-    /// Links that a mesh seeks by itself: all of a small allowance, seven tenths of a larger one, so that a newcomer finds room.
+    /// The number of links that a mesh seeks: <see cref="MaxPeers"/> up to 3, and 70 % of a higher limit, so that a newcomer finds room.
     /// </summary>
     public int TargetLinks => MaxPeers <= 3 ? MaxPeers : Math.Max(3, (int)Math.Ceiling(0.7 * MaxPeers));
 
@@ -117,6 +117,6 @@ public sealed record TopologyRules
     /// </summary>
     public int NearLinks => TargetLinks / 3;
 
-    /// <summary>Links that are kept at most, with the reserve.</summary>
+    /// <summary>The maximum number of links, including reserve links.</summary>
     internal int MaxLinksWithReserve => MaxPeers + ReserveLinks;
 }

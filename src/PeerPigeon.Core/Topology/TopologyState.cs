@@ -11,13 +11,13 @@ public sealed record TopologyState
     /// <summary>The local peer.</summary>
     public required PeerId Self { get; init; }
 
-    /// <summary>Peers heard of, linked or not.</summary>
+    /// <summary>Discovered peers, linked or not.</summary>
     public ImmutableSortedDictionary<PeerId, KnownPeer> Known { get; init; } = ImmutableSortedDictionary<PeerId, KnownPeer>.Empty;
 
     /// <summary>Open links.</summary>
     public ImmutableSortedDictionary<PeerId, OpenLink> Links { get; init; } = ImmutableSortedDictionary<PeerId, OpenLink>.Empty;
 
-    /// <summary>Handshakes under way.</summary>
+    /// <summary>Handshakes in progress.</summary>
     public ImmutableSortedDictionary<PeerId, LinkAttempt> Attempts { get; init; } = ImmutableSortedDictionary<PeerId, LinkAttempt>.Empty;
 
     /// <summary>Peers that a neighbour asked us to link with, in place of the link that it gives up.</summary>
@@ -29,7 +29,7 @@ public sealed record TopologyState
     /// <summary>Since when there are more links than allowed; null while there are not.</summary>
     public DateTimeOffset? CrowdedSince { get; init; }
 
-    /// <summary>When a native peer is offered to again although there are links enough; null: no full peer has refused.</summary>
+    /// <summary>When a peer with enough links may next send an offer to a native peer; null: no full peer has refused.</summary>
     public DateTimeOffset? NextSpareOffer { get; init; }
 
     /// <summary>Banned peers and the end of each ban. They misbehaved or had an idle link.</summary>
@@ -96,9 +96,9 @@ public readonly record struct PeerTraits(bool IsOurs, bool CanLink)
 
 /// <summary>A discovered peer, with its retry state.</summary>
 /// <param name="Traits">What it can do.</param>
-/// <param name="FirstHeard">When it was first heard of, or heard of again after it had been given up.</param>
-/// <param name="LastHeard">When it was last heard of.</param>
-/// <param name="RetryAt">Not to be offered to before.</param>
+/// <param name="FirstHeard">When it was discovered, or when its link last closed.</param>
+/// <param name="LastHeard">When it was last seen.</param>
+/// <param name="RetryAt">The earliest time of the next offer.</param>
 /// <param name="Failures">Handshakes that failed since the last success.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, DateTimeOffset LastHeard, DateTimeOffset RetryAt, int Failures)
@@ -114,7 +114,7 @@ public sealed record KnownPeer(PeerTraits Traits, DateTimeOffset FirstHeard, Dat
 /// <param name="IsOurs">Whether the remote understands the frames between native peers.</param>
 /// <param name="OpenedAt">When it opened.</param>
 /// <param name="IsRandom">Whether the peer was chosen randomly. Such a link is never evicted for distance.</param>
-/// <param name="RemoteLinks">Links that the remote said it has; null if it did not say.</param>
+/// <param name="RemoteLinks">The link count that the remote peer reported, or null.</param>
 /// <param name="Redundant">The last beacon that arrived on this link as a duplicate.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRandom, int? RemoteLinks, FrameId? Redundant)
@@ -148,7 +148,7 @@ public sealed record OpenLink(bool IsOurs, DateTimeOffset OpenedAt, bool IsRando
     internal ForwardingStats Relay { get; init; }
 }
 
-/// <summary>A handshake under way.</summary>
+/// <summary>A handshake in progress.</summary>
 /// <param name="StartedAt">When the offer was made or accepted.</param>
 /// <param name="IsOffer">Whether we made the offer.</param>
 /// <param name="IsRandom">Whether the peer was chosen randomly.</param>
@@ -161,7 +161,7 @@ public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool Is
 }
 
 /// <summary>The part of a network that our links reach, named after its leader: the smallest id whose beacon arrives.</summary>
-/// <param name="Leader">The smallest id heard, or our own.</param>
+/// <param name="Leader">The smallest id received, or our own.</param>
 /// <param name="HeardAt">When the leader's last beacon came, or since when we lead.</param>
 /// <param name="Beacon">The last beacon of the leader.</param>
 /// <param name="Parent">The link that brought it first; null at the leader.</param>
@@ -172,7 +172,7 @@ public sealed record LinkAttempt(DateTimeOffset StartedAt, bool IsOffer, bool Is
 public sealed record Component(
     PeerId Leader, DateTimeOffset HeardAt, FrameId? Beacon, PeerId? Parent, DateTimeOffset? NextBeacon, DateTimeOffset? NextProbe, int Misses)
 {
-    /// <summary>A component whose leader is not known, so that we lead it until a smaller id is heard.</summary>
+    /// <summary>A component whose leader is not known, so that we lead it until a smaller id is received.</summary>
     public static Component Alone(PeerId self, DateTimeOffset now) =>
         new(self, now, Beacon: null, Parent: null, NextBeacon: null, NextProbe: null, Misses: 0);
 

@@ -93,7 +93,7 @@ public sealed class HostedStreamTests : IAsyncLifetime
             () => _one.SendStreamAsync(_other.PeerId, new MemoryStream(new byte[30_000_000])).WaitAsync(HangGuard));
 
         Assert.Equal(MeshErrors.StreamAborted, refused.Code);
-        Assert.Contains("nobody takes streams here", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("this peer does not accept streams", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class StreamTests : IDisposable
     [Theory]
     [InlineData("""{"type":"__STREAM_ABORT__","streamId":"s","reason":"nope"}""", "nope")]
     [InlineData("""{"type":"__STREAM_END__","streamId":"s","totalChunks":3}""", "1 of 3 chunks")]
-    [InlineData("""{"type":"__STREAM_CHUNK__","streamId":"s","chunkIndex":7,"data":[1]}""", "chunk 7 came where 1 was due")]
+    [InlineData("""{"type":"__STREAM_CHUNK__","streamId":"s","chunkIndex":7,"data":[1]}""", "chunk 7 arrived, but chunk 1 was expected")]
     [InlineData("""{"type":"__STREAM_CHUNK__","streamId":"s","chunkIndex":1,"data":[1,2,3,4,5,6,7,8]}""", "stream.max-bytes (10)")]
     public void Incomplete_stream_is_an_error(string last, string reason)
     {

@@ -7,7 +7,7 @@ namespace PeerPigeon.Actors;
 // The low priority leaves every call that fits an overload with PeerId and JToken bound to that overload.
 public partial interface IPeerPigeonMesh
 {
-    /// <summary>Sends any value as JSON to a member with a name or id. Read it with <see cref="MeshMessage.GetContent{T}"/>.</summary>
+    /// <summary>Sends any value as JSON to a member selected by name or id. Read it with <see cref="MeshMessage.GetContent{T}"/>.</summary>
     /// <exception cref="MeshException">As for <see cref="ResolveAsync"/> and the overload that takes an id.</exception>
     [OverloadResolutionPriority(-1)]
     async Task<SentDirectMessage> SendDirectMessageAsync<T>(
@@ -17,13 +17,13 @@ public partial interface IPeerPigeonMesh
         return await SendDirectMessageAsync(await IdOfAsync(to, cancellationToken), json, options, cancellationToken);
     }
 
-    /// <summary>Sends bytes to a neighbour with a name or id.</summary>
+    /// <summary>Sends bytes to a neighbour selected by name or id.</summary>
     /// <exception cref="MeshException">As for <see cref="ResolveAsync"/> and the overload that takes an id.</exception>
     [OverloadResolutionPriority(-1)]
     async Task SendBinaryAsync(To to, ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken = default) =>
         await SendBinaryAsync(await IdOfAsync(to, cancellationToken), bytes, cancellationToken);
 
-    /// <summary>Sends a stream to a member with a name or id.</summary>
+    /// <summary>Sends a stream to a member selected by name or id.</summary>
     /// <exception cref="MeshException">As for <see cref="ResolveAsync"/> and the overload that takes an id.</exception>
     [OverloadResolutionPriority(-1)]
     async Task<SentStream> SendStreamAsync(

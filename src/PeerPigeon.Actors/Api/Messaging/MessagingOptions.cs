@@ -21,12 +21,12 @@ public sealed record CallOptions
     public bool Idempotent { get; init; }
 
     /// <summary>
-    /// Whether the call goes to the strangers in the global network during a fallback. By default it fails with <see cref="MeshErrors.HomeAway"/>.
+    /// Whether the call is sent in the public global network during a fallback. By default it fails with <see cref="MeshErrors.HomeAway"/>.
     /// </summary>
     public bool InGlobal { get; init; }
 
     /// <summary>
-    /// Whether enqueueing accepts and remembers a new id behind the addressee's name. By default it fails with <see cref="MeshErrors.NameChanged"/>.
+    /// Whether enqueueing accepts and remembers a new id for the addressee's name. By default it fails with <see cref="MeshErrors.NameChanged"/>.
     /// </summary>
     public bool AcceptChangedId { get; init; }
 
@@ -54,7 +54,7 @@ public sealed record ReceiveOptions
     /// </summary>
     public bool AcceptDurable { get; init; } = true;
 
-    /// <summary>Whether strangers in the global network can reach the subscription or handler during a fallback. The default is false.</summary>
+    /// <summary>Whether any peer in the global network can reach the subscription or handler during a fallback. The default is false.</summary>
     public bool InGlobal { get; init; }
 
     /// <summary>The serializer of the values and the replies. The default is <see cref="MeshOptions.Serializer"/>.</summary>

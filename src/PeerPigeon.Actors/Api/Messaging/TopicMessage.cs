@@ -18,7 +18,7 @@ public sealed record TopicMessage<T>(string Topic, T Value, PeerId From, Network
     /// </summary>
     public long Missed { get; init; }
 
-    /// <summary>For a request, the time that the caller would still wait when the handler started; otherwise null.</summary>
+    /// <summary>For a request, the time from the start of the handler to the caller's deadline; otherwise null.</summary>
     public TimeSpan? TimeLeft { get; init; }
 
     /// <summary>For a durable message, its id, which is the same in every redelivery; otherwise null.</summary>

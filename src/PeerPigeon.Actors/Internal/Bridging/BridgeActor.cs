@@ -24,10 +24,8 @@ public sealed record BridgeSide(BridgeEnd End, IActorRef Mesh, MeshView View)
 /// Carries messages between two networks, each with a mesh of this process as a member (docs/networks.md, "What a bridge carries").
 /// </summary>
 /// <remarks>
-/// <remarks>
 /// <see cref="BridgePolicy"/> makes all decisions. The other mesh republishes a forwarded message under its own id. The actor stops when either mesh
 /// stops.
-/// </remarks>
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeActor : UntypedActor

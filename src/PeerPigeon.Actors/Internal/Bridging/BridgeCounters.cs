@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What one bridge has counted since it started. Written by its actor, read from any thread.</summary>
+/// <summary>The counters of one bridge. Written by its actor, read from any thread.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BridgeCounters
 {

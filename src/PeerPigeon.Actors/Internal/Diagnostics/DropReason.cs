@@ -16,13 +16,13 @@ public enum DropReason
     /// <summary>The frame's path already contains this peer.</summary>
     PathLoop,
 
-    /// <summary>The frame is not JSON of the form that it claims.</summary>
+    /// <summary>The frame is not valid JSON, or is invalid for its type.</summary>
     Malformed,
 
-    /// <summary>The frame's content is not what its subtype carries.</summary>
+    /// <summary>The frame's content is invalid for its subtype.</summary>
     InvalidContent,
 
-    /// <summary>Nothing here acts on frames of this type.</summary>
+    /// <summary>This peer does not handle frames of this type.</summary>
     UnknownType,
 
     /// <summary>A binary frame came without a header.</summary>
@@ -58,10 +58,10 @@ public enum DropReason
     /// <summary>A repeated direct message that was delivered already.</summary>
     DuplicateDirect,
 
-    /// <summary>A bridge brought it, and this mesh takes nothing from bridges (<c>bridge.accept = off</c>).</summary>
+    /// <summary>The message is bridged, and this mesh accepts no bridged messages (<c>bridge.accept = off</c>).</summary>
     BridgedOff,
 
-    /// <summary>A bridge brought it without a grant of this network that can be checked here.</summary>
+    /// <summary>The message is bridged without a grant that this peer can verify.</summary>
     BridgedNotGranted,
 
     /// <summary>The message's bridge trail is invalid.</summary>
@@ -70,13 +70,13 @@ public enum DropReason
     /// <summary>Another bridge already delivered the message.</summary>
     BridgedRepeated,
 
-    /// <summary>The frame is larger than the remote takes.</summary>
+    /// <summary>The frame is larger than the remote peer accepts.</summary>
     FrameTooLarge,
 
     /// <summary>A stream exceeded a bound, or was not read.</summary>
     StreamRefused,
 
-    /// <summary>A frame of a stream that is not under way.</summary>
+    /// <summary>A frame of a stream that is not open.</summary>
     UnknownStream,
 
     /// <summary>An unsigned frame from a peer that is known to have a key: it was forged, or its signature was stripped.</summary>
@@ -86,7 +86,7 @@ public enum DropReason
     ForgedAcknowledgement,
 
     /// <summary>
-    /// More requests about records than are taken at once (<c>dht.requests</c>, <c>dht.neighbour-queries</c>, <c>dht.lookup.at-once</c>,
+    /// A DHT request exceeded a limit (<c>dht.requests</c>, <c>dht.neighbour-queries</c>, <c>dht.lookup.at-once</c>,
     /// <c>dht.watches</c>, <c>dht.watchers</c>).
     /// </summary>
     DhtBusy,
@@ -97,25 +97,25 @@ public enum DropReason
     /// <summary>A DHT request or response whose signature is invalid, or missing although its sender advertises signatures.</summary>
     DhtForged,
 
-    /// <summary>A request, an answer or a record that is not of the form that it claims.</summary>
+    /// <summary>A malformed DHT request, response or record.</summary>
     DhtMalformed,
 
-    /// <summary>A notice about a member with a signature that is not its origin's.</summary>
+    /// <summary>A membership notice with a signature that is not its origin's.</summary>
     MemberForged,
 
-    /// <summary>One neighbour brought more notices about members than may be checked (<c>members.verifications-per-second</c>).</summary>
+    /// <summary>One neighbour delivered more membership notices than may be checked (<c>members.verifications-per-second</c>).</summary>
     MemberOverBudget,
 
-    /// <summary>A notice about a member that is older than its lease allows, by its own clock.</summary>
+    /// <summary>A membership notice that is older than its lease allows, by its own clock.</summary>
     MemberStale,
 
-    /// <summary>A notice that needs a proof and has none.</summary>
+    /// <summary>A membership notice lacks a required signature.</summary>
     MemberUnproven,
 
-    /// <summary>One member suspected more others than is heeded (<c>members.suspicions-per-minute</c>).</summary>
+    /// <summary>One member exceeded the rate limit for suspicions (<c>members.suspicions-per-minute</c>).</summary>
     SuspicionOverBudget,
 
-    /// <summary>The frame carries a signature that fails.</summary>
+    /// <summary>The frame carries an invalid signature.</summary>
     ForgedSignature,
 
     /// <summary>A replay: a signed frame that is older than its origin's frames whose ids have left the duplicate cache.</summary>
@@ -133,6 +133,6 @@ public enum DropReason
     /// <summary>An event was not raised because the application's handler queue is full (<c>events.waiting</c>).</summary>
     EventLeftOut,
 
-    /// <summary>A direct message was encrypted for a key that this peer does not have, or changed on the way.</summary>
+    /// <summary>A message or signal was encrypted with a key that this peer does not have, or modified in transit.</summary>
     NotOpened,
 }

@@ -1,6 +1,6 @@
 namespace PeerPigeon.Actors;
 
-/// <summary>What one mesh has counted of its gossip since it started. Written by its actors, read from any thread.</summary>
+/// <summary>The gossip counters of one mesh. Written by its actors, read from any thread.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GossipCounters
 {
@@ -25,16 +25,16 @@ public sealed class GossipCounters
     private readonly Tally _missed = new();
     private long _backlogBytes;
 
-    /// <summary>Full frames put on links, counted once for each.</summary>
+    /// <summary>Full frames sent, counted once per link.</summary>
     public long Sent => _sent.Count;
 
-    /// <summary>Frames that came for the first time.</summary>
+    /// <summary>Frames received for the first time.</summary>
     public long Received => _received.Count;
 
-    /// <summary>Frames that came again.</summary>
+    /// <summary>Duplicate frames received.</summary>
     public long Duplicates => _duplicates.Count;
 
-    /// <summary>Frames that were read later, because their link brought more than <c>scoring.frames-per-second</c>.</summary>
+    /// <summary>Frames that were delayed because their link exceeded <c>scoring.frames-per-second</c>.</summary>
     public long Slowed => _slowed.Count;
 
     /// <summary>Frame ids announced to neighbours, counted once per neighbour.</summary>
@@ -43,13 +43,13 @@ public sealed class GossipCounters
     /// <summary>Frame ids that were announced again.</summary>
     public long IdsRepeated => _repeated.Count;
 
-    /// <summary>Frames asked for, each try counted.</summary>
+    /// <summary>Frames requested, including retries.</summary>
     public long Pulls => _pulls.Count;
 
     /// <summary>Frames sent because a neighbour asked for them.</summary>
     public long Served => _served.Count;
 
-    /// <summary>Frames that came because they were asked for.</summary>
+    /// <summary>Requested frames that arrived.</summary>
     public long Repairs => _repairs.Count;
 
     /// <summary>Links added to a broadcast tree at the neighbour's request.</summary>
@@ -61,7 +61,7 @@ public sealed class GossipCounters
     /// <summary>Frames that a neighbour announced but did not deliver.</summary>
     public long BrokenPromises => _broken.Count;
 
-    /// <summary>Frames not sent although asked for.</summary>
+    /// <summary>Requested frames that were withheld.</summary>
     public long PullsRefused => _refused.Count;
 
     /// <summary>Frames evicted early from the history.</summary>
@@ -73,7 +73,7 @@ public sealed class GossipCounters
     /// <summary>Confirmations of tracked broadcasts that were dropped.</summary>
     public long ConfirmationsShed => _unconfirmed.Count;
 
-    /// <summary>Generations of frame ids forgotten before their time (<c>router.seen-capacity</c>): frames may then come twice.</summary>
+    /// <summary>Generations of frame ids evicted early (<c>router.seen-capacity</c>): frames may then be delivered twice.</summary>
     public long SeenForgotten => _seenForgotten.Count;
 
     /// <summary>Broadcasts of others that this peer reported as missed.</summary>

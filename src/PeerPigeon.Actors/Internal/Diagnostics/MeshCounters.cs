@@ -2,7 +2,7 @@ using PeerPigeon.Core;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What one mesh has counted since it started. Written by its actors, read from any thread.</summary>
+/// <summary>The counters of one mesh. Written by its actors, read from any thread.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MeshCounters
 {
@@ -17,25 +17,25 @@ public sealed class MeshCounters
     private long _checked;
     private long _unchecked;
 
-    /// <summary>Gossip.</summary>
+    /// <summary>The gossip counters.</summary>
     public GossipCounters Gossip { get; } = new();
 
-    /// <summary>Its documents.</summary>
+    /// <summary>The document store counters.</summary>
     public DocumentCounters Documents { get; } = new();
 
-    /// <summary>Its topics and requests.</summary>
+    /// <summary>The counters of topics and requests.</summary>
     internal MessagingCounters Messaging { get; } = new();
 
-    /// <summary>What its DHT has counted.</summary>
+    /// <summary>The DHT counters.</summary>
     public DhtCounters Dht { get; } = new();
 
     /// <summary>Messages given to the application.</summary>
     public long Delivered => Interlocked.Read(ref _delivered);
 
-    /// <summary>Frames relayed, counted once for each link that took one.</summary>
+    /// <summary>Frames forwarded, counted once per link.</summary>
     public long Forwarded => Interlocked.Read(ref _forwarded);
 
-    /// <summary>Publications that at least one link took.</summary>
+    /// <summary>Publications that at least one link accepted.</summary>
     public long Published => Interlocked.Read(ref _published);
 
     /// <summary>Publications that the home router handed to the global one.</summary>
@@ -44,7 +44,7 @@ public sealed class MeshCounters
     /// <summary>Counters for direct messages and routed frames.</summary>
     public RoutingCounters Routing { get; } = new();
 
-    /// <summary>What was dropped for this reason.</summary>
+    /// <summary>The number of drops for this reason.</summary>
     public long Drops(DropReason reason) => Interlocked.Read(ref _drops[(int)reason]);
 
     internal void Drop(DropReason reason)
@@ -61,10 +61,10 @@ public sealed class MeshCounters
     /// <summary>Links closed because they were idle and delivered no frames.</summary>
     public long BarrenLinks => Interlocked.Read(ref _idleLinks);
 
-    /// <summary>Signed frames that were relayed unchecked, being beyond the budget (<c>scoring.checks-per-second</c>).</summary>
+    /// <summary>Signed frames that were forwarded unchecked, because they exceeded the budget (<c>scoring.checks-per-second</c>).</summary>
     public long UncheckedSignatures => Interlocked.Read(ref _unchecked);
 
-    /// <summary>Signed frames whose signature was looked at.</summary>
+    /// <summary>Signed frames whose signature was checked.</summary>
     public long CheckedSignatures => Interlocked.Read(ref _checked);
 
     internal void CountMisbehaviour(Misbehaviour kind, int times)

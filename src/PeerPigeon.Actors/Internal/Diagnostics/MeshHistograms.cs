@@ -16,14 +16,14 @@ internal static class MeshHistograms
         Gossip.CreateHistogram("peerpigeon.gossip.hops", "{link}", "Hops that a gossip frame took to reach this peer", null, HopCounts);
 
     public static readonly Histogram<int> DirectHops =
-        Routing.CreateHistogram("peerpigeon.direct.hops", "{peer}", "Peers that direct messages passed before they arrived here", null, HopCounts);
+        Routing.CreateHistogram("peerpigeon.direct.hops", "{peer}", "Peers that forwarded a direct message to this peer", null, HopCounts);
 
     public static readonly Histogram<double> AcknowledgementDuration =
         Routing.CreateHistogram("peerpigeon.direct.acknowledgement.duration", "s", "Time until a direct message is acknowledged", null, Seconds);
 
     public static readonly Histogram<double> LookupDuration = Dht.CreateHistogram(
-        "peerpigeon.dht.lookup.duration", "s", "How long look-ups take", null, Seconds);
+        "peerpigeon.dht.lookup.duration", "s", "Duration of a DHT lookup", null, Seconds);
 
     public static readonly Histogram<int> LookupHops =
-        Dht.CreateHistogram("peerpigeon.dht.lookup.hops", "{member}", "Members in the longest chain of a look-up", null, HopCounts);
+        Dht.CreateHistogram("peerpigeon.dht.lookup.hops", "{member}", "Members in the longest query chain of a DHT lookup", null, HopCounts);
 }

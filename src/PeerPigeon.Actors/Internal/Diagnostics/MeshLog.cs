@@ -22,8 +22,8 @@ public static class MeshLog
         new(1003, nameof(PreferencesNotWritten)), LogLevel.WarningLevel,
         "The state directory '{Directory}' cannot be written: {Error}; free space there, or check its permissions");
 
-    /// <summary>The file of records was damaged.</summary>
-    /// <remarks>No action is needed: other holders restore the records.</remarks>
+    /// <summary>The record file or the document file was damaged.</summary>
+    /// <remarks>No action is needed: other members restore the data that they hold.</remarks>
     public static readonly LogLine RecordsDamaged = new(new(1004, nameof(RecordsDamaged)), LogLevel.WarningLevel, "{Problem}");
 
     /// <summary>The application's handler queue is full, so events are dropped.</summary>
@@ -49,11 +49,11 @@ public static class MeshLog
     /// <remarks>Check the server that the message names.</remarks>
     public static readonly LogLine WebRtcTrouble = new(new(1101, nameof(WebRtcTrouble)), LogLevel.WarningLevel, "WebRTC: {Trouble}");
 
-    /// <summary>The fallback state changed, for example to thin, global or returning.</summary>
+    /// <summary>The fallback state changed, for example to thin, fallback or returning.</summary>
     public static readonly LogLine FallbackChanged = new(
         new(1201, nameof(FallbackChanged)), LogLevel.InfoLevel, "Network '{Home}': {Before} -> {After}, other peers at home: {Peers}{Known}");
 
-    /// <summary>A hub was found, or found again.</summary>
+    /// <summary>The peer connected or reconnected to a hub.</summary>
     public static readonly LogLine HubJoined = new(
         new(1601, nameof(HubJoined)), LogLevel.InfoLevel, "Hub {Hub} joined as {Peer} in network '{Network}'");
 
@@ -76,7 +76,7 @@ public static class MeshLog
         LogLevel.WarningLevel,
         "Members know peer id {Peer} by its key and ignore its unsigned messages; start it with the state directory that has the key, or under another id");
 
-    /// <summary>A network's name looks like another.</summary>
+    /// <summary>A network name is easily confused with a different one.</summary>
     /// <remarks>Check that all peers spell the name identically.</remarks>
     public static readonly LogLine NameMistakable = new(
         new(1203, nameof(NameMistakable)), LogLevel.WarningLevel,
@@ -93,7 +93,7 @@ public static class MeshLog
     public static readonly LogLine PeerRefused = new(
         new(1301, nameof(PeerRefused)), LogLevel.InfoLevel, "Link to {Peer} in {Network} closed, and the peer banned: {Kind}");
 
-    /// <summary>A bridge has no grant that is in force.</summary>
+    /// <summary>A bridge has no valid grant.</summary>
     /// <remarks>Restart the bridge with new grants.</remarks>
     public static readonly LogLine BridgeNotGranted = new(
         new(1401, nameof(BridgeNotGranted)), LogLevel.WarningLevel,
@@ -110,7 +110,7 @@ public static class MeshLog
         new(1502, nameof(ShardLost)), LogLevel.ErrorLevel,
         "Shard {Slice} of '{Network}' keeps failing; other members hold its records, and it restarts when next needed");
 
-    /// <summary>A subscriber of the application threw.</summary>
+    /// <summary>A record subscription callback threw.</summary>
     /// <remarks>Fix the subscriber; the event includes its exception.</remarks>
     public static readonly LogLine SubscriberThrew = new(
         new(1503, nameof(SubscriberThrew)), LogLevel.ErrorLevel, "A subscriber of the application threw");
@@ -159,16 +159,16 @@ public static class MeshLog
     /// <remarks>Set <c>--direct-listen</c> to an address that other machines can reach.</remarks>
     public static readonly LogLine DirectLinksLocal = new(
         new(1102, nameof(DirectLinksLocal)), LogLevel.WarningLevel,
-        "Direct links listen on loopback only, but hub {Hub} is on another machine, so its peers cannot call this one; unless this peer can call them, use --direct-listen 0.0.0.0:PORT or peerpigeon.direct.listen");
+        "Direct links listen on loopback only, but hub {Hub} is on another machine, so its peers cannot connect to this one; unless this peer can connect to them, use --direct-listen 0.0.0.0:PORT or peerpigeon.direct.listen");
 
-    /// <summary>The address of the hub is this peer's own; logged once until a hub is found.</summary>
+    /// <summary>The hub URL points to this peer, which waits for others to join; logged once until it connects to a hub.</summary>
     public static readonly LogLine WaitingForOthers = new(new(1605, nameof(WaitingForOthers)), LogLevel.InfoLevel, "Waiting for others at {Address}");
 
     /// <summary>The listener for direct links refuses connections, because the process has few file descriptors left; logged once a minute.</summary>
     /// <remarks>Raise the open file limit.</remarks>
     public static readonly LogLine OpenFileLimit = new(new(1103, nameof(OpenFileLimit)), LogLevel.WarningLevel, "{Problem}");
 
-    /// <summary>The configuration has a setting that nothing reads, a misspelt one for example; logged at the start.</summary>
+    /// <summary>The configuration has an unknown setting, for example a misspelt one; logged at startup.</summary>
     /// <remarks>Correct or remove the setting.</remarks>
     public static readonly LogLine SettingUnknown = new(new(1007, nameof(SettingUnknown)), LogLevel.WarningLevel, "Configuration: {Problem}");
 
@@ -176,7 +176,7 @@ public static class MeshLog
     /// <remarks>Read faster, or send less.</remarks>
     public static readonly LogLine MessagesMissed = new(
         new(1304, nameof(MessagesMissed)), LogLevel.WarningLevel,
-        "Missed {Count} broadcasts of {Peer} in '{Network}': this peer, or a link on the way, was too slow or cut off");
+        "Missed {Count} broadcasts of {Peer} in '{Network}': this peer, or a link on the path, was too slow or disconnected");
 
     /// <summary>A neighbour is so far behind that broadcasts for it are dropped; logged once until it has caught up.</summary>
     /// <remarks>Send less, or raise <c>link.backlog-bytes</c>.</remarks>
@@ -240,7 +240,7 @@ public static class MeshLog
     public static readonly LogLine AssociationRefused = new(
         new(1721, nameof(AssociationRefused)), LogLevel.WarningLevel, "Refused an Akka.Remote association from {Peer}: {Reason}");
 
-    /// <summary>All of them, by number.</summary>
+    /// <summary>All events, ordered by id.</summary>
     public static readonly ImmutableArray<LogLine> All =
     [
         HandlerThrew, StateDamaged, PreferencesNotWritten, RecordsDamaged, EventsLeftOut, ScheduledActionThrew, SettingUnknown,

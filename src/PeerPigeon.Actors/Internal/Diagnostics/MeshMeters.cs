@@ -14,7 +14,7 @@ namespace PeerPigeon.Actors;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class MeshMeters
 {
-    /// <summary>Home networks with a series of their own, 32.</summary>
+    /// <summary>The maximum number of home networks with their own time series.</summary>
     public const int MaxNetworks = 32;
 
     /// <summary>The tag of the meshes of all other networks.</summary>
@@ -43,7 +43,7 @@ public static class MeshMeters
         Gauge("peerpigeon.mesh.backlog", "By", "Broadcast bytes queued for slow neighbours", mesh => mesh.Counters.Gossip.BacklogBytes);
         Gauge("peerpigeon.mesh.peers.unreachable", "{peer}", "Known peers to which no link could be opened", mesh => mesh.Status.UnreachablePeers.Length);
         Gauge("peerpigeon.mesh.peers.discovered", "{peer}", "Peers discovered in the active network", mesh => mesh.Status.DiscoveredCount);
-        Gauge("peerpigeon.mesh.members", "{peer}", "Known members of the active network, including this peer", mesh => mesh.Members);
+        Gauge("peerpigeon.mesh.members", "{peer}", "Estimated size of the active network, including this peer", mesh => mesh.Members);
         Gauge(
             "peerpigeon.mesh.home.peers", "{peer}", "Other peers in the home network; 0 if unknown",
             mesh => mesh.Status.Fallback.HomePeers ?? 0);

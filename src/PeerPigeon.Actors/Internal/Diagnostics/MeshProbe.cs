@@ -18,7 +18,7 @@ public static class MeshProbe
     /// <summary>
     /// Probes the mesh actor, its children, and the router, membership and DHT of the active network, and checks that event handlers return.
     /// </summary>
-    /// <param name="mesh">The mesh; one that is no <see cref="PeerPigeonMesh"/> is taken to be alive.</param>
+    /// <param name="mesh">The mesh; any implementation other than <see cref="PeerPigeonMesh"/> counts as alive.</param>
     /// <param name="bound">The timeout after which an actor counts as stuck.</param>
     /// <param name="cancellationToken">Cancels the probe.</param>
     public static async Task<MeshVitality> AskAsync(IPeerPigeonMesh mesh, TimeSpan bound, CancellationToken cancellationToken = default)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>What the metrics of one mesh are read from.</summary>
+/// <summary>The source of one mesh's metrics: its status and counters, and the counts of fallbacks, returns and hub losses.</summary>
 internal sealed class MeteredMesh : IDisposable
 {
     private readonly MeshView _view;

@@ -7,22 +7,22 @@ public enum RoutingEvent
     /// <summary>A direct message was accepted and went out.</summary>
     DirectSent,
 
-    /// <summary>Its addressee confirmed it.</summary>
+    /// <summary>A direct message was acknowledged.</summary>
     DirectAcknowledged,
 
-    /// <summary>It was handed to a peer that acknowledges nothing.</summary>
+    /// <summary>A direct message was delivered to a legacy peer, which cannot acknowledge it.</summary>
     DirectHanded,
 
-    /// <summary>It went out again, over another link.</summary>
+    /// <summary>A direct message was resent over another link.</summary>
     DirectRetried,
 
-    /// <summary>It was not acknowledged in time.</summary>
+    /// <summary>A direct message was not acknowledged in time.</summary>
     DirectNotAcknowledged,
 
     /// <summary>No peer with that id was found.</summary>
     DirectUnknownPeer,
 
-    /// <summary>A direct message came for this peer, copies included.</summary>
+    /// <summary>A direct message arrived for this peer, including duplicates.</summary>
     DirectArrived,
 
     /// <summary>A route hint was learned from a frame.</summary>
@@ -40,7 +40,7 @@ public enum RoutingEvent
     /// <summary>A routed frame went to its addressee, a neighbour.</summary>
     NeighbourUsed,
 
-    /// <summary>Nothing was known of the addressee of a routed frame.</summary>
+    /// <summary>No route was known to the addressee of a routed frame.</summary>
     RouteMissed,
 
     /// <summary>A routed frame was sent to another neighbour, because the previous one had no route or did not respond.</summary>
@@ -49,7 +49,7 @@ public enum RoutingEvent
     /// <summary>A routed frame was resent to the same neighbour, which had not acknowledged it.</summary>
     HopRepeated,
 
-    /// <summary>A routed frame went out without being kept until the neighbour took it: <c>router.in-transit</c> was reached.</summary>
+    /// <summary>A routed frame was sent without being kept for retransmission, because <c>router.in-transit</c> was reached.</summary>
     TransitFull,
 
     /// <summary>A route search for a peer was sent.</summary>
@@ -58,7 +58,7 @@ public enum RoutingEvent
     /// <summary>A route search was answered, because its target is this peer or a neighbour.</summary>
     SearchAnswered,
 
-    /// <summary>A message of another was handed to a legacy neighbour, its addressee.</summary>
+    /// <summary>A direct message was delivered to a legacy neighbour, its addressee.</summary>
     HandedToForeign,
 }
 

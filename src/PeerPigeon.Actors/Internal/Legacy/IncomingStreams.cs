@@ -6,9 +6,9 @@ using static PeerPigeon.Actors.RemotePeerProtocol;
 namespace PeerPigeon.Actors;
 
 /// <summary>Receives streams in the PeerPigeon 1.1.3 format from one neighbour (docs/wire-protocol.md, "Streams").</summary>
-/// <param name="mesh">How many streams are taken, how large, and how long they may stay unread.</param>
+/// <param name="mesh">Provides the stream limits.</param>
 /// <param name="remote">The neighbour.</param>
-/// <param name="output">Tells the neighbour of refused streams.</param>
+/// <param name="output">Notifies the neighbour of refused streams.</param>
 /// <param name="self">Is notified, from any thread, when a reader aborts.</param>
 /// <param name="network">Gets new streams.</param>
 /// <param name="clock">Schedules the check for unread streams.</param>
@@ -100,13 +100,13 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     }
 
     private string? FaultOf(StreamFrame.Init init) =>
-        _open.ContainsKey(init.StreamId) ? "a stream of this name is under way"
-        : _open.Count >= _settings.Incoming ? $"{_settings.Incoming} streams (stream.incoming) are under way already"
+        _open.ContainsKey(init.StreamId) ? "a stream with this id is already open"
+        : _open.Count >= _settings.Incoming ? $"{_settings.Incoming} streams (stream.incoming) are already in progress"
         : init.TotalSize > _settings.MaxBytes ? $"{init.TotalSize} bytes exceed stream.max-bytes ({_settings.MaxBytes})"
         : null;
 
     private string? FaultOf(StreamFrame.Chunk chunk, int length, Incoming incoming) =>
-        chunk.Index != incoming.Chunks ? $"chunk {chunk.Index} came where {incoming.Chunks} was due"
+        chunk.Index != incoming.Chunks ? $"chunk {chunk.Index} arrived, but chunk {incoming.Chunks} was expected"
         : chunk.Size is { } size && size != length ? $"chunk {chunk.Index} has {length} bytes, not the {size} announced"
         : incoming.Stream.BytesReceived + length > _settings.MaxBytes ? $"more than stream.max-bytes ({_settings.MaxBytes})"
         : null;
@@ -115,7 +115,7 @@ internal sealed class IncomingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     {
         if (announced is { } total && total != ended.Chunks)
         {
-            ended.Stream.Break($"{ended.Chunks} of {total} chunks came");
+            ended.Stream.Break($"{ended.Chunks} of {total} chunks arrived");
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed class LegacyRecordFrames(MeshContext mesh, RemoteEnd remote, Leg
             mesh.Counters.Drop(DropReason.DhtMalformed);
             if (remote.IsNative)        // a 1.1.3 application may legitimately use keys that are invalid here
                 network.Tell(new ScoringProtocol.Misbehaved(remote.Id, Misbehaviour.Malformed));
-            log.Debug("Frame about records from {Peer} refused: {Reason}", remote.Id, rejection.Detail);
+            log.Debug("DHT frame from {Peer} refused: {Reason}", remote.Id, rejection.Detail);
         }
         else if (message is null)
             mesh.Counters.Drop(DropReason.UnknownType);

@@ -18,7 +18,7 @@ internal sealed class LegacyStreamSender(
     private readonly Queue<(Task<object> Answer, int Bytes)> _inFlight = [];
     private long _sent;
 
-    /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: the receiver gave it up, or the link ended.</exception>
+    /// <exception cref="MeshException"><see cref="MeshErrors.StreamAborted"/>: the receiver aborted it, or the link ended.</exception>
     public async Task<SentStream> RunAsync(StreamSource source, CancellationToken cancellationToken)
     {
         var isDone = false;
@@ -51,7 +51,7 @@ internal sealed class LegacyStreamSender(
         {
             if (!isDone)
                 taken.Peer.Tell(
-                    new AbortStream(taken.StreamId, cancellationToken.IsCancellationRequested ? Cancelled : "the sender gave it up"),
+                    new AbortStream(taken.StreamId, cancellationToken.IsCancellationRequested ? Cancelled : "an error occurred at the sender"),
                     ActorRefs.NoSender);
         }
     }
@@ -86,6 +86,6 @@ internal sealed class LegacyStreamSender(
         string reason = await taken.Broken;
         throw new MeshException(
             MeshErrors.StreamAborted,
-            $"stream {taken.StreamId} to {to} ended after its link took {_sent} bytes: {reason}; data in transit is lost, send it again");
+            $"stream {taken.StreamId} to {to} ended after its link accepted {_sent} bytes: {reason}; data in transit is lost, send it again");
     }
 }

@@ -20,7 +20,7 @@ internal sealed class OutgoingStreams(MeshContext mesh, RemoteEnd remote, LinkOu
     private long _lastNumber;
 
     public static MeshProtocol.Refused Busy(StreamSettings settings, PeerId to) =>
-        new(MeshErrors.Busy, $"{settings.Outgoing} streams (stream.outgoing) go to peer {to} already; await one of them first");
+        new(MeshErrors.Busy, $"{settings.Outgoing} streams (stream.outgoing) are already being sent to peer {to}; await one of them first");
 
     public void Open(OpenStream open, IActorRef asker)
     {

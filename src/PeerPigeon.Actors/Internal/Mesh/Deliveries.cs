@@ -54,7 +54,7 @@ internal sealed class Deliveries(MeshContext mesh, MeshView view, BridgedMessage
     {
         stream.ShutdownToken = view.Ending.Answers;
         if (!view.HasStreamReader)
-            stream.Abort("nobody takes streams here");
+            stream.Abort("this peer does not accept streams");
         else
             Raise(() => view.Raise(stream));
     }

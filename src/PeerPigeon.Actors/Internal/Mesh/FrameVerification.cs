@@ -21,7 +21,7 @@ public static class FrameVerification
 
     /// <summary>Determines the frame's signature status. Costs an elliptic-curve operation if the frame is signed.</summary>
     /// <remarks>
-    /// A legacy peer breaks the signature of content that has no canonical form, and an older peer relays rounded numbers unawares.
+    /// A legacy peer breaks the signature of content that has no canonical form, and an older peer rounds numbers when it forwards them.
     /// Such frames count as unsigned, not as forged.
     /// </remarks>
     public static FrameStanding Judge(this ISignatureVerifier verifier, GossipFrame frame)

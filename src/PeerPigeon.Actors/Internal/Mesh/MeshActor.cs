@@ -220,7 +220,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (!_view.Groups.TryFind(group, out Transport.GroupKey? key))
         {
-            Sender.Tell(new Refused(MeshErrors.NotEncrypted, $"there is no key of group '{group}' here; call AddGroupKey first"));
+            Sender.Tell(new Refused(MeshErrors.NotEncrypted, $"this peer has no key for group '{group}'; call AddGroupKey first"));
             return;
         }
 
@@ -430,7 +430,7 @@ public sealed class MeshActor : GuardedActor, IWithUnboundedStash
     {
         if (Status.SignalingUrl is not { } hub)
         {
-            Sender.Tell(new Refused(MeshErrors.NoSignalingUrl, "no hub to ask: connect to one first, with its URL"));
+            Sender.Tell(new Refused(MeshErrors.NoSignalingUrl, "no hub to ask; set SignalingUrl or connect to a hub first"));
             return;
         }
 

@@ -69,7 +69,7 @@ internal sealed class MeshReport(MeshView view, ApplicationHandlers handlers, IL
 
         Change(
             MeshStatusChange.Reconnecting,
-            $"hub {Redact(lost.Hub)} {(lost.IsRivalled ? "keeps another process with this peer's id" : "is unreachable")}: {lost.Reason}; trying {(lost.Next is { } other ? Redact(other) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
+            $"hub {Redact(lost.Hub)} {(lost.IsRivalled ? "is connected to another process with this peer's id" : "is unreachable")}: {lost.Reason}; trying {(lost.Next is { } other ? Redact(other) : "again")} in {lost.Pause.TotalSeconds:0.0} s",
             next);
         if (lost.IsRivalled)
         {

@@ -28,7 +28,7 @@ public sealed class MeshSupervisor : UntypedActor
         Sender.Tell(
             Context.Child(name).IsNobody()
                 ? new MeshStarted(Context.ActorOf(MeshActor.Props(start.Mesh, start.View, start.Unlisted), name))
-                : new MeshProtocol.Refused(MeshErrors.Busy, $"a mesh of peer {name} runs in this process already; give each its own id"));
+                : new MeshProtocol.Refused(MeshErrors.Busy, $"a mesh of peer {name} is already running in this process; give each its own id"));
     }
 
     /// <summary>Start a mesh; answered with <see cref="MeshStarted"/> or <see cref="MeshProtocol.Refused"/>.</summary>

@@ -2,10 +2,10 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>With which key messages to each peer are encrypted, in whatever network the peer announced it. Safe for use from any thread.</summary>
+/// <summary>A bounded cache of the public keys that other peers have announced. Thread-safe.</summary>
 /// <remarks>
-/// Whoever has shown a key once gets no clear text again. The last 16,384 peers are remembered, and as many before them; those that we write to
-/// apart from the others, so that a flood of strangers does not push them out.
+/// A peer whose encryption key is known never gets clear text. Keys that this peer has used are cached separately, so that a flood of announcements
+/// cannot evict them. Each cache has two generations.
 /// </remarks>
 internal sealed class RecipientKeys
 {
@@ -21,7 +21,7 @@ internal sealed class RecipientKeys
             return FindAny(peer)?.Key;
     }
 
-    /// <summary>The key for a message of ours to the peer.</summary>
+    /// <summary>Returns the peer's key for an outgoing message, and marks it as used.</summary>
     public string? Use(PeerIdentity peer)
     {
         lock (_gate)
@@ -40,7 +40,7 @@ internal sealed class RecipientKeys
             return FindAny(peer) is not { } known || (known.Key != key && announcedAt > known.At);
     }
 
-    /// <summary>The peer announced a key, and signed that.</summary>
+    /// <summary>Stores a key that the peer announced.</summary>
     public void Learn(PeerIdentity peer, string publicKey, long announcedAt = 0)
     {
         Announced key = new(publicKey, announcedAt);

@@ -460,7 +460,7 @@ public sealed class NetworkRouterActor : GuardedActor, IWithTimers
         route.Inbound.Release();
     }
 
-    /// <summary>1.1.3 neither delivers nor relays a chat whose content is not text.</summary>
+    /// <summary>1.1.3 neither delivers nor forwards a chat whose content is not text.</summary>
     // In a private network, the content can be checked only after decryption.
     private bool HasValidContent(GossipFrame frame) => frame.Subtype != Subtypes.Chat || _encryption.IsPrivate || IsChatContent(frame.Content);
 

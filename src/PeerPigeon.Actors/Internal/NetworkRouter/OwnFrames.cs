@@ -72,7 +72,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         return frame.Utf8.Length <= max ? null : new(
             MeshErrors.TooLarge,
             $"message of {frame.Utf8.Length} bytes, envelope included, exceeds {max} bytes, "
-            + $"the frame limit of {ProtocolLimits.Default.MaxFrameBytes} less the ids that relays add; split it");
+            + $"the frame limit of {ProtocolLimits.Default.MaxFrameBytes} minus the ids that forwarding peers add; split it");
     }
 
     private static FrameSignature Sign(IPeerKey key, byte[] bytes) => new(key.PublicKey, Base64Url.EncodeToString(key.Sign(bytes)));

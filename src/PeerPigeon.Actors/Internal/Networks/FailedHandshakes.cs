@@ -11,7 +11,7 @@ namespace PeerPigeon.Actors;
 /// <param name="clock">The time.</param>
 internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topology, IActorClock clock)
 {
-    /// <summary>The most peers that are reported.</summary>
+    /// <summary>The maximum number of peers that are reported.</summary>
     private const int MaxReported = 32;
 
     private static readonly LinkDiagnosis Full = new("it has no room for another link", "raise its limit (--max-peers, MaxPeers)");
@@ -35,7 +35,7 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
         if (topology.State.Known.GetValueOrDefault(failed.Peer) is { IsAbsent: true })
             return;
         Failure? before = _failures.GetValueOrDefault(failed.Peer);
-        // Without an answer the kind of link was not put to the test.
+        // Without an answer, the link kind was never tried.
         string? kind = diagnosis == LinkDiagnosis.NoAnswer ? null : failed.Kind;
         if (diagnosis == LinkDiagnosis.NoAnswer && network.IsPrivate)
             diagnosis = NoAnswerInPrivateNetwork;
@@ -54,7 +54,7 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
         foreach (PeerId peer in _failures.Where(IsOutdated).Select(entry => entry.Key).ToArray())
             _failures.Remove(peer);
 
-        // Full peers are an everyday matter. They are worth a report only when they leave this peer without any link.
+        // Refusals by full peers are normal. They are reported only when they leave this peer without any link.
         bool isCutOff = topology.State.Links.IsEmpty && topology.State.Known.Keys.All(_failures.ContainsKey);
         peers =
         [
@@ -74,6 +74,6 @@ internal sealed class FailedHandshakes(NetworkName network, NetworkTopology topo
     /// <param name="Diagnosis">What is reported.</param>
     /// <param name="ExplainedKind">The kind of link that the diagnosis is about; null if it is about none.</param>
     /// <param name="Kind">The kind that failed last.</param>
-    /// <param name="At">When.</param>
+    /// <param name="At">The time of the last failure.</param>
     private sealed record Failure(LinkDiagnosis Diagnosis, string? ExplainedKind, string? Kind, DateTimeOffset At);
 }

@@ -166,7 +166,7 @@ internal sealed class HubSignals(
             RejectAsFull(peer);
     }
 
-    // Without it a legacy peer would not offer to us again for five minutes. It passes through native hubs alone.
+    // Without it a legacy peer would not offer to us again for five minutes. Only native hubs forward it.
     private void RejectAsFull(PeerId peer)
     {
         int links = topology.State.Links.Count, max = topology.Rules.MaxPeers;

@@ -242,7 +242,7 @@ internal sealed class LinkOutput(MeshContext mesh, RemoteEnd remote, IActorRef r
         TimeSpan limit = mesh.Settings.Link.StallTimeout;
         if (now - _progressAt >= limit)
         {
-            end(new($"the peer took no data for {limit.TotalSeconds} s (link.stall-timeout)"));
+            end(new($"the peer accepted no data for {limit.TotalSeconds} s (link.stall-timeout)"));
             return;
         }
 

@@ -133,7 +133,7 @@ public sealed class RemotePeerActor : GuardedActor, IWithTimers
     {
         if (!_handshakes.TryComplete(opened.Attempt, out bool isOutgoing))
         {
-            opened.Link.Close("handshake was given up");
+            opened.Link.Close("handshake was abandoned");
             return;
         }
 

@@ -9,7 +9,7 @@ namespace PeerPigeon.Actors;
 internal sealed class ActorClock(IWithTimers actor, ITimeProvider time) : IActorClock
 {
     private readonly IActorRef _self =
-        ActorCell.GetCurrentSelfOrNoSender() ?? throw new InvalidOperationException("only an actor can make its clock");
+        ActorCell.GetCurrentSelfOrNoSender() ?? throw new InvalidOperationException("an ActorClock must be created inside its actor");
 
     public DateTimeOffset Now => time.Now;
 

@@ -9,13 +9,13 @@ public sealed record MembersSettings
     /// <summary>The table sizes, announcement intervals and timeouts.</summary>
     public required MemberRules Rules { get; init; }
 
-    /// <summary>Signatures of notices that one neighbour may make us check in a second.</summary>
+    /// <summary>The maximum signature checks per second for the notices from one neighbour.</summary>
     public required int VerificationsPerSecond { get; init; }
 
     /// <summary>The burst size for those signature checks.</summary>
     public required int VerificationBurst { get; init; }
 
-    /// <summary>Suspicions of one member that are heeded in a minute.</summary>
+    /// <summary>The maximum number of suspicions accepted from one member per minute.</summary>
     public required int SuspicionsPerMinute { get; init; }
 
     /// <summary>The interval between membership summaries to one neighbour.</summary>
@@ -27,7 +27,7 @@ public sealed record MembersSettings
     /// <summary>How long changes are batched before subscribers are notified.</summary>
     public required TimeSpan TellAfter { get; init; }
 
-    /// <summary>Bytes of the largest frame that is taken for a notice.</summary>
+    /// <summary>The maximum size of a notice, in bytes.</summary>
     public required int MaxBytes { get; init; }
 
     /// <summary>How far an announcement's apparent age may exceed its lease, to allow for clock skew.</summary>

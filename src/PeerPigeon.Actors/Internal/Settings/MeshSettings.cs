@@ -4,8 +4,8 @@ using PeerPigeon.Hocon;
 
 namespace PeerPigeon.Actors;
 
-/// <summary>How the actors of a mesh behave: <c>peerpigeon.*</c>, parsed once.</summary>
-/// <remarks>What each means, with unit, default and effect: <c>reference.conf</c>.</remarks>
+/// <summary>The settings of a mesh: <c>peerpigeon.*</c>, parsed once.</summary>
+/// <remarks>Each setting is documented in <c>reference.conf</c>.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MeshSettings(
     TopologyRules Topology, TopologyTimes TopologyTimes, RouterSettings Router,
@@ -44,7 +44,7 @@ public sealed record MeshSettings(
     public static Config Reference { get; } =
         HoconConfig.FromResource("PeerPigeon.Actors.reference.conf", typeof(MeshSettings).Assembly);
 
-    /// <summary>The status with what is configured here.</summary>
+    /// <summary>Copies the topology settings into a status.</summary>
     public MeshStatus Describe(MeshStatus status) => status with
     {
         AutoDiscovery = Topology.AutoDiscovery,
@@ -54,7 +54,7 @@ public sealed record MeshSettings(
 
     /// <summary>Reads and checks the settings.</summary>
     /// <param name="root">The system's configuration; what it lacks comes from <see cref="Reference"/>.</param>
-    /// <param name="options">The host's part.</param>
+    /// <param name="options">Provides the link limits.</param>
     /// <exception cref="ConfigurationException">A value is out of range or two contradict each other; the message names both.</exception>
     public static MeshSettings Parse(Config root, MeshOptions options)
     {
@@ -192,13 +192,13 @@ public sealed record RouterSettings
     /// <summary>Routed frames that may be kept until the next hop acknowledges them.</summary>
     public required int InTransit { get; init; }
 
-    /// <summary>Bytes of them.</summary>
+    /// <summary>The maximum total size of those frames, in bytes.</summary>
     public required long InTransitBytes { get; init; }
 
     /// <summary>Publications that may wait for a link.</summary>
     public required int OutboxMessages { get; init; }
 
-    /// <summary>How long one may wait.</summary>
+    /// <summary>How long a publication may wait for a link.</summary>
     public required TimeSpan OutboxAge { get; init; }
 
     /// <summary>How long a native peer has to acknowledge.</summary>
@@ -213,6 +213,6 @@ public sealed record RouterSettings
     /// <summary>Direct messages that may wait for their acknowledgement.</summary>
     public required int PendingDirect { get; init; }
 
-    /// <summary>Publications under way at once in one mesh.</summary>
+    /// <summary>The maximum number of concurrent publications in one mesh.</summary>
     public required int InFlight { get; init; }
 }

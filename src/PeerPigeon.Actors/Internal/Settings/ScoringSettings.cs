@@ -5,9 +5,9 @@ namespace PeerPigeon.Actors;
 
 /// <summary>The settings under <c>peerpigeon.scoring</c>.</summary>
 /// <param name="Rules">The rules for scoring neighbours.</param>
-/// <param name="FramesPerSecond">Gossip frames that are taken from one link, in the long run.</param>
+/// <param name="FramesPerSecond">The sustained rate limit for gossip frames from one link.</param>
 /// <param name="FrameBurst">The burst size for those frames.</param>
-/// <param name="ChecksPerSecond">Signatures checked per second for one neighbour, before frames are relayed.</param>
+/// <param name="ChecksPerSecond">Signatures checked per second for one neighbour, before frames are forwarded.</param>
 /// <param name="ChecksInTotal">The same for all neighbours of a network.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScoringSettings(ScoringRules Rules, int FramesPerSecond, int FrameBurst, int ChecksPerSecond, int ChecksInTotal)

@@ -73,5 +73,5 @@ internal static class EncryptionKeyFile
         item is JObject key && key["key"] is JValue { Value: string text }
         && key["created"] is JValue { Value: long at and >= 0 and <= 253_402_300_799_999 }
         ? EncryptionKey.Import(Convert.FromBase64String(text), DateTimeOffset.FromUnixTimeMilliseconds(at))
-        : throw new FormatException("each key has the time of its creation and PKCS#8 in base64");
+        : throw new FormatException("each entry must have a creation time and a base64 PKCS#8 key");
 }

@@ -25,10 +25,10 @@ public sealed record PeerPreferences
     /// <summary>Hubs remembered.</summary>
     public const int MostHubs = 8;
 
-    /// <summary>The form of the file that this build writes and reads.</summary>
+    /// <summary>The file format version that this build writes and reads.</summary>
     public const int Version = 2;
 
-    /// <summary>Nothing is remembered.</summary>
+    /// <summary>Empty preferences.</summary>
     public static PeerPreferences Empty { get; } = new();
 
     /// <summary>The ids under which this directory was used; the one in use is the first.</summary>
@@ -82,7 +82,7 @@ public sealed record PeerPreferences
     }
 
     /// <summary>Reads what <see cref="Encode"/> wrote.</summary>
-    /// <exception cref="FormatException">It is something else; the message says what.</exception>
+    /// <exception cref="FormatException">The content is invalid.</exception>
     public static PeerPreferences Decode(ReadOnlyMemory<byte> utf8)
     {
         if (!RawJson.TryParse(utf8, ProtocolLimits.Default, out RawJson json, out Rejection rejection))

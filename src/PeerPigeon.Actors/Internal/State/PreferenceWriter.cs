@@ -35,7 +35,7 @@ internal sealed class PreferenceWriter
     /// <summary>The directory cannot be written. What was not written is tried again at the next change.</summary>
     public event Action<Exception>? WriteFailed;
 
-    /// <summary>What is remembered now, written down or not.</summary>
+    /// <summary>The current preferences, including unsaved changes.</summary>
     public PeerPreferences Preferences => Volatile.Read(ref _preferences);
 
     /// <summary>Records the application's choice about fallback.</summary>

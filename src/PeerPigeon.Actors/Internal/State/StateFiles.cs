@@ -14,8 +14,8 @@ internal static class StateFiles
 
     /// <summary>Writes and flushes a temporary file, then renames it, so that readers see either the old or the new content.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="content">All that it is to hold.</param>
-    /// <param name="replace">Whether there may be one already.</param>
+    /// <param name="content">The complete new content.</param>
+    /// <param name="replace">Whether to overwrite an existing file.</param>
     public static void Write(string file, ReadOnlySpan<byte> content, bool replace)
     {
         string tempFile = file + ".new";
@@ -32,7 +32,7 @@ internal static class StateFiles
     }
 
     /// <summary>Reads a whole state file.</summary>
-    /// <exception cref="FormatException">It is too large to be one.</exception>
+    /// <exception cref="FormatException">The file exceeds <see cref="MaxBytes"/>.</exception>
     public static byte[] Read(string file) => new FileInfo(file).Length <= MaxBytes
         ? File.ReadAllBytes(file)
         : throw new FormatException($"it has more than {MaxBytes} bytes");

@@ -53,7 +53,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
                 transfer.Complete(end.Sha256, clock.Now);
                 break;
             case LinkControl.TransferEnd end:
-                Refuse(transfer, $"{transfer.Received ?? 0} of {end.Size} bytes came");
+                Refuse(transfer, $"{transfer.Received ?? 0} of {end.Size} bytes arrived");
                 break;
             case LinkControl.TransferAbort abort:
                 transfer.Fail($"the sender aborted it: {abort.Reason}", clock.Now);
@@ -118,8 +118,8 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
         open.Continues ? "it no longer has the beginning of this stream"
         : open.Size > _settings.MaxBytes ? $"{open.Size} bytes exceed stream.max-bytes ({_settings.MaxBytes})"
         : _transfers.Values.Count(other => other is { IsArriving: true, Link: not null } && other.Stream.From == from) >= _settings.Incoming
-            ? $"{_settings.Incoming} streams (stream.incoming) are under way already"
-        : !TryMakeRoom() ? $"{MaxTransfers} streams wait to be read already"
+            ? $"{_settings.Incoming} streams (stream.incoming) are already in progress"
+        : !TryMakeRoom() ? $"{MaxTransfers} streams are already waiting to be read"
         : null;
 
     private bool TryMakeRoom()
@@ -135,7 +135,7 @@ internal sealed class IncomingTransfers(MeshContext mesh, NetworkName network, I
     {
         int length = bytes.Payload.Length;
         string? fault = offset + length > _settings.MaxBytes ? $"more than stream.max-bytes ({_settings.MaxBytes})"
-            : !transfer.TryAdvance(offset, length) ? $"bytes came at offset {offset} where {transfer.Received ?? 0} was due"
+            : !transfer.TryAdvance(offset, length) ? $"data arrived at offset {offset}, but offset {transfer.Received ?? 0} was expected"
             : null;
         if (fault is not null)
         {

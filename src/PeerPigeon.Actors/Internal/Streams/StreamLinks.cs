@@ -135,14 +135,14 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
             return link.Waiting.Count < MaxWaiting ? null : OutgoingStreams.Busy(_settings, open.To);
         string? obstacle = mesh.IsFallbackNetwork ? "in the fallback network streams reach only neighbours"
             : FindMember(open.To) is not { } member ? $"it is not a known member of '{network}'"
-            : open.Stream.Transfer is null || !member.Capabilities.Contains(Capabilities.Streams) ? "its version takes streams only from neighbours"
+            : open.Stream.Transfer is null || !member.Capabilities.Contains(Capabilities.Streams) ? "its version accepts streams only from neighbours"
             : mesh.Ports.Key is null ? "members open a link for a stream only to a peer with a key; do not set a peer id"
             : null;
         if (obstacle is not null)
             return new(MeshErrors.UnknownPeer, $"no open link to peer {open.To}, and {obstacle}");
         return HasRoom(isOutgoing: true)
             ? null
-            : new(MeshErrors.Busy, $"{_settings.Links} links (stream.links) carry streams to other members already; await one of them first");
+            : new(MeshErrors.Busy, $"{_settings.Links} links (stream.links) already carry streams to other members; await one of them first");
     }
 
     private void OnOffer(PeerId from, RawJson offer)
@@ -153,7 +153,7 @@ internal sealed class StreamLinks(MeshContext mesh, NetworkName network, IActorC
         string? refusal = mesh.IsFallbackNetwork || member is not { IsProven: true } || !member.Capabilities.Contains(Capabilities.Streams)
                 ? "it does not know this peer as a proven member of its home network"
             : transport is null ? "no kind of link in common"
-            : link is null && !HasRoom(isOutgoing: false) ? $"it has {_settings.Links} links for streams already (stream.links)"
+            : link is null && !HasRoom(isOutgoing: false) ? $"it already has {_settings.Links} links for streams (stream.links)"
             : null;
         if (refusal is not null)
         {

@@ -45,7 +45,7 @@ internal sealed class TransferSender(
     /// <summary>Sends until the transfer is confirmed or has failed. Never throws.</summary>
     /// <param name="link">The first link.</param>
     /// <param name="ending">Cancelled when the mesh ends.</param>
-    /// <param name="cancellationToken">The caller's.</param>
+    /// <param name="cancellationToken">Aborts the transfer until the caller's call has completed.</param>
     public async Task RunAsync(StreamTaken link, CancellationToken ending, CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ending);
@@ -64,7 +64,7 @@ internal sealed class TransferSender(
             if (_status.Done is not { } done)
                 throw Failed(_status.Failure!);
             if (!_isExhausted || done.Sha256 != sha256)
-                throw Failed("the receiver confirmed other content than was sent");
+                throw Failed("the receiver confirmed content that differs from what was sent");
             _result.TrySetResult(new(open.Id, _produced) { IsConfirmed = open.HasChecksum, Sha256 = sha256 });
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -74,7 +74,7 @@ internal sealed class TransferSender(
         }
         catch (Exception error)
         {
-            Abort(link, "the sender gave it up");
+            Abort(link, "an error occurred at the sender");
             if (!_result.TrySetException(error))
                 MeshLog.StreamLost.To(context.Log, open.Id, to, error.Message);
         }
@@ -197,7 +197,7 @@ internal sealed class TransferSender(
             }
         }
 
-        throw Failed($"{reason}, and no other opened within {timeout.TotalSeconds} s");
+        throw Failed($"{reason}, and no new link opened within {timeout.TotalSeconds} s");
     }
 
     private MeshException Failed(string reason) =>

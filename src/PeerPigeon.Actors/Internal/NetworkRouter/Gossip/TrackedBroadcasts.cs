@@ -17,7 +17,7 @@ internal sealed class TrackedBroadcasts(GossipRules rules, NetworkName network, 
     /// <summary>The failure to return if too many broadcasts are being tracked, otherwise null.</summary>
     public PublishFailed? Busy => _tracked.Count < rules.Tracked
         ? null
-        : new(MeshErrors.Busy, $"{_tracked.Count} broadcasts (gossip.tracked) collect confirmations already; await some of them first");
+        : new(MeshErrors.Busy, $"{_tracked.Count} broadcasts (gossip.tracked) are already collecting confirmations; await some of them first");
 
     public void Begin(FrameId id, IActorRef replyTo, TimeSpan time)
     {

@@ -63,7 +63,7 @@ internal sealed class DirectMessages
         {
             replyTo.Tell(new PublishFailed(
                 MeshErrors.Busy,
-                $"{_pending.Count} direct messages (direct-message.pending) wait for their acknowledgement; await some of them first"));
+                $"{_pending.Count} direct messages (direct-message.pending) are waiting for an acknowledgement; await some of them first"));
             return;
         }
 
