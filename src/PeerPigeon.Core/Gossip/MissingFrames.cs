@@ -22,7 +22,7 @@ public sealed class MissingFrames(GossipRules rules)
         {
             DateTimeOffset? next = null;
             foreach ((_, RequestState missing) in _byId)
-                next = missing.DueAt >= next ? next : missing.DueAt;
+                next = Times.Earlier(next, missing.DueAt);
             return next;
         }
     }

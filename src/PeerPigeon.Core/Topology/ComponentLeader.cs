@@ -44,8 +44,7 @@ internal static class ComponentLeader
             return now + rules.BeaconExpiry;
         if (component.IsYielding(now))
             return component.YieldsUntil!.Value;
-        DateTimeOffset beacon = component.BeaconDue(rules), probe = component.ProbeDue(rules);
-        return beacon < probe ? beacon : probe;
+        return Times.Earlier(component.BeaconDue(rules), component.ProbeDue(rules));
     }
 
     private static TopologyState Probe(

@@ -171,7 +171,7 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         foreach (FallbackEffect effect in effects)
             Perform(effect, wasInGlobal, numbers, assessed);
         Report(assessed);
-        ScheduleCheck(Earlier(deadline, nextChange), now);
+        ScheduleCheck(Times.Earlier(deadline, nextChange), now);
     }
 
     private Assessed Assess(HomeCensus.Numbers numbers, DateTimeOffset? check) => new(
@@ -257,9 +257,6 @@ public sealed class FallbackSupervisorActor : GuardedActor, IWithTimers
         else
             Timers.StartSingleTimer("check", Check.Instance, at - now > MinDelay ? at - now : MinDelay);
     }
-
-    private static DateTimeOffset? Earlier(DateTimeOffset? left, DateTimeOffset? right) =>
-        left is null || right < left ? right ?? left : left;
 
     private sealed class Check
     {

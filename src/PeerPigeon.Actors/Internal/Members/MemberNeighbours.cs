@@ -9,27 +9,14 @@ namespace PeerPigeon.Actors;
 /// Membership anti-entropy with the neighbours that support it: each side sends a digest of the members it knows, and the other replies with the
 /// missing announcements.
 /// </summary>
-internal sealed class MemberNeighbours
+internal sealed class MemberNeighbours(MeshContext mesh, MemberList members, OwnPresence own, Random random, IActorRef router, IActorClock clock)
 {
     private const int MaxBatchBytes = 48 * 1024;
     private static readonly TimeSpan MinAnswerInterval = TimeSpan.FromSeconds(5);
 
-    private readonly MeshContext _mesh;
-    private readonly MembersSettings _settings;
-    private readonly MemberList _members;
-    private readonly OwnPresence _own;
-    private readonly Random _random;
-    private readonly IActorRef _router;
-    private readonly IActorClock _clock;
+    private readonly MembersSettings _settings = mesh.Settings.Members;
     private readonly SortedDictionary<PeerId, Neighbour> _links = [];
     private readonly SortedSet<PeerId> _new = [];
-
-    /// <summary>Begins without neighbours.</summary>
-    public MemberNeighbours(MeshContext mesh, MemberList members, OwnPresence own, Random random, IActorRef router, IActorClock clock)
-    {
-        (_mesh, _members, _own, _random, _router, _clock) = (mesh, members, own, random, router, clock);
-        _settings = mesh.Settings.Members;
-    }
 
     public int Count => _links.Count;
 
@@ -39,18 +26,18 @@ internal sealed class MemberNeighbours
     public RateLimit? BudgetOf(PeerId peer) => _links.GetValueOrDefault(peer)?.Budget;
 
     /// <summary>Starts sending a digest to a random neighbour periodically.</summary>
-    public void Start() => _clock.Once("sync", _settings.SyncInterval * (0.5 + _random.NextDouble()), () =>
+    public void Start() => clock.Once("sync", _settings.SyncInterval * (0.5 + random.NextDouble()), () =>
     {
         SendDigestToRandom();
-        _clock.Every("sync", _settings.SyncInterval, SendDigestToRandom);
+        clock.Every("sync", _settings.SyncInterval, SendDigestToRandom);
     });
 
     public void Add(PeerId peer, IActorRef link, bool keepsDirectory)
     {
         Neighbour neighbour = _links[peer] = new(link, new(_settings.VerificationsPerSecond, _settings.VerificationBurst));
-        neighbour.Directory = keepsDirectory ? new(_clock, neighbour.Send) : null;
+        neighbour.Directory = keepsDirectory ? new(clock, neighbour.Send) : null;
         _new.Add(peer);
-        _clock.Once("gathered", _settings.Gather, SendDigestToNew);
+        clock.Once("gathered", _settings.Gather, SendDigestToNew);
     }
 
     /// <returns>False if the peer was not a neighbour.</returns>
@@ -64,26 +51,26 @@ internal sealed class MemberNeighbours
     /// <summary>Answers a neighbour's digest with the announcements that it lacks.</summary>
     public void SendMissing(PeerId peer, LinkControl.KnownMembers digest)
     {
-        DateTimeOffset now = _clock.Now;
+        DateTimeOffset now = clock.Now;
         Neighbour neighbour = _links[peer];
         if (now - neighbour.AnsweredAt < MinAnswerInterval)
         {
-            _mesh.Counters.Drop(DropReason.MemberOverBudget);
+            mesh.Counters.Drop(DropReason.MemberOverBudget);
             return;
         }
 
         neighbour.AnsweredAt = now;
-        foreach (MemberNotice.Suspect suspicion in _members.View.Contradict(digest.Known, now))
-            _router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
-        ImmutableArray<HandedAnnouncement> missing = _members.View.LackedBy(peer, [.. digest.Known, .. digest.Gone], now);
-        neighbour.Send(_own.LackedBy(digest) is { } own ? missing.Insert(0, own) : missing);
-        neighbour.Directory?.Start([.. _members.View.DirectoryLackedBy(peer, digest, now).Where(handed => !missing.Contains(handed))]);
+        foreach (MemberNotice.Suspect suspicion in members.View.Contradict(digest.Known, now))
+            router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, suspicion.ToJson()));
+        ImmutableArray<HandedAnnouncement> missing = members.View.LackedBy(peer, [.. digest.Known, .. digest.Gone], now);
+        neighbour.Send(own.LackedBy(digest) is { } announcement ? missing.Insert(0, announcement) : missing);
+        neighbour.Directory?.Start([.. members.View.DirectoryLackedBy(peer, digest, now).Where(handed => !missing.Contains(handed))]);
     }
 
     /// <summary>Returns to a neighbour what it announced with a greater incarnation than it has now, so that it can exceed that.</summary>
     public void SendSuperseding(PeerId peer, RawJson announcement)
     {
-        if (_links.GetValueOrDefault(peer) is { } neighbour && neighbour.Budget.TryTake(_clock.Now))
+        if (_links.GetValueOrDefault(peer) is { } neighbour && neighbour.Budget.TryTake(clock.Now))
             neighbour.Send(new LinkControl.Announcements([new(announcement, 1)]));
     }
 
@@ -116,14 +103,14 @@ internal sealed class MemberNeighbours
 
     private void SendDigestToRandom()
     {
-        if (_links.Count > 0 && !_own.IsAway)
-            SendDigest(_links.ElementAt(_random.Next(_links.Count)).Value);
+        if (_links.Count > 0 && !own.IsAway)
+            SendDigest(_links.ElementAt(random.Next(_links.Count)).Value);
     }
 
     private void SendDigest(Neighbour neighbour)
     {
-        ImmutableArray<KnownMember> known = _members.View.Digest(_random);
-        neighbour.Send(new LinkControl.KnownMembers(_own.Known is { } own ? known.Add(own) : known, _members.View.LastGone()));
+        ImmutableArray<KnownMember> known = members.View.Digest(random);
+        neighbour.Send(new LinkControl.KnownMembers(own.Known is { } self ? known.Add(self) : known, members.View.LastGone()));
     }
 
     private sealed class Neighbour(IActorRef link, RateLimit budget)

@@ -1,3 +1,5 @@
+using PeerPigeon.Core;
+
 namespace PeerPigeon.Actors;
 
 /// <summary>
@@ -11,9 +13,8 @@ internal sealed class MembersTimer(
     /// <summary>Reschedules the timer if a deadline moved earlier. Leases only grow, so most notices leave the timer unchanged.</summary>
     public void Arm()
     {
-        DateTimeOffset next = Earlier(
-            own.NextDeadline, Earlier(lost.NextDeadline, members.View.NextEnd(timeoutFactor()) ?? DateTimeOffset.MaxValue));
-        if (next >= _armedFor)
+        DateTimeOffset? earliest = Times.Earlier(own.NextDeadline, Times.Earlier(lost.NextDeadline, members.View.NextEnd(timeoutFactor())));
+        if (earliest is not { } next || next >= _armedFor)
             return;
         _armedFor = next;
         clock.Once("due", next - clock.Now, () =>
@@ -22,6 +23,4 @@ internal sealed class MembersTimer(
             onDue();
         });
     }
-
-    private static DateTimeOffset Earlier(DateTimeOffset? left, DateTimeOffset right) => left < right ? left.Value : right;
 }

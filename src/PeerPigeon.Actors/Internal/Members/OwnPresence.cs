@@ -25,7 +25,9 @@ internal sealed class OwnPresence(
     public DateTimeOffset? NextDeadline => plan.Due;
 
     /// <summary>This peer's own entry in a digest; null if it has no announcement.</summary>
-    public KnownMember? Known => _frame.IsAbsent ? null : new(mesh.Self, _incarnation, _sequence);
+    public KnownMember? Known => _frame.IsAbsent ? null : Version;
+
+    private KnownMember Version => new(mesh.Self, _incarnation, _sequence);
 
     /// <summary>Starts announcing, because a link opened.</summary>
     public void Arrive()
@@ -134,7 +136,7 @@ internal sealed class OwnPresence(
     public void Refute(MemberNotice.Suspect suspicion)
     {
         DateTimeOffset now = clock.Now;
-        bool isOld = suspicion.Incarnation < _incarnation || (suspicion.Incarnation == _incarnation && suspicion.Sequence < _sequence);
+        bool isOld = Version.IsNewerThan(new(mesh.Self, suspicion.Incarnation, suspicion.Sequence));
         if (!isOld)
             health.Worsen(now);
         plan.Refute(isOld, now);
@@ -146,6 +148,5 @@ internal sealed class OwnPresence(
         _sequence = 0;
     }
 
-    private bool IsUpToDate(KnownMember known) =>
-        known.Id.SameBytes(mesh.Self) && (known.Incarnation > _incarnation || (known.Incarnation == _incarnation && known.Sequence >= _sequence));
+    private bool IsUpToDate(KnownMember known) => known.Id.SameBytes(mesh.Self) && !Version.IsNewerThan(known);
 }

@@ -17,10 +17,8 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
 
     /// <summary>Creates and signs a frame.</summary>
     /// <inheritdoc cref="Stamp" path="/param" />
-    public GossipFrame Make(
-        string subtype, RawJson content, PeerId? to = null, FrameId? message = null, BridgeTrail? bridge = null, bool isTracked = false,
-        FrameId? given = null) =>
-        Sign([Stamp(subtype, content, to, message, bridge, isTracked, given)])[0];
+    public GossipFrame Make(string subtype, RawJson content, PeerId? to = null, FrameId? message = null, FrameId? given = null) =>
+        Sign([Stamp(subtype, content, to, message, given: given)])[0];
 
     /// <summary>Creates an unsigned frame.</summary>
     /// <param name="subtype">The gossip subtype.</param>

@@ -121,7 +121,7 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
             return;
         HandshakeFailed failed = new(remote.Id, reason, []);
         network.Tell(isUnreachable ? Diagnosed(failed) : failed);
-        TryEnd(reason);
+        End(reason);
     }
 
     private HandshakeFailed Diagnosed(HandshakeFailed failed) => failed with
@@ -132,17 +132,16 @@ internal sealed class LinkHandshakes(MeshContext mesh, RemoteEnd remote, IActorR
 
     private void Supersede(ImmutableArray<string> capabilities)
     {
-        TryEnd("superseded");
+        End("superseded");
         remote.Learn(capabilities);
     }
 
-    private bool TryEnd(string reason)
+    private void End(string reason)
     {
         if (_current is null)
-            return false;
+            return;
         Stop();
         log.Debug("Handshake with {Peer} in {Network} failed: {Reason}", remote.Id, remote.Network, reason);
-        return true;
     }
 
     private LinkHandshake Terms(PeerId component, ImmutableArray<string> capabilities)

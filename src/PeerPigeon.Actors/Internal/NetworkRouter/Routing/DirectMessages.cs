@@ -197,11 +197,9 @@ internal sealed class DirectMessages
 
     private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, DateTimeOffset now)
     {
+        pending.NextAt = now + _settings.RetryAfter;
         if ((frame ?? Make(pending.Command, pending.Message, pending.Attempts == 0 ? pending.Salt : null)) is not { } next)
-        {
-            pending.NextAt = now + _settings.RetryAfter;
             return;
-        }
 
         if (frame is null && OwnFrames.CheckSize(next) is { } tooLarge)
         {
@@ -211,7 +209,6 @@ internal sealed class DirectMessages
         }
 
         int attempt = pending.Attempts++, copies = attempt < 2 ? 1 : CopiesOfLateAttempts;
-        pending.NextAt = now + _settings.RetryAfter;
         if (attempt > 0)
             Count(RoutingEvent.DirectRetried);
         // Sending a copy to a neighbour may already complete the message.
