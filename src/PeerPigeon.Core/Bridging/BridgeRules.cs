@@ -48,7 +48,7 @@ public sealed record BridgeRules
     public TimeSpan RememberedFor { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The directions that are on.</summary>
-    public ImmutableArray<BridgeRoute> Routes => [.. Both.Where(way => way.IsOn).Select(way => way.Route)];
+    public ImmutableArray<BridgeRoute> Routes => [.. Both.Where(direction => direction.IsOn).Select(direction => direction.Route)];
 
     private (BridgeRoute Route, bool IsOn)[] Both => [(new(A, B), AToB), (new(B, A), BToA)];
 }

@@ -219,23 +219,23 @@ public sealed class MemberView
     internal MemberAnnouncement? LastAnnouncementOf(RingPosition position) =>
         _ring.Find(position)?.Announcement ?? _departures.AnnouncementOf(position);
 
-    private MemberVerdict AliveWithoutProof(MemberAnnouncement told, RingPosition position, TimeSpan left, DateTimeOffset now)
+    private MemberVerdict AliveWithoutProof(MemberAnnouncement announcement, RingPosition position, TimeSpan left, DateTimeOffset now)
     {
         if (_ring.Find(position) is not null || _departures.Find(position) is not null)
             return MemberVerdict.Unproven;
         if (_unproven.Find(other => other.Position == position) is { } known)
-            return told.Notice.IsNewerThan(known.Known) ? Renew(known, told, now + left) : MemberVerdict.Older;
+            return announcement.Notice.IsNewerThan(known.Known) ? Renew(known, announcement, now + left) : MemberVerdict.Older;
         if (_unproven.Count >= _rules.Unproven)
             return MemberVerdict.NoRoom;
-        _unproven.Add(new(position, SampleRankOf(position), told, now + left));
+        _unproven.Add(new(position, SampleRankOf(position), announcement, now + left));
         Version++;
         return MemberVerdict.Joined;
     }
 
-    private MemberVerdict Renew(MemberEntry member, MemberAnnouncement told, DateTimeOffset expiresAt)
+    private MemberVerdict Renew(MemberEntry member, MemberAnnouncement announcement, DateTimeOffset expiresAt)
     {
-        Changed(member.Renew(told, expiresAt));
-        if (member.IsInDirectory != told.Profile is not null)
+        Changed(member.Renew(announcement, expiresAt));
+        if (member.IsInDirectory != announcement.Profile is not null)
             Changed(_ring.Classify(member) is not null);
         return MemberVerdict.Renewed;
     }
@@ -244,10 +244,10 @@ public sealed class MemberView
     private DateTimeOffset EndOf(MemberEntry member, int factor) =>
         member.IsLinked ? DateTimeOffset.MaxValue : member.Suspicion?.EndsAt(_rules, factor) ?? member.ExpiresAt;
 
-    private bool Changed(bool isSo)
+    private bool Changed(bool isChanged)
     {
-        Version += isSo ? 1 : 0;
-        return isSo;
+        Version += isChanged ? 1 : 0;
+        return isChanged;
     }
 
     private ulong SampleRankOf(RingPosition position)

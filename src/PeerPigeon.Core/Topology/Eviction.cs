@@ -19,14 +19,14 @@ internal static class Eviction
         PeerId? farthest = null;
         foreach ((PeerId peer, OpenLink link) in state.Links)
         {
-            if (MayGo(state, peer, link, isNative, rules, now) && (farthest is null || PeerId.CompareDistance(state.Self, peer, farthest.Value) > 0))
+            if (MayEvict(state, peer, link, isNative, rules, now) && (farthest is null || PeerId.CompareDistance(state.Self, peer, farthest.Value) > 0))
                 farthest = peer;
         }
 
         return farthest is { } victim && PeerId.CompareDistance(state.Self, newcomer, victim) < 0 ? victim : null;
     }
 
-    private static bool MayGo(TopologyState state, PeerId peer, OpenLink link, bool forNative, TopologyRules rules, DateTimeOffset now) =>
+    private static bool MayEvict(TopologyState state, PeerId peer, OpenLink link, bool forNative, TopologyRules rules, DateTimeOffset now) =>
         !IsRandom(state, peer, link)
         && Beacons.IsRedundant(state, peer, link, rules, now)
         && !IdleLinkPolicy.For(rules).IsNeeded(state, link, forNative, now)

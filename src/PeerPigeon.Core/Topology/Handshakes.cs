@@ -81,10 +81,10 @@ internal static class Handshakes
     private static bool IsOurTurn(TopologyState state, PeerId peer, KnownPeer known, TopologyRules rules, DateTimeOffset now)
     {
         bool isGreater = state.Self > peer;
-        TimeSpan heardFor = now - known.FirstHeard;
+        TimeSpan knownFor = now - known.FirstHeard;
         return known.Traits.IsOurs
-            ? isGreater || heardFor >= rules.OfferPatience
-            : isGreater && heardFor >= rules.JavaScriptPatience;
+            ? isGreater || knownFor >= rules.OfferPatience
+            : isGreater && knownFor >= rules.JavaScriptPatience;
     }
 
     // A peer that closed its link on purpose gets no offer for a while, unless we have no link at all.

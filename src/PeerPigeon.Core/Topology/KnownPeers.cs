@@ -37,15 +37,15 @@ internal static class KnownPeers
 
     public static TopologyState Ban(TopologyState state, PeerId peer, DateTimeOffset until, TopologyRules rules, DateTimeOffset now)
     {
-        ImmutableSortedDictionary<PeerId, DateTimeOffset> refused = state.Shunned;
-        if (refused.Count >= rules.KnownPeers)
+        ImmutableSortedDictionary<PeerId, DateTimeOffset> banned = state.Shunned;
+        if (banned.Count >= rules.KnownPeers)
         {
-            refused = refused.RemoveRange(refused.Where(entry => entry.Value <= now).Select(entry => entry.Key));
-            if (refused.Count >= rules.KnownPeers)
-                refused = refused.Remove(refused.MinBy(entry => entry.Value).Key);
+            banned = banned.RemoveRange(banned.Where(entry => entry.Value <= now).Select(entry => entry.Key));
+            if (banned.Count >= rules.KnownPeers)
+                banned = banned.Remove(banned.MinBy(entry => entry.Value).Key);
         }
 
-        return state with { Shunned = refused.SetItem(peer, until) };
+        return state with { Shunned = banned.SetItem(peer, until) };
     }
 
     public static bool IsBanned(TopologyState state, PeerId peer, DateTimeOffset now) =>
@@ -57,14 +57,14 @@ internal static class KnownPeers
         if (known.Count < rules.KnownPeers)
             return known;
 
-        (PeerId Peer, DateTimeOffset Heard)? oldest = null;
+        (PeerId Peer, DateTimeOffset SeenAt)? oldest = null;
         foreach ((PeerId peer, KnownPeer entry) in known)
         {
             if (state.Links.ContainsKey(peer) || state.Attempts.ContainsKey(peer))
                 continue;
             if (now - entry.LastHeard >= rules.KnownAge)
                 known = known.Remove(peer);
-            else if (oldest is null || entry.LastHeard < oldest.Value.Heard)
+            else if (oldest is null || entry.LastHeard < oldest.Value.SeenAt)
                 oldest = (peer, entry.LastHeard);
         }
 

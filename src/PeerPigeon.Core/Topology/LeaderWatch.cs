@@ -11,15 +11,15 @@ namespace PeerPigeon.Core;
 public sealed class LeaderWatch(TimeSpan expiry)
 {
     private PeerId? _leader;
-    private DateTimeOffset _heardAt;
+    private DateTimeOffset _receivedAt;
 
     /// <summary>Records a received or sent beacon. Returns true if it is the leader's.</summary>
     public bool Heard(PeerId sender, DateTimeOffset now)
     {
-        if (_leader is { } leader && sender > leader && now - _heardAt < expiry)
+        if (_leader is { } leader && sender > leader && now - _receivedAt < expiry)
             return false;
         _leader = sender;
-        _heardAt = now;
+        _receivedAt = now;
         return true;
     }
 

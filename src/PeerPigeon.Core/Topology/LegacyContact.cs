@@ -11,7 +11,7 @@ namespace PeerPigeon.Core;
 /// </remarks>
 internal static class LegacyContact
 {
-    private const int TriedAtMost = 4;
+    private const int MaxCandidates = 4;
 
     /// <summary>Whether there are legacy peers to offer links to.</summary>
     public static bool IsSought(TopologyState state, TopologyRules rules)
@@ -49,7 +49,7 @@ internal static class LegacyContact
         if (candidates is null || (isNeighbour && random.NextDouble() >= rules.MingleChance))
             return state;
         candidates.Sort((left, right) => PeerId.CompareDistance(state.Self, left, right));
-        foreach (PeerId peer in candidates.Take(isNeighbour ? TriedAtMost : 1))
+        foreach (PeerId peer in candidates.Take(isNeighbour ? MaxCandidates : 1))
         {
             if (!isNeighbour || IsNearestNative(state, peer))
                 return Handshakes.Offer(state, peer, LinkNeed.None, isRandom: false, now, effects);

@@ -14,7 +14,7 @@ internal readonly record struct IncomingOffer(PeerId Peer, bool IsNative, LinkNe
 /// <summary>Decides whether an incoming link offer is accepted, and which link is closed to make room for it.</summary>
 internal static class LinkAdmission
 {
-    private const int TryAtMost = 4;
+    private const int MaxAlternatives = 4;
 
     /// <summary>The first effect is Accept, Refuse or Ignore.</summary>
     public static Step Answer(TopologyState state, IncomingOffer offer, TopologyRules rules, DateTimeOffset now)
@@ -42,13 +42,13 @@ internal static class LinkAdmission
     {
         PeerId peer = offer.Peer;
         // A peer that offers although it is linked has lost its end: the new link replaces the old one.
-        bool hasPlace = state.Links.ContainsKey(peer) || state.Attempts.ContainsKey(peer);
+        bool hasSlot = state.Links.ContainsKey(peer) || state.Attempts.ContainsKey(peer);
         IdleLinkPolicy relays = IdleLinkPolicy.For(rules);
-        if (!hasPlace && ((isUnsolicited && IsFullOfUnsolicited(state, rules)) || relays.RefusesUnproven(state, isUnsolicited, now)))
+        if (!hasSlot && ((isUnsolicited && IsFullOfUnsolicited(state, rules)) || relays.RefusesUnproven(state, isUnsolicited, now)))
             return Refuse(state, peer, LinkReasons.MaxPeersReached);
 
         TopologyState accepted = Handshakes.Accept(state, peer, isMerge: offer.Need == LinkNeed.Merge, isUnsolicited, now);
-        int taken = state.UsedSlots - (hasPlace ? 1 : 0);
+        int taken = state.UsedSlots - (hasSlot ? 1 : 0);
         bool inNeed = offer.Need != LinkNeed.None || !offer.IsNative;
         if (taken < (inNeed ? rules.MaxLinksWithReserve : rules.MaxPeers))
             return (accepted, [new TopologyEffect.Accept(peer)]);
@@ -68,7 +68,7 @@ internal static class LinkAdmission
         .. state.Links
             .Where(link => link.Value.IsOurs && link.Value.RemoteLinks < rules.MaxPeers && link.Key != peer)
             .Select(link => link.Key)
-            .Take(TryAtMost),
+            .Take(MaxAlternatives),
     ];
 
     // Between legacy peers only the greater id's offer creates a link. The smaller id expects that offer, and its own only signals that it needs a

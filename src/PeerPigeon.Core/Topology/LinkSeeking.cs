@@ -44,17 +44,17 @@ internal static class LinkSeeking
         TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         int idle = IdleLinkPolicy.For(rules).IdleLinks(state, now);
-        int places = FreeSlots(state, rules, idle), forFull = SlotsForFullNeighbours(state, rules);
-        if (Math.Max(places, forFull) <= 0 || Candidates(state, rules, now) is not { } candidates)
+        int slots = FreeSlots(state, rules, idle), forFull = SlotsForFullNeighbours(state, rules);
+        if (Math.Max(slots, forFull) <= 0 || Candidates(state, rules, now) is not { } candidates)
             return state;
 
         // Exceed the target only for full neighbours; a slot that is free anyway can go to any peer.
-        if (forFull > places && candidates.FindAll(peer => state.Known[peer].Traits is { IsOurs: true, IsPartial: false }) is { Count: > 0 } full)
-            (candidates, places) = (full, forFull);
+        if (forFull > slots && candidates.FindAll(peer => state.Known[peer].Traits is { IsOurs: true, IsPartial: false }) is { Count: > 0 } full)
+            (candidates, slots) = (full, forFull);
         // If some links are already idle, prefer introduced peers.
         if (idle > 0 && candidates.Exists(peer => state.Known[peer].IsIntroduced))
             candidates.RemoveAll(peer => !state.Known[peer].IsIntroduced);
-        return OfferTo(candidates, places, state, rules, idle, random, now, effects);
+        return OfferTo(candidates, slots, state, rules, idle, random, now, effects);
     }
 
     private static int FreeSlots(TopologyState state, TopologyRules rules, int idle)
@@ -82,14 +82,14 @@ internal static class LinkSeeking
     }
 
     private static TopologyState OfferTo(
-        List<PeerId> candidates, int places, TopologyState state, TopologyRules rules, int idle, Random random, DateTimeOffset now,
+        List<PeerId> candidates, int slots, TopologyState state, TopologyRules rules, int idle, Random random, DateTimeOffset now,
         ImmutableArray<TopologyEffect>.Builder effects)
     {
         LinkNeed need = state.Links.Count - Math.Max(idle, FullNeighbours.Others(state)) < FullNeighbours.Wanted ? LinkNeed.Links : LinkNeed.None;
         int near = Near(state);
         bool wantsRandom = near == state.Links.Count + state.Attempts.Count;
         candidates.Sort((left, right) => PeerId.CompareDistance(state.Self, left, right));
-        for (; places > 0 && candidates.Count > 0; places--)
+        for (; slots > 0 && candidates.Count > 0; slots--)
         {
             bool isRandom = wantsRandom || !rules.XorRouting || near >= rules.NearLinks || idle > 0;
             int index = isRandom ? random.Next(candidates.Count) : 0;

@@ -36,10 +36,10 @@ internal static class LinkShedding
             return;
         }
 
-        if (HandoverTarget(state, victim) is { } heir)
+        if (HandoverTarget(state, victim) is { } target)
         {
-            effects.Add(new TopologyEffect.HandOver(victim, [heir]));
-            effects.Add(new TopologyEffect.HandOver(heir, [victim]));
+            effects.Add(new TopologyEffect.HandOver(victim, [target]));
+            effects.Add(new TopologyEffect.HandOver(target, [victim]));
         }
 
         effects.Add(new TopologyEffect.Close(victim, LinkReasons.HandedOver, Notify: false));

@@ -81,8 +81,8 @@ internal sealed class HubSignals(
     /// </summary>
     public void NotifyFailed(PeerId peer, string reason)
     {
-        bool hasHalf = reason is not (LinkReasons.MaxPeersReached or LinkReasons.OfferedTooEarly or LinkReasons.LeftNetwork);
-        if (hasHalf && topology.Rules.OffersToJavaScript && peers.Find(peer) is { IsNative: false })
+        bool isHalfOpen = reason is not (LinkReasons.MaxPeersReached or LinkReasons.OfferedTooEarly or LinkReasons.LeftNetwork);
+        if (isHalfOpen && topology.Rules.OffersToJavaScript && peers.Find(peer) is { IsNative: false })
             Reject(peer, new RejectionData(RejectionData.Failed, reason));
     }
 

@@ -55,7 +55,7 @@ public sealed partial class SignalingActor
     {
         session.CloseWithoutGoodbye();
         EndSession();
-        Retry("no answer to a ping; this machine's address may have changed", TimeSpan.Zero, isRivalled: false);
+        Retry("no answer to a ping; this machine's address may have changed", TimeSpan.Zero, isIdConflict: false);
     }
 
     /// <inheritdoc cref="NatTraversal.HubSuspected" />

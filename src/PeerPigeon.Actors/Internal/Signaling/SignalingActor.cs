@@ -332,7 +332,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         TimeSpan pause = _backoff.AfterIdConflict(Now);
         if (_backoff.IdConflicts == 2)
             MeshLog.IdInUse.To(_log, _mesh.Self, WebSocketSignalingConnector.Describe(_wanted.Value!.Hub));
-        Retry(reason, pause, isRivalled: _backoff.IdConflicts > 1);
+        Retry(reason, pause, isIdConflict: _backoff.IdConflicts > 1);
     }
 
     private void OnConnectionLost(string reason)
@@ -341,7 +341,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         TimeSpan pause = _backoff.AfterLoss(Now);
         bool isNextTried = _hubs!.TryNext(_backoff.WasSteady);
         _wanted.Value = _wanted.Value with { Hub = _hubs.Current };
-        Retry(reason, isNextTried ? TimeSpan.Zero : pause, isRivalled: false, lost);
+        Retry(reason, isNextTried ? TimeSpan.Zero : pause, isIdConflict: false, lost);
     }
 
     // A peer that reconnects before a legacy hub has processed the close is unreachable there.
@@ -352,7 +352,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _session = null;
     }
 
-    private void Retry(string reason, TimeSpan pause, bool isRivalled, Uri? lost = null)
+    private void Retry(string reason, TimeSpan pause, bool isIdConflict, Uri? lost = null)
     {
         Uri hub = lost ?? _wanted.Value!.Hub;
         _isMoving = false;
@@ -370,7 +370,7 @@ public sealed partial class SignalingActor : GuardedActor, IWithTimers
         _isLossLogged = true;
         Uri next = _wanted.Value!.Hub;
         Context.Parent.Tell(
-            new HubLost(hub, reason, pause) { IsRivalled = isRivalled, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
+            new HubLost(hub, reason, pause) { IsRivalled = isIdConflict, IsOwnAddress = isOwnAddress, Next = next == hub ? null : next });
     }
 
     // The disconnect completes even if sending the goodbye throws.

@@ -11,8 +11,8 @@ namespace PeerPigeon.Actors;
 /// <param name="network">The network actor.</param>
 internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IActorRef network)
 {
-    private static readonly TimeSpan YieldInterval = TimeSpan.FromSeconds(2);
-    private const int CreditedAtOnce = 50;
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(2);
+    private const int CreditBatchSize = 50;
 
     private readonly SortedSet<PeerId> _relaying = [];
     private readonly SortedDictionary<PeerId, int> _own = [];
@@ -28,7 +28,7 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
 
     public void RecordFirstDelivery(PeerId neighbour, GossipFrame frame, DateTimeOffset now)
     {
-        if (neighbours.Find(neighbour) is { } link && ++link.FirstDeliveries >= CreditedAtOnce)
+        if (neighbours.Find(neighbour) is { } link && ++link.FirstDeliveries >= CreditBatchSize)
         {
             network.Tell(new ScoringProtocol.DeservedWell(neighbour, link.FirstDeliveries));
             link.FirstDeliveries = 0;
@@ -41,7 +41,7 @@ internal sealed class RelayCredit(TopologyRules rules, Neighbours neighbours, IA
         if (frame.From == neighbour)
             _own[neighbour] = _own.GetValueOrDefault(neighbour) + 1;
         RecordRelaying(neighbour, frame.From, frame.Subtype);
-        if (now - _reportedAt < YieldInterval)
+        if (now - _reportedAt < ReportInterval)
             return;
         network.Tell(new ScoringProtocol.Yield(_passed, [.. _relaying], _own.ToImmutableSortedDictionary()));
         _reportedAt = now;

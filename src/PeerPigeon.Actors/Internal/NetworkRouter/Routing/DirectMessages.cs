@@ -15,7 +15,7 @@ internal sealed class DirectMessages
     private const int MaxSearches = 3;
     private const int SearchesForUnknown = 2;
     private const int CopiesOfLateAttempts = 2;
-    private const int SurelyFits = 128 * 1024;
+    private const int UncheckedSizeLimit = 128 * 1024;
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
     private readonly MeshContext _mesh;
@@ -184,7 +184,7 @@ internal sealed class DirectMessages
     }
 
     // Checks the uncompressed size: compression could fit more into a frame than the recipient accepts.
-    private PublishFailed? CheckUncompressedSize(PublishDirect command) => command.Content.Utf8.Length < SurelyFits
+    private PublishFailed? CheckUncompressedSize(PublishDirect command) => command.Content.Utf8.Length < UncheckedSizeLimit
         ? null
         : OwnFrames.CheckSize(_frames.Make(Subtypes.DirectMessage, command.Content, command.To));
 

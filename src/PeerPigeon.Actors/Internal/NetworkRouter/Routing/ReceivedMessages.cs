@@ -23,13 +23,13 @@ internal sealed class ReceivedMessages(
             return DropReason.ForgedSignature;
         RawJson opened = default;
         // A message that cannot be decrypted is not acknowledged, so its sender retries with this peer's newest key.
-        bool isForUsAlone = SealedContent.TryRead(frame.Content, out SealedContent? content);
-        bool isOpened = isForUsAlone
+        bool isEndToEnd = SealedContent.TryRead(frame.Content, out SealedContent? content);
+        bool isOpened = isEndToEnd
             ? signature.IsVerified && encryption.TryOpen(frame, content!, out opened)
             : encryption.TryOpenForMembers(frame, out opened);
         // Content that the legacy key does not decrypt goes to the application unchanged.
-        if (isOpened && !isForUsAlone && opened.IsAbsent)
-            isForUsAlone = encryption.TryOpenFromLegacy(frame, out opened);
+        if (isOpened && !isEndToEnd && opened.IsAbsent)
+            isEndToEnd = encryption.TryOpenFromLegacy(frame, out opened);
         if (!isOpened)
             return DropReason.NotOpened;
 
@@ -39,7 +39,7 @@ internal sealed class ReceivedMessages(
             routed.Notify(frame.From, new RouteNotice.Arrived(message), route.Via);
         if (!memory.Direct.Add(DeduplicationKey(frame, signature), clock.Now))
             return DropReason.DuplicateDirect;
-        application.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Status, Opened = opened, IsForUsAlone = isForUsAlone });
+        application.Tell(new Deliver(frame, route.Via, route.Inbound) { Standing = signature.Status, Opened = opened, IsForUsAlone = isEndToEnd });
         return null;
     }
 

@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-public sealed class PreferenceKeeperTests : IDisposable
+public sealed class PreferenceWriterTests : IDisposable
 {
     private static readonly TimeSpan HangGuard = TimeSpan.FromSeconds(30);
 

@@ -5,12 +5,12 @@ using static PeerPigeon.Actors.Tests.VirtualActors;
 
 namespace PeerPigeon.Actors.Tests;
 
-public sealed class StandingOrdersTests
+public sealed class RetainedCommandsTests
 {
     private readonly RetainedCommands _orders = new();
     private readonly ToRouter _escalation = new(Team, new NetworkRouterProtocol.Escalate(ActorRefs.Nobody));
 
-    public StandingOrdersTests()
+    public RetainedCommandsTests()
     {
         _orders.Record(_escalation);
         _orders.Record(new RestNetwork(Team));

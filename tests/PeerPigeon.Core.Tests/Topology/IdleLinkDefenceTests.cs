@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core.Tests;
 
-public sealed class RelayDefenceTests
+public sealed class IdleLinkDefenceTests
 {
     private static readonly TopologyState Nobody = TopologyState.Start(Given.Peer(50), Given.Start);
     private static readonly TopologyRules Rules = new() { MinPeers = 2, MaxPeers = 3, BarrenFrames = 8 };

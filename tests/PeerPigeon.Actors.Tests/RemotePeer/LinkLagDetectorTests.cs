@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Tests;
 
-public sealed class LinkPaceTests
+public sealed class LinkLagDetectorTests
 {
     private const int PingBytes = 16 * 1024;
 
@@ -11,7 +11,7 @@ public sealed class LinkPaceTests
     private readonly List<bool> _told = [];
     private readonly LinkLagDetector _pace;
 
-    public LinkPaceTests() => _pace = new(_pings.Enqueue, _clock, _told.Add);
+    public LinkLagDetectorTests() => _pace = new(_pings.Enqueue, _clock, _told.Add);
 
     [Fact]
     public void Neighbour_with_a_steady_round_trip_is_never_behind()
