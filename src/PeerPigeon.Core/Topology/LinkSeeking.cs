@@ -3,7 +3,11 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Selects the peers to offer links to when links are missing: the nearest for a third of the links, random ones for the rest.</summary>
+/// <summary>
+/// Decides whether this peer needs more links, and offers them: to fill free slots, replace idle links, keep two <see cref="FullNeighbours"/>, and
+/// complete handovers.
+/// </summary>
+/// <remarks>A third of the links go to the nearest peers by XOR distance, and the rest to random peers.</remarks>
 internal static class LinkSeeking
 {
     /// <summary>Whether the peer has the minimum number of links.</summary>
@@ -18,7 +22,7 @@ internal static class LinkSeeking
         rules.AutoDiscovery && (FullNeighbours.Others(state) > 0 || (IsLacking(state, rules) && !HasEnough(state, rules)));
 
     /// <summary>Offers links to the peers that a neighbour handed over, using reserve links if needed.</summary>
-    /// <remarks>Both ends of the link that was given up were told of each other; the greater id offers at once.</remarks>
+    /// <remarks>The neighbour sends the handover to both peers; the greater id offers at once.</remarks>
     public static TopologyState TakeHandovers(
         TopologyState state, TopologyRules rules, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
@@ -40,17 +44,17 @@ internal static class LinkSeeking
         TopologyState state, TopologyRules rules, Random random, DateTimeOffset now, ImmutableArray<TopologyEffect>.Builder effects)
     {
         int idle = IdleLinkPolicy.For(rules).IdleLinks(state, now);
-        int places = FreeSlots(state, rules, idle), forFull = SlotsForFullNeighbours(state, rules);
-        if (Math.Max(places, forFull) <= 0 || Candidates(state, rules, now) is not { } candidates)
+        int slots = FreeSlots(state, rules, idle), forFull = SlotsForFullNeighbours(state, rules);
+        if (Math.Max(slots, forFull) <= 0 || Candidates(state, rules, now) is not { } candidates)
             return state;
 
         // Exceed the target only for full neighbours; a slot that is free anyway can go to any peer.
-        if (forFull > places && candidates.FindAll(peer => state.Known[peer].Traits is { IsOurs: true, IsPartial: false }) is { Count: > 0 } full)
-            (candidates, places) = (full, forFull);
+        if (forFull > slots && candidates.FindAll(peer => state.Known[peer].Traits is { IsOurs: true, IsPartial: false }) is { Count: > 0 } full)
+            (candidates, slots) = (full, forFull);
         // If some links are already idle, prefer introduced peers.
         if (idle > 0 && candidates.Exists(peer => state.Known[peer].IsIntroduced))
             candidates.RemoveAll(peer => !state.Known[peer].IsIntroduced);
-        return OfferTo(candidates, places, state, rules, idle, random, now, effects);
+        return OfferTo(candidates, slots, state, rules, idle, random, now, effects);
     }
 
     private static int FreeSlots(TopologyState state, TopologyRules rules, int idle)
@@ -78,14 +82,14 @@ internal static class LinkSeeking
     }
 
     private static TopologyState OfferTo(
-        List<PeerId> candidates, int places, TopologyState state, TopologyRules rules, int idle, Random random, DateTimeOffset now,
+        List<PeerId> candidates, int slots, TopologyState state, TopologyRules rules, int idle, Random random, DateTimeOffset now,
         ImmutableArray<TopologyEffect>.Builder effects)
     {
         LinkNeed need = state.Links.Count - Math.Max(idle, FullNeighbours.Others(state)) < FullNeighbours.Wanted ? LinkNeed.Links : LinkNeed.None;
         int near = Near(state);
         bool wantsRandom = near == state.Links.Count + state.Attempts.Count;
         candidates.Sort((left, right) => PeerId.CompareDistance(state.Self, left, right));
-        for (; places > 0 && candidates.Count > 0; places--)
+        for (; slots > 0 && candidates.Count > 0; slots--)
         {
             bool isRandom = wantsRandom || !rules.XorRouting || near >= rules.NearLinks || idle > 0;
             int index = isRandom ? random.Next(candidates.Count) : 0;

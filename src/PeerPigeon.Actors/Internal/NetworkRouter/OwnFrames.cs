@@ -17,10 +17,8 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
 
     /// <summary>Creates and signs a frame.</summary>
     /// <inheritdoc cref="Stamp" path="/param" />
-    public GossipFrame Make(
-        string subtype, RawJson content, PeerId? to = null, FrameId? message = null, BridgeTrail? bridge = null, bool isTracked = false,
-        FrameId? given = null) =>
-        Sign([Stamp(subtype, content, to, message, bridge, isTracked, given)])[0];
+    public GossipFrame Make(string subtype, RawJson content, PeerId? to = null, FrameId? message = null, FrameId? given = null) =>
+        Sign([Stamp(subtype, content, to, message, given: given)])[0];
 
     /// <summary>Creates an unsigned frame.</summary>
     /// <param name="subtype">The gossip subtype.</param>
@@ -72,7 +70,7 @@ internal sealed class OwnFrames(MeshContext mesh, NetworkName network, NetworkMe
         return frame.Utf8.Length <= max ? null : new(
             MeshErrors.TooLarge,
             $"message of {frame.Utf8.Length} bytes, envelope included, exceeds {max} bytes, "
-            + $"the frame limit of {ProtocolLimits.Default.MaxFrameBytes} less the ids that relays add; split it");
+            + $"the frame limit of {ProtocolLimits.Default.MaxFrameBytes} minus the ids that forwarding peers add; split it");
     }
 
     private static FrameSignature Sign(IPeerKey key, byte[] bytes) => new(key.PublicKey, Base64Url.EncodeToString(key.Sign(bytes)));

@@ -81,8 +81,8 @@ internal sealed class HubSignals(
     /// </summary>
     public void NotifyFailed(PeerId peer, string reason)
     {
-        bool hasHalf = reason is not (LinkReasons.MaxPeersReached or LinkReasons.OfferedTooEarly or LinkReasons.LeftNetwork);
-        if (hasHalf && topology.Rules.OffersToJavaScript && peers.Find(peer) is { IsNative: false })
+        bool isHalfOpen = reason is not (LinkReasons.MaxPeersReached or LinkReasons.OfferedTooEarly or LinkReasons.LeftNetwork);
+        if (isHalfOpen && topology.Rules.OffersToJavaScript && peers.Find(peer) is { IsNative: false })
             Reject(peer, new RejectionData(RejectionData.Failed, reason));
     }
 
@@ -166,7 +166,7 @@ internal sealed class HubSignals(
             RejectAsFull(peer);
     }
 
-    // Without it a legacy peer would not offer to us again for five minutes. It passes through native hubs alone.
+    // Without it a legacy peer would not offer to us again for five minutes. Only native hubs forward it.
     private void RejectAsFull(PeerId peer)
     {
         int links = topology.State.Links.Count, max = topology.Rules.MaxPeers;

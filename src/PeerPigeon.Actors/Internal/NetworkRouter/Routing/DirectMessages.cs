@@ -15,7 +15,7 @@ internal sealed class DirectMessages
     private const int MaxSearches = 3;
     private const int SearchesForUnknown = 2;
     private const int CopiesOfLateAttempts = 2;
-    private const int SurelyFits = 128 * 1024;
+    private const int UncheckedSizeLimit = 128 * 1024;
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
     private readonly MeshContext _mesh;
@@ -63,7 +63,7 @@ internal sealed class DirectMessages
         {
             replyTo.Tell(new PublishFailed(
                 MeshErrors.Busy,
-                $"{_pending.Count} direct messages (direct-message.pending) wait for their acknowledgement; await some of them first"));
+                $"{_pending.Count} direct messages (direct-message.pending) are waiting for an acknowledgement; await some of them first"));
             return;
         }
 
@@ -184,7 +184,7 @@ internal sealed class DirectMessages
     }
 
     // Checks the uncompressed size: compression could fit more into a frame than the recipient accepts.
-    private PublishFailed? CheckUncompressedSize(PublishDirect command) => command.Content.Utf8.Length < SurelyFits
+    private PublishFailed? CheckUncompressedSize(PublishDirect command) => command.Content.Utf8.Length < UncheckedSizeLimit
         ? null
         : OwnFrames.CheckSize(_frames.Make(Subtypes.DirectMessage, command.Content, command.To));
 
@@ -197,11 +197,9 @@ internal sealed class DirectMessages
 
     private void Attempt(PendingMessage pending, GossipFrame? frame, PeerId? first, DateTimeOffset now)
     {
+        pending.NextAt = now + _settings.RetryAfter;
         if ((frame ?? Make(pending.Command, pending.Message, pending.Attempts == 0 ? pending.Salt : null)) is not { } next)
-        {
-            pending.NextAt = now + _settings.RetryAfter;
             return;
-        }
 
         if (frame is null && OwnFrames.CheckSize(next) is { } tooLarge)
         {
@@ -211,7 +209,6 @@ internal sealed class DirectMessages
         }
 
         int attempt = pending.Attempts++, copies = attempt < 2 ? 1 : CopiesOfLateAttempts;
-        pending.NextAt = now + _settings.RetryAfter;
         if (attempt > 0)
             Count(RoutingEvent.DirectRetried);
         // Sending a copy to a neighbour may already complete the message.
